@@ -1,7 +1,8 @@
 """Runs ``swarm`` with something that happens at a tick: ``driver.py TICK WHAT ARGUMENTS...``.
 
-WHAT is ``interrupt`` (Ctrl-C), ``die`` (this process is killed), ``kill:NAME`` (that robot's process dies) or
-``stop:NAME`` (it hangs).
+WHAT is ``interrupt`` (Ctrl-C), ``die`` (this process is killed), ``kill:NAME`` (that robot's process dies),
+``stop:NAME`` (it hangs) or ``step``: from that tick on the world sends a byte at each tick to its standard input, a
+socket, and stands until one comes back or the input ends.
 """
 
 from __future__ import annotations
@@ -39,7 +40,10 @@ def run() -> int:
 
     def record_and_act(self: Recorder, item: TickRecord) -> None:
         record(self, item)
-        if item.tick == int(tick):
+        if what == "step" and item.tick >= int(tick):
+            os.write(sys.stdin.fileno(), b".")
+            os.read(sys.stdin.fileno(), 1)
+        elif item.tick == int(tick):
             happen(what)
 
     Recorder.record = record_and_act  # type: ignore[method-assign]

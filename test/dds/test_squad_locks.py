@@ -1,13 +1,14 @@
-"""Programs share one lock over three squads by services, each robot a process of its own. About a minute.
+"""Programs share one lock over three squads by services, each robot a process of its own. About 30 s.
 
-One holder dies with its robot, then the squad that owns the lock is cut off for longer than its title lasts. All calls
-go out from one process, whose clock shows whether a program may use the lock while another one still does.
+One holder dies with its robot, then the squad that owns the lock is cut off for longer than its title lasts. The world
+stands at each tick until all programs have their answers: left alone it is half a minute on before they find a robot.
 """
 
 from __future__ import annotations
 
 import itertools
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -16,18 +17,17 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+import rclpy
 from rclpy.node import Node
-from rclpy.task import Future
 from std_srvs.srv import SetBool
 
-from swarm_consensus.ros.executor import INTERRUPTED, EventLoop, session
+from swarm_consensus.ros.executor import INTERRUPTED, session
 from swarm_consensus.run.environment import local_domain
 from swarm_consensus.systems.charging.locks import read_locks
 
-PATIENCE_S = 300.0  # of wall time, for all of it
-END_S = 60.0  # for an end that was asked for
-OFTEN_S = 0.05  # between two calls of a program
-CALLS = 5  # of a turn
+DRIVER = Path(__file__).with_name("driver.py")
+PATIENCE_S = 60  # of wall time, for what takes some seconds at most
+TURN = 25  # ticks
 DIES_S, CUT_S, BACK_S = 45, 70, 115  # simulated; a title ends three barriers after the last at which its squad was
 LEASE_S, RATE = 12.0, 10  # both as the world has them
 ANEW = 2_000_000_000  # tokens of the lock's second owner are above this
@@ -51,12 +51,12 @@ duration_s: 600
 
 @dataclass(slots=True)
 class Turn:
-    """A program's, as far as it is sure of it: from the first answer that it holds the lock to the last such call."""
+    """A program's, as far as it is sure of it: the first and the last tick at which it hears that it holds the lock."""
 
     token: int
     robot: str
-    since: float
-    until: float
+    since: int
+    until: int
 
 
 class Program:
@@ -64,93 +64,95 @@ class Program:
 
     def __init__(self, node: Node, robot: str, turns: list[Turn], keeps: bool = False) -> None:
         self._client = node.create_client(SetBool, f"/{robot}/lock/gate")
-        self._robot, self._turns, self._keeps = robot, turns, keeps
+        self._node, self._robot, self._turns, self._keeps = node, robot, turns, keeps
         self._turn: Turn | None = None
-        self._calls = 0  # of this turn
-        self._waits = False  # for an answer
-        self._sent = 0.0
-        node.create_timer(OFTEN_S, self._ask)
 
     @property
     def holds(self) -> bool:
         return self._turn is not None
 
-    def _ask(self) -> None:
-        if self._waits or not self._client.service_is_ready():
-            return
-        wanted = self._keeps or self._calls < CALLS
-        self._waits, self._sent = True, time.monotonic()
-        future = self._client.call_async(SetBool.Request(data=wanted))
-        future.add_done_callback(self._hear if wanted else self._hear_end)
+    def ask(self, tick: int) -> None:
+        if self._turn is not None and not self._keeps and tick >= self._turn.since + TURN:
+            assert self._call(False).message == "given back"
+            self._turn = None
+        elif (answer := self._call(True)).success:
+            token = int(answer.message.removeprefix("token "))
+            if self._turn is None or self._turn.token != token:
+                self._turn = Turn(token, self._robot, tick, tick)
+                self._turns.append(self._turn)
+            self._turn.until = tick
+        elif self.holds:  # it was lost
+            self._turn, self._keeps = None, False
 
-    def _hear(self, future: Future) -> None:
-        answer, self._waits = future.result(), False
-        if not answer.success:
-            if self.holds:
-                self._keeps = False  # it was lost
-            self._turn, self._calls = None, 0
-            return
-        token = int(answer.message.removeprefix("token "))
-        if self._turn is None or self._turn.token != token:
-            self._turn = Turn(token, self._robot, time.monotonic(), 0.0)
-            self._turns.append(self._turn)
-        self._turn.until = self._sent
-        self._calls += 1
+    def _call(self, wanted: bool) -> SetBool.Response:
+        assert self._client.wait_for_service(PATIENCE_S), f"{self._robot} has no such service"
+        for _ in range(PATIENCE_S):  # an answer is dropped while the robot has not found its caller
+            future, end = self._client.call_async(SetBool.Request(data=wanted)), time.monotonic() + 1.0
+            while not future.done() and time.monotonic() < end:  # `spin_until_future_complete` slows with each call
+                rclpy.spin_once(self._node, timeout_sec=0.1)
+            if future.done():
+                return future.result()
+        pytest.fail(f"{self._robot} does not answer")
 
-    def _hear_end(self, future: Future) -> None:
-        assert future.result().message == "given back"
-        self._turn, self._calls, self._waits = None, 0, False
+
+@dataclass(frozen=True, slots=True)
+class SteppedRun:
+    """`swarm run`, a tick at a time."""
+
+    process: subprocess.Popen[bytes]
+    line: socket.socket
+
+    def ticks(self) -> Iterator[int]:
+        """The tick that robots were given last; the world stands until the next one is asked for."""
+        tick = 0
+        while self.line.recv(1):
+            tick += 1  # tick 0 is recorded when tick 1 has begun
+            yield tick
+            self.line.send(b".")
+
+    def interrupt(self) -> int:
+        self.process.send_signal(signal.SIGINT)
+        self.line.shutdown(socket.SHUT_WR)
+        return self.process.wait(PATIENCE_S)
 
 
 @pytest.fixture
-def run(tmp_path: Path) -> Iterator[subprocess.Popen[bytes]]:
-    """`swarm run`, as a user starts it."""
+def run(tmp_path: Path) -> Iterator[SteppedRun]:
     (tmp_path / "gate.yaml").write_text(WORLD)
-    given = (
-        str(tmp_path / "gate.yaml"),
-        "--physics",
-        "kinematic",
-        "--transport",
-        "dds",
-        "--out",
-        str(tmp_path / "run"),
-    )
-    with local_domain(), (tmp_path / "log").open("wb") as log:
-        command = [sys.executable, "-m", "swarm_consensus.cli", "run", *given]
-        process = subprocess.Popen(command, stdout=log, stderr=log)
+    given = ("run", "gate.yaml", "--physics", "kinematic", "--transport", "dds", "--out", "run")
+    ours, theirs = socket.socketpair()
+    ours.settimeout(PATIENCE_S)
+    with local_domain(), ours, (tmp_path / "log").open("wb") as log:
+        with theirs:
+            command = [sys.executable, str(DRIVER), "0", "step", *given]
+            process = subprocess.Popen(command, cwd=tmp_path, stdin=theirs, stdout=log, stderr=log)
         try:
-            yield process
+            yield SteppedRun(process, ours)
         finally:
             process.kill()
-            process.wait(END_S)
+            process.wait(PATIENCE_S)
 
 
 @pytest.mark.slow
-def test_no_two_programs_have_the_lock_whoever_dies_or_is_cut_off(run: subprocess.Popen[bytes], tmp_path: Path) -> None:
+def test_no_two_programs_have_the_lock_whoever_dies_or_is_cut_off(run: SteppedRun, tmp_path: Path) -> None:
     turns: list[Turn] = []
-    end = time.monotonic() + PATIENCE_S
     with session():
-        loop, node = EventLoop(), Node("programs", start_parameter_services=False, enable_rosout=False)
-        loop.add(node)
+        node = Node("programs", start_parameter_services=False, enable_rosout=False)
         mortal = Program(node, "c_3", turns, keeps=True)
         guests: list[Program] = []
-
-        def follow() -> None:
+        for tick in run.ticks():
+            for program in [mortal, *guests] if tick < DIES_S * RATE else guests:
+                program.ask(tick)
             if not guests and mortal.holds:
                 guests.append(Program(node, "b_2", turns, keeps=True))
             elif len(guests) == 1 and guests[0].holds:
                 guests.extend(Program(node, robot, turns) for robot in ("a_2", "b_3", "c_4"))
-            anew = {turn.robot for turn in turns if turn.token > ANEW}
-            if anew == {"a_2", "b_2", "b_3", "c_4"} or time.monotonic() > end or run.poll() is not None:
-                loop.end()
-
-        node.create_timer(OFTEN_S, follow)
-        loop.run()
-        loop.close()
+            if {turn.robot for turn in turns if turn.token > ANEW} == {"a_2", "b_2", "b_3", "c_4"}:
+                break
         node.destroy_node()
-    run.send_signal(signal.SIGINT)
+    status = run.interrupt()
     said = (tmp_path / "log").read_text()
-    assert run.wait(END_S) == INTERRUPTED, said
+    assert status == INTERRUPTED, said
 
     assert [turn.robot for turn in turns[:3]] == ["c_3", "b_2", "a_2"], said
     assert {turn.robot for turn in turns if turn.token > ANEW} == {"a_2", "b_2", "b_3", "c_4"}, turns
