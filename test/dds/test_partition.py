@@ -47,6 +47,7 @@ UDP_ONLY = {  # shared memory would go round the cut
     "ROS_DOMAIN_ID": "7",
 }
 BENCH = {"PYTHONPATH": str(HERE.parents[1] / "bench")}  # the counters and the judge of histories are there
+OPERATIONS, JOBS = 50, 3  # fewer would show too little
 UP_S, SOON_S, END_S = 60.0, 30.0, 10.0  # longest waits: for processes to be up, for something to happen, for their end
 
 
@@ -77,6 +78,10 @@ class Swarm:
     def answers(self, *names: str, since: int = 0, until: int = 2**63) -> int:
         """How many operations of some were answered in a time."""
         return sum(since <= line["ns"] < until for name in names for line in self.lines(name, "answer"))
+
+    def effects(self) -> list[tuple[int, int]]:
+        """Number and token of each job that took effect."""
+        return [(line["number"], line["token"]) for line in self.lines(EXECUTOR, "attempt") if line["verdict"] == "go"]
 
     def leader(self, *among: str) -> str:
         """Whom some robots, all of them, take for the leader of one term; '' if they differ."""
@@ -183,19 +188,21 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     assert all(line["term"] >= stood["term"] for line in swarm.lines(third, "stands") if line["ns"] > again)
     back = time.monotonic_ns()
     swarm.wait("all go on with it", lambda: all(swarm.answers(name, since=back) for name in ROBOTS))
+    # how much was done on the way depends on how soon leaders were elected
+    swarm.wait("enough operations to judge", lambda: swarm.answers(*ROBOTS) > OPERATIONS)
+    swarm.wait("enough jobs to judge", lambda: len(swarm.effects()) >= JOBS)
     assert not [name for name, process in swarm.processes.items() if "/dev/shm/fastrtps" in maps(process.pid)]
     swarm.end()
 
     history = swarm.history()
-    assert len(history) > 50
+    assert len(history) > OPERATIONS
     assert faulty_keys(history) == []
-    answered = [operation for operation in history if operation.answer is not None]
-    lost = answered[len(answered) // 2]  # had this one been lost after it was acknowledged, the answers would show it
+    # had the first one been lost after it was acknowledged, the answers would show it
+    lost = min(history, key=lambda operation: operation.returned)
     assert faulty_keys([operation for operation in history if operation is not lost]) == [lost.key]
-    attempts_seen = swarm.lines(EXECUTOR, "attempt")
-    effects = [(line["number"], line["token"]) for line in attempts_seen if line["verdict"] == "go"]
+    effects = swarm.effects()
     numbers, tokens = [number for number, _ in effects], [token for _, token in effects]
-    assert len(effects) >= 3
+    assert len(effects) >= JOBS
     assert numbers == list(range(numbers[0], numbers[-1] + 1, 2))  # each once, in order, none left out
     assert tokens == sorted(set(tokens))
     assert_one_log(swarm.folder)
