@@ -70,7 +70,7 @@ class Lockstep:
         self._clock = SimClock(node, self._rate)
         self._waiting: set[int] = set()  # robots whose answer to the present tick is not complete
         self._reports = False  # whether all robots tell their status at the present tick
-        self._sent = 0.0  # s, steady time at which the present tick began
+        self._sent = 0.0  # s, steady time since which answers to the present tick are waited for
         node.create_timer(_WATCH_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def start(self) -> None:
@@ -106,13 +106,13 @@ class Lockstep:
             fleet.switch(simulation.events)
             self._clock.publish(simulation.tick)
             self._reports = next_report(simulation.tick - 1, self._rate) == simulation.tick
-            self._sent = self._steady()
             self._waiting = set(fleet.ports)
             for robot, port in fleet.ports.items():
                 stimulus = stimuli[robot]
                 assert stimulus is not None, "a robot without power has no port"
                 port.send(stimulus)
             self._backlog.tell()
+            self._sent = self._steady()  # no answer is read while observers are at work
             if self._waiting:
                 return
             self._finish()

@@ -176,6 +176,15 @@ def test_of_a_flood_of_frames_one_is_sent_and_none_answers_the_next_tick(stage: 
     assert stage.tick == 2
 
 
+def test_the_time_that_observers_take_is_not_held_against_robots(stage: Stage) -> None:
+    stage.watch.record = lambda _: stage.steady.pass_s(PATIENCE_S + 1.0)
+    stage.answer("a", "b", "c")
+    stage.look()  # before the answers are read that came meanwhile
+    assert stage.crew.stopped == []
+    stage.answer("a", "b", "c")
+    assert stage.tick == 2
+
+
 def test_a_robot_that_never_answers_is_given_up_after_the_bound_and_not_before(stage: Stage) -> None:
     stage.answer("a", "b", "c")
     stage.answer("a", "c")
