@@ -115,17 +115,20 @@ def main() -> None:
         scenes: dict[str, tuple[str, int, Callable[[Path], float]]] = {
             "one robot's tick": ("us", 8, one_tick),
             "12 robots, kinematic, a second": ("ms", 4, loop(twelve, *memory, "kinematic")),
-            "100 robots, kinematic, a second": ("ms", 8, loop(str(crowd), *memory, "kinematic", short=1.0, long=5.0)),
+            "100 robots, kinematic, a second": ("ms", 8, loop(str(crowd), *memory, "kinematic")),
+            "100 robots, while they set out": ("ms", 8, loop(str(crowd), *memory, "kinematic", short=1.0, long=5.0)),
             "12 robots, PyBullet, a second": ("ms", 3, loop(twelve, *memory, "pybullet")),
             "make demo": ("s", 2, demo(twelve)),
         }
-        table = Table("what", chosen.commit, "now", "times faster", "target", title="Processor time, medians")
+        table = Table("what", chosen.commit, "now", "times faster", "range", "target", title="Processor time, medians")
         for name, (unit, target, measured) in scenes.items():
             if chosen.only not in name:
                 continue
             pairs = [(measured(old), measured(ROOT)) for _ in range(chosen.times)]
             before, now = (statistics.median(times) for times in zip(*pairs, strict=True))
-            table.add_row(name, f"{before:.0f} {unit}", f"{now:.0f} {unit}", f"{before / now:.2f}", str(target))
+            ratios = [was / takes for was, takes in pairs]
+            faster = f"{before / now:.1f}", f"{min(ratios):.1f} to {max(ratios):.1f}"
+            table.add_row(name, f"{before:.0f} {unit}", f"{now:.0f} {unit}", *faster, str(target))
     Console().print(table)
 
 
