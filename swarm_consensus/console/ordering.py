@@ -7,9 +7,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from swarm_consensus.agreement.roles import ALWAYS, Body, Order, Ruling, concerns
+from swarm_consensus.agreement.commands import ABOUT, RESTRAINTS
+from swarm_consensus.agreement.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
 from swarm_consensus.robot.state import Status
 from swarm_consensus.systems.operators.order_words import Fence, Goto, words_of
+from swarm_consensus.systems.operators.order_words import order as make_order
 
 KEPT = 20  # orders that are shown
 WAITING = 8  # that wait for those before them; more are refused
@@ -33,10 +35,23 @@ class GivenOrder:
     obeyed: set[int] = field(default_factory=set)  # robots that carried it out, ever
 
 
+@dataclass(slots=True)
+class _Request:
+    """What the station signs and sends; merged halts share one request and its ruling."""
+
+    body: Body
+    orders: list[GivenOrder]
+
+
 class OrderBook:
     """Hands orders to a station that sends one at a time, and notes what robots say of them.
 
-    A halt waits for nothing: what was to be sent before it is given up.
+    A halt is sent at once, ahead of all unanswered orders, and never cancels a stop of other robots:
+
+    - Unanswered halts are merged into it, so that one request halts all of their robots.
+    - An unanswered ``land`` follows it, for the robots that the new halt does not address.
+    - An unanswered ``disarm`` or ``fence`` follows it unchanged.
+    - Every other unanswered order is given up.
 
     Parameters
     ----------
@@ -49,8 +64,8 @@ class OrderBook:
     def __init__(self, operator: str, count: int) -> None:
         self._operator, self._count = operator, count
         self._given: deque[GivenOrder] = deque(maxlen=KEPT)
-        self._waiting: deque[GivenOrder] = deque()
-        self._sent: GivenOrder | None = None
+        self._waiting: deque[_Request] = deque()
+        self._sent: _Request | None = None
         self._next = 1
 
     def forget(self) -> None:
@@ -66,12 +81,38 @@ class OrderBook:
             return f"{WAITING} orders wait for an answer already"
         order = GivenOrder(self._next, words, body, now)
         self._next += 1
-        if halts:
-            self._waiting.clear()
-            self._sent = None
-        self._waiting.append(order)
         self._given.append(order)
+        if halts:
+            assert isinstance(body, Order)
+            self._preempt(order, body)
+        else:
+            self._waiting.append(_Request(body, [order]))
         return ""
+
+    def _preempt(self, given: GivenOrder, halt: Order) -> None:
+        """Put a halt first in the queue, and keep the unanswered stops that it does not supersede."""
+        unanswered = [*filter(None, [self._sent]), *self._waiting]
+        first, merged = _Request(halt, [given]), halt
+        self._sent, self._waiting = None, deque([first])
+        for request in unanswered:
+            body = request.body
+            if not isinstance(body, Order) or body.action not in RESTRAINTS:
+                continue
+            if body.action == ALWAYS:
+                first.body = merged = self._for(ALWAYS, addressed(merged) | addressed(body))
+                first.orders = [*request.orders, *first.orders][-KEPT:]
+                continue
+            if ABOUT[body.action] == ABOUT[ALWAYS]:  # sent after the halt, it would lift the halt of the same robots
+                remaining = addressed(body) & ~addressed(halt) & ((1 << self._count) - 1)
+                if not remaining:
+                    continue
+                request.body = request.orders[0].body = self._for(body.action, remaining)
+            self._waiting.append(request)
+
+    def _for(self, action: str, robots: int) -> Order:
+        """Return an order without arguments for the robots of a bitmap."""
+        chosen = None if robots == ALL else [robot for robot in range(self._count) if robots >> robot & 1]
+        return make_order(action, robots=chosen)
 
     def due(self) -> Body | None:
         """Return what is to be sent now; None while the one before has no answer of the log, or there is nothing."""
@@ -83,7 +124,8 @@ class OrderBook:
     def answer(self, ruling: Ruling) -> None:
         """Take what a robot said of the order that was sent last."""
         if self._sent is not None:
-            self._sent.ruling = ruling
+            for order in self._sent.orders:
+                order.ruling = ruling
             if ruling.index:
                 self._sent = None
 
@@ -130,8 +172,8 @@ class OrderBook:
         ruling = order.ruling
         if ruling is not None and ruling.index:
             return "allowed" if ruling.allowed else "denied"
-        if order in self._waiting:
+        if any(order in request.orders for request in self._waiting):
             return "waits"
-        if order is not self._sent:
+        if self._sent is None or order not in self._sent.orders:
             return "given up"
         return "sent" if ruling is None else "held up"

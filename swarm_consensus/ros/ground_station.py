@@ -126,9 +126,10 @@ class GroundStation(Node):
             answer = read_answer(note)
             if answer is None or (answer[0].author, answer[0].number) != (self._side.key.public.raw, self._number):
                 continue
-            # not above what was signed since, at another station: that is newer, and may be a halt; a halt always
-            halts = isinstance(self._body, Order) and self._body.action == ALWAYS
-            ahead = (self._number if halts else max(self._number, _now())) < answer[0].newest < _now() + AHEAD
+            # A request is not signed again above one that another station signed since: that is newer and may be a
+            # halt. The exceptions are the stops that cannot lift a halt; otherwise any later order would cancel them.
+            stops = isinstance(self._body, Order) and self._body.action in (ALWAYS, "disarm")
+            ahead = (self._number if stops else max(self._number, _now())) < answer[0].newest < _now() + AHEAD
             if self._sending and not answer[1].index and ahead and frame.sender not in self._heeded:
                 self._heeded.add(frame.sender)
                 self.ask(self._body, answer[0].newest)

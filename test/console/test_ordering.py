@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-import numpy as np
+from itertools import product
 
-from swarm_consensus.agreement.roles import Ruling
+import numpy as np
+import pytest
+
+from swarm_consensus.agreement.roles import Body, Order, Ruling, concerns
 from swarm_consensus.console.ordering import WAITING, OrderBook
 from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
-from swarm_consensus.systems.operators.order_words import Goto, order
+from swarm_consensus.systems.operators.order_words import Fence, Goto, order
 
 NAMES = "abc"
 
@@ -51,3 +54,63 @@ def test_who_does_not_let_orders_be_answered_can_always_halt() -> None:
     found = [book.give("land", order("land"), 0.0) for _ in range(WAITING + 1)]
     assert found == [""] * WAITING + [f"{WAITING} orders wait for an answer already"]
     assert not book.give("halt", order("halt"), 0.0)
+
+
+def drain(book: OrderBook) -> list[Body]:
+    """Allow each request in turn, and return them in the order in which they were sent."""
+    sent: list[Body] = []
+    while (body := book.due()) is not None:
+        sent.append(body)
+        book.answer(Ruling(len(sent), "alice", "", True, ""))
+    return sent
+
+
+@pytest.mark.parametrize("on_the_air", [True, False])
+def test_halt_for_one_robot_does_not_cancel_an_unanswered_halt_all(on_the_air: bool) -> None:
+    book = OrderBook("alice", 3)
+    book.give("halt", order("halt"), 0.0)
+    if on_the_air:
+        book.due()
+    book.give("halt for a", order("halt", robots=[0]), 1.0)
+    assert drain(book) == [order("halt")]
+    lines = book.lines(NAMES, {}, 2.0)
+    assert [(line["state"], line["silent"]) for line in lines] == [("allowed", ["a"]), ("allowed", ["a", "b", "c"])]
+
+
+def test_halts_for_different_robots_are_sent_together_without_an_answer() -> None:
+    book = OrderBook("alice", 3)
+    book.give("halt for a", order("halt", robots=[0]), 0.0)
+    book.due()
+    book.give("halt for c", order("halt", robots=[2]), 1.0)
+    assert book.due() == order("halt", robots=[0, 2])
+    assert [line["state"] for line in book.lines(NAMES, {}, 2.0)] == ["sent", "sent"]
+
+
+def test_answered_halt_is_not_repeated() -> None:
+    book = OrderBook("alice", 3)
+    for body in (order("halt"), order("resume"), order("halt", robots=[0])):
+        book.give(body.action, body, 0.0)
+        assert drain(book) == [body]
+
+
+def test_land_disarm_and_fence_follow_a_halt_and_other_orders_are_given_up() -> None:
+    book, fence = OrderBook("alice", 3), order("fence", Fence([(0.0, 0.0), (5.0, 0.0), (0.0, 5.0)]))
+    for body in (order("land"), order("resume"), order("disarm"), order("arm"), fence):
+        book.give(body.action, body, 0.0)
+    book.due()
+    book.give("halt for b", order("halt", robots=[1]), 1.0)
+    assert drain(book) == [order("halt", robots=[1]), order("land", robots=[0, 2]), order("disarm"), fence]
+
+
+def test_any_three_stops_leave_each_robot_as_if_they_were_sent_in_order() -> None:
+    def outcome(bodies: list[Body]) -> dict[tuple[int, bool], str]:
+        """Return the newest action for each robot, apart for arming and for motion, as the log keeps them."""
+        orders = [body for body in bodies if isinstance(body, Order)]
+        return {(i, each.action == "disarm"): each.action for each in orders for i in range(3) if concerns(each, i)}
+
+    stops = [order(action, robots=to) for action in ("halt", "land", "disarm") for to in (None, [0], [1, 2])]
+    for given in product(stops, repeat=3):
+        book = OrderBook("alice", 3)
+        for body in given:
+            book.give(body.action, body, 0.0)
+        assert outcome(drain(book)) == outcome(list(given)), given

@@ -45,6 +45,8 @@ def number_of(station: GroundStation) -> int:
         (-5, "halt", False),
         (5, "resume", False),  # ms: signed since at another station, and maybe a halt
         (5, "halt", True),
+        (5, "disarm", True),  # a later order, such as a halt for one robot, must not cancel it
+        (5, "land", False),  # it would lift a later halt
         (2 * AHEAD, "halt", False),
     ],
 )
