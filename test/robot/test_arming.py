@@ -114,3 +114,7 @@ def test_a_robot_that_was_never_armed_stands(
     assert not response.command.linear.any()
     if kind == "multirotor":
         assert place[2] == pytest.approx(lowest, abs=0.05)
+
+
+def test_motors_are_off_until_the_first_tick_with_a_position() -> None:
+    assert Arming(DRONE).stage == "disarmed"

@@ -31,7 +31,8 @@ class Arming:
 
     def __init__(self, config: AgentConfig) -> None:
         self._vehicle = config.vehicle
-        self.stage: Stage = "armed"
+        self.stage: Stage = "disarmed"  # until a tick has shown that the robot may move
+        self._began = False
         self.reason_to_hold: str | None = None
         self._down = False
 
@@ -49,6 +50,8 @@ class Arming:
         low
             Lowest altitude of the body's centre, m; only for a robot that flies.
         """
+        if not self._began:
+            self._began, self.stage = True, "armed"
         if not disarmed:
             self.reason_to_hold = self._carried_off(reference, odometry)
             if self.reason_to_hold is None:
