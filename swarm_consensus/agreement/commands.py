@@ -46,6 +46,7 @@ ABOUT = {
     "halt": "motion",
     "resume": "motion",
     "land": "motion",
+    "home": "motion",
     "arm": "arming",
     "disarm": "arming",
     "fence": "fence",

@@ -31,6 +31,7 @@ ACTIONS = {
     "halt": "operator",
     "resume": "operator",
     "land": "operator",
+    "home": "operator",
     "arm": "commander",
     "disarm": "commander",
     "fence": "commander",

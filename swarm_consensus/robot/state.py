@@ -9,6 +9,7 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.robot.states import LifeState, Reason, VehicleState
 
 
 @dataclass(slots=True)  # frozen, it would take three times as long to make
@@ -138,6 +139,9 @@ class Status:
     strays: float = 0.0  # m, by which its body was found farther off than its data say: so much more room it keeps
     faulty: bool = False  # its behaviour, or a system of the user's own, failed, as the mode says
     systems: Mapping[str, Mapping[str, float | str]] = field(default_factory=dict)  # what those tell, by name
+    state: LifeState = LifeState.IN_SWARM  # of the life cycle
+    reason: Reason = Reason.NONE  # why it does not follow its mission; `mode` has the text
+    detail: str = ""  # name of the robot or the operator that the reason concerns
 
     @property
     def held_up_by(self) -> str:
@@ -156,6 +160,7 @@ class TickInput:
     charge: float | None = None  # share of its battery's capacity; None: no battery is sensed
     away: str = ""  # why its vehicle does not do what it is told: "takes off", "lands by itself", ...; '': it does
     fault: str = ""  # what is wrong with the odometry that came; '': nothing, or none came
+    vehicle: VehicleState | None = None  # None: there is no driver, or it reports `away` alone
 
 
 class TickOutput(msgspec.Struct, frozen=True):

@@ -10,6 +10,7 @@ from typing import Any
 FOLLOW_GAIN = 2.5  # 1/s, on the distance between vehicle and reference
 LEASH = 0.6  # of the tracking bound: so far a reference may run ahead; the rest is for noise and for what swings out
 CALM = 0.5  # of 1 / lag: with more gain a vehicle with inertia swings about its reference, as ArduCopter did at 1.3
+LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower one reliably
 RESERVE = 1.3  # the command may exceed the speed limit by so much, so that a vehicle that fell behind catches up
 
 
@@ -27,6 +28,7 @@ class VehicleModel:
     lag: float = 0.0  # s, and
     braking: float = math.inf  # m/s^2: told to stop at speed v it comes to rest after lag v + v^2 / (2 braking), m
     silence: float = 0.0  # s, for which it goes on as told last when no further command comes
+    localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on the position error: horizontal, vertical
 
     @property
     def trails(self) -> bool:
@@ -48,6 +50,11 @@ class VehicleModel:
         return self.tracking + self.lookahead
 
     @property
+    def uncertainty(self) -> float:
+        """Greatest distance from the estimated position to the true one, m."""
+        return math.hypot(*self.localisation)
+
+    @property
     def dims(self) -> int:
         """Dimensions it moves in: 2 on the ground, 3 in the air."""
         return 3 if self.kind == "multirotor" else 2
@@ -66,6 +73,19 @@ VEHICLES = {
 def pace(model: VehicleModel, limit: float, rate: int) -> float:
     """Return the greatest speed of a reference, m/s, below a limit: in a tick it runs ahead by a leash at most."""
     return min(limit, LEASH * model.tracking * rate)
+
+
+def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:
+    """Return the altitude up to which the autopilot takes off, m; above it the safety filter controls the climb.
+
+    Parameters
+    ----------
+    model
+        The vehicle.
+    floor, start
+        Lower end of the altitude band, and altitude of the robot's start in the world file, m.
+    """
+    return min(start, max(floor + model.reach + model.localisation[1], model.height + LIFT))
 
 
 def __getattr__(name: str) -> Any:

@@ -32,6 +32,7 @@ from swarm_consensus.robot.state import (
     Value,
     VelocityCommand,
 )
+from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
 from swarm_consensus.ros.ticks import tick_at, tick_nanoseconds, write_stamp
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, read_numbers, write_numbers
 
@@ -142,6 +143,23 @@ def charge_from_ros(message: BatteryState) -> float | None:
     return float(message.percentage) if 0.0 <= message.percentage <= 1.0 else None
 
 
+def vehicle_state_to_ros(vehicle: VehicleState) -> dict[str, str]:
+    """Return the typed values of a driver's diagnostic_msgs/DiagnosticStatus."""
+    bounds = f"{float(vehicle.horizontal)!r} {float(vehicle.vertical)!r}"
+    return {"state": vehicle.state.value, "fix": vehicle.fix.value, "localisation_m": bounds}
+
+
+def vehicle_state_from_ros(message: DiagnosticStatus) -> VehicleState | None:
+    """Read what `vehicle_state_to_ros` wrote; None if the driver reports no valid state."""
+    values = {pair.key: pair.value for pair in message.values}
+    try:
+        horizontal, vertical = map(float, values.get("localisation_m", "0 0").split())
+        vehicle = VehicleState(LifeState(values["state"]), Fix(values.get("fix", Fix.GOOD)), horizontal, vertical)
+    except (KeyError, ValueError):
+        return None
+    return vehicle if 0.0 <= horizontal <= FARTHEST and 0.0 <= vertical <= FARTHEST else None
+
+
 def status_to_ros(status: Status, tick: int, rate: int, name: str) -> DiagnosticArray:
     """Tell a robot's status as diagnostic_msgs/DiagnosticArray.
 
@@ -159,6 +177,9 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     message = DiagnosticArray()
     write_stamp(message.header.stamp, tick, rate)
     values = {
+        "state": status.state.value,
+        "reason": status.reason.value,
+        "reason_detail": status.detail,
         "reference_m": _numbers(status.reference),
         "desired_m_s": _numbers(status.desired),
         "velocity_m_s": _numbers(status.velocity),
@@ -216,6 +237,9 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
         values = {pair.key: pair.value for pair in entry.values}
         return Status(
             mode=entry.message,
+            state=LifeState(values.get("state", LifeState.IN_SWARM)),  # robots of 0.2.0 report none of the three
+            reason=Reason(values.get("reason", Reason.NONE)),
+            detail=values.get("reason_detail", ""),
             reference=_vector(values["reference_m"]),
             desired=_vector(values["desired_m_s"]),
             velocity=_vector(values["velocity_m_s"]),

@@ -20,8 +20,14 @@ from swarm_consensus.network.bundle import is_bundle, unbundle
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.robot.odometry_checks import DEADMAN_S
 from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.states import VehicleState
 from swarm_consensus.ros.battery import BatteryReader
-from swarm_consensus.ros.conversions import charge_from_ros, odometry_from_ros, readings_from_ros
+from swarm_consensus.ros.conversions import (
+    charge_from_ros,
+    odometry_from_ros,
+    readings_from_ros,
+    vehicle_state_from_ros,
+)
 from swarm_consensus.ros.odometry import OdometryReader
 from swarm_consensus.ros.qos import Qualities
 from swarm_consensus.ros.tf import listen
@@ -194,6 +200,7 @@ class FromClock:
         self._charge: float | None = None
         self._charged = -DEADMAN_S
         self._away = ""  # why the vehicle does not do what it is told, as its driver says it; not every driver does
+        self._vehicle: VehicleState | None = None
         if battery:
             node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
         if readings:
@@ -239,6 +246,7 @@ class FromClock:
     def _on_vehicle(self, message: DiagnosticStatus) -> None:
         obeys = message.level == DiagnosticStatus.OK
         self._away = "" if obeys else message.message or "its driver says that it does not obey"
+        self._vehicle = vehicle_state_from_ros(message)
 
     def _on_frame(self, data: bytes) -> None:
         frame = frame_from_ros(data)
@@ -263,7 +271,7 @@ class FromClock:
         frames = (*self._frames, *self._bundled)
         self._frames.clear()
         self._bundled.clear()
-        self._give(TickInput(tick, odometry, frames, readings, charge, self._away, fault))
+        self._give(TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle))
 
 
 def without_numbers(words: str) -> str:

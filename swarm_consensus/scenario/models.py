@@ -21,6 +21,7 @@ FIELDS = {  # of the world file, and of the model
     "lag_s": "lag",
     "braking_m_s2": "braking",
     "silence_s": "silence",
+    "localisation_m": "localisation",
 }
 
 

@@ -53,7 +53,7 @@ class CommandSpec(Strict, frozen=True):
     at_s: NotNegative
     operator: str
     order: Literal[
-        "goto", "behaviour", "formation", "halt", "resume", "land", "arm", "disarm", "fence", "grant", "revoke"
+        "goto", "behaviour", "formation", "halt", "resume", "land", "home", "arm", "disarm", "fence", "grant", "revoke"
     ]
     heard_by: list[str]  # robots or groups that hear the ground station, and are heard by it
     until_s: Positive | None = None  # when it gives up; None: never

@@ -8,6 +8,7 @@ from swarm_consensus.scenario.basics import NotNegative, Positive, Strict
 
 Kind = Literal["multirotor", "rover"]
 FASTEST = 50.0  # m/s
+ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
 
 
 class Vehicle(Strict, frozen=True):
@@ -24,6 +25,7 @@ class Vehicle(Strict, frozen=True):
     lookahead_m: Positive | None = None  # of a rover: from its centre to the point that it steers
     yaw_rate_rad_s: Positive | None = None  # greatest
     height_m: NotNegative | None = None  # of its centre, at rest on the ground
+    localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
 
 
 class Origin(Strict, frozen=True):

@@ -99,3 +99,6 @@ class Control(Strict, frozen=True):
     margin_m: NotNegative = 0.1  # kept between a held link and the radio's range, beside tracking error
     redundancy: Literal[0, 1, 2] = 1  # 2: the network stays whole when any one robot dies; 0: it may fall apart
     gain_1_s: Positive = 3.0  # how fast a robot may use up the slack of a constraint, 1/s
+    battery_reserve: Share = 0.2  # charge that a drone is to have left when it has returned and landed
+    land_after_s: Positive = 60.0  # a drone that is cut off from the majority for so long lands where it is
+    drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind

@@ -22,7 +22,7 @@ from swarm_consensus.systems.operators.device import StationReply
 from swarm_consensus.systems.operators.restraints import RestraintJudge
 from swarm_consensus.systems.shared_log.layout import layout_of
 
-_STOPS = {"halt", "land", "disarm"}  # orders after which a robot is to stand
+_STOPS = {"halt", "land", "home", "disarm"}  # orders after which a robot is to stand
 
 
 class OrdersJudge(Judge):

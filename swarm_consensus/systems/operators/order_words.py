@@ -27,7 +27,7 @@ NOWHERE = np.zeros((0, 2))
 WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # behaviours that head for a goal
 LED = {"follow": "leader", "explore": "base"}  # behaviours about one robot, and as what the task has it
 MOST_CORNERS = 16  # of a fence
-TO_SOME = ("goto", "halt", "resume", "land", "arm", "disarm")  # orders that can be for some robots only
+TO_SOME = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # orders that can be for some robots only
 LEAST_BAND = 2.0 * VEHICLES["multirotor"].reach + 0.1  # m, height of a band in which a multirotor has altitudes left
 Metres = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]
 Place = Annotated[list[Metres], Meta(min_length=2, max_length=3)]

@@ -28,7 +28,6 @@ from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.places import goals_and_sites
 
 Seal = Literal["identity", "group", "none", "simulated"]
-ORDERS = ("goto", "behaviour", "formation", "halt", "resume", "land", "arm", "disarm", "fence", "grant", "revoke")
 USAGE = {
     "goto": "X Y [Z], m",
     "behaviour": "NAME [ROBOT]",
@@ -36,12 +35,14 @@ USAGE = {
     "halt": "",
     "resume": "",
     "land": "",
+    "home": "",
     "arm": "",
     "disarm": "",
     "fence": "X,Y of each corner, m, and then maybe LOW..HIGH, altitudes in m",
     "grant": f"WHO {'|'.join(ROLES)}",
     "revoke": "WHO",
 }
+ORDERS = tuple(USAGE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,7 +203,7 @@ def body_from(  # noqa: PLR0911 - one case for each order
             return Grant(known.key.raw, who, role, known.expires)
         case "revoke", [who]:
             return Revoke(identity(who).key.raw)
-        case (("halt" | "resume" | "land" | "arm" | "disarm"), []):
+        case (("halt" | "resume" | "land" | "home" | "arm" | "disarm"), []):
             return order(action, robots=robots)
     usage = USAGE[action]
     raise InputError([f"'{action}' takes {usage}" if usage else f"'{action}' takes no words, and got '{given[0]}'"])
