@@ -8,13 +8,16 @@ it was.
 
 from __future__ import annotations
 
+import math
+import reprlib
 from collections.abc import Callable
 from hashlib import blake2b
 from typing import Any
 
+import msgspec
 import numpy as np
-from msgspec.structs import replace
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviour import MAKERS, Briefing, Law, Maker, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours import SHIPPED, shipped
@@ -22,6 +25,8 @@ from swarm_consensus.plugins import PluginError, load, missing, offered, where
 
 GROUP = "swarm_consensus.behaviours"
 SHORT = 12  # letters of a name by which laws talk; a frame has room for few
+MOST_LEFT = 1e15  # m: `PreferredVelocity.left` is sent in decimetres, as a 64-bit integer
+_NOTE_DECODER = msgspec.msgpack.Decoder(msgspec.Raw)
 
 
 def maker_of(name: str) -> Maker:
@@ -55,9 +60,10 @@ def made(name: str, briefing: Briefing) -> Law:
     """
     maker = maker_of(name)
     try:
-        return maker(briefing)
+        law = maker(briefing)
     except Exception as error:
         raise PluginError(f"behaviour {name} can't be made: {where(error)}") from error
+    return law if name in SHIPPED or getattr(law, "meanwhile", None) is None else _GuardedLaw(law)
 
 
 def asked(
@@ -78,29 +84,105 @@ def asked(
 
 
 def checked(wish: Any, situation: Situation, who: str) -> PreferredVelocity:
-    """Return a wish with which the filter can go on.
+    """Convert every field of a user's `PreferredVelocity` to exactly its declared type.
+
+    Compiled modules raise TypeError for values that only resemble that type, such as a ``numpy.bool``.
 
     Raises
     ------
     PluginError
-        If it is none.
+        If `wish` is not a `PreferredVelocity`, or a field cannot be converted.
     """
     if not isinstance(wish, PreferredVelocity):
         raise PluginError(f"{who} returned a {type(wish).__name__}, must be a Wish")
-    velocity = wish.velocity
-    if not isinstance(velocity, np.ndarray):
-        velocity = np.array(velocity, dtype=float)
-        wish = replace(wish, velocity=velocity)
-    if velocity.shape != situation.position.shape:
-        many = len(situation.position)
-        raise PluginError(f"{who} returned a velocity of shape {velocity.shape}, must be ({many},)")
+    return PreferredVelocity(
+        velocity=_velocity(wish.velocity, len(situation.position), who),
+        arrived=_flag(wish.arrived, "arrived", who),
+        pushing=_flag(wish.pushing, "pushing", who),
+        left=_left(wish.left, who),
+        guided=_flag(wish.guided, "guided", who),
+        note=_note(wish.note, who),
+        keeps_course=_flag(wish.keeps_course, "keeps_course", who),
+    )
+
+
+def _invalid(who: str, field: str, value: Any, expected: str) -> PluginError:
+    shown = " ".join(reprlib.repr(value).split())  # short and on one line, since it becomes the robot's status
+    return PluginError(f"{who} returned {field}={shown}, must be {expected}")
+
+
+def _velocity(value: Any, dims: int, who: str) -> Array:
+    try:
+        velocity = None if np.iscomplexobj(value) else np.asarray(value, dtype=float)
+    except Exception:
+        velocity = None
+    if velocity is None:
+        raise _invalid(who, "velocity", value, f"{dims} real numbers")
+    if velocity.shape != (dims,):
+        raise PluginError(f"{who} returned a velocity of shape {velocity.shape}, must be ({dims},)")
     total = 0.0
     numbers: list[float] = velocity.tolist()
     for number in numbers:
-        total += number
-    if total - total != 0.0:
+        total += number * number  # the safety filter squares them, so that must not overflow either
+    if not math.isfinite(total):
         raise PluginError(f"{who} returned the velocity {numbers}, must be finite")
-    return wish
+    return velocity
+
+
+def _flag(value: Any, field: str, who: str) -> bool:
+    try:
+        return bool(value)
+    except Exception as error:
+        raise _invalid(who, field, value, "True or False") from error
+
+
+def _left(value: Any, who: str) -> float | None:
+    if value is None:
+        return None
+    try:
+        left = float(value)
+    except Exception:
+        left = math.nan
+    if not abs(left) <= MOST_LEFT:
+        raise _invalid(who, "left", value, f"None or a distance of at most {MOST_LEFT:g} m")
+    return left
+
+
+def _note(value: Any, who: str) -> bytes | None:
+    """Return a note as bytes. It is embedded in the frame as it is, so invalid MessagePack would corrupt the frame."""
+    if value is None:
+        return None
+    try:
+        note = bytes(memoryview(value))
+        if note:
+            _NOTE_DECODER.decode(note)
+    except Exception as error:
+        raise _invalid(who, "note", value, "None or bytes from msgspec.msgpack.encode") from error
+    return note or None
+
+
+class _GuardedLaw:
+    """A user's law whose ``meanwhile`` method is guarded like the law itself."""
+
+    def __init__(self, law: Any) -> None:
+        self._law = law
+
+    def __call__(self, situation: Situation) -> Any:
+        return self._law(situation)
+
+    def meanwhile(self, situation: Situation) -> bytes | None:
+        """Return the note that the law sends while its robot is on an errand.
+
+        Raises
+        ------
+        PluginError
+            If the method fails or does not return a note.
+        """
+        try:
+            note = self._law.meanwhile(situation)
+        except Exception as error:
+            raise PluginError(f"its behaviour failed: {where(error)}") from error
+        return _note(note, "its behaviour")
 
 
 def topic_of(name: str) -> str:

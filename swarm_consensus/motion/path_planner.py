@@ -60,7 +60,7 @@ class ShortestWays:
     """
 
     def __init__(self, walls: shapely.Geometry, fence: Array, clearance: float) -> None:
-        self._open = shapely.is_empty(walls)
+        self._open = bool(shapely.is_empty(walls))  # compiled code rejects a numpy.bool
         self._fence, self._clearance = fence, clearance
         if self._open:
             return
@@ -85,7 +85,7 @@ class ShortestWays:
     @property
     def open(self) -> bool:
         """Tell whether nothing is ever in the way: all straight ways are free."""
-        return bool(self._open)
+        return self._open
 
     @property
     def free(self) -> shapely.Geometry:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from importlib.metadata import EntryPoint
 from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
 
+import msgspec
 import numpy as np
 import pytest
 
@@ -12,7 +15,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.motion import laws
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED
-from swarm_consensus.motion.laws import asked, maker_of, topic_of
+from swarm_consensus.motion.laws import asked, checked, made, maker_of, topic_of
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.checks import check
@@ -151,3 +154,67 @@ def test_a_law_may_return_a_plain_list() -> None:
         position = np.zeros(2)
 
     assert asked(lambda _: PreferredVelocity([1, 0], arrived=False), Stub()).velocity.tolist() == [1.0, 0.0]  # type: ignore[arg-type]
+
+
+PLANAR: Any = SimpleNamespace(position=np.zeros(2))
+
+
+def test_every_field_is_converted_to_its_declared_type() -> None:
+    given: dict[str, Any] = {
+        "velocity": np.array([1, 0]),
+        "arrived": np.True_,
+        "pushing": 1,
+        "left": np.float32(2.0),
+        "guided": np.False_,
+        "note": bytearray(msgspec.msgpack.encode([1, 2])),
+        "keeps_course": np.array(True),
+    }
+    assert tuple(given) == PreferredVelocity.__struct_fields__  # a new field needs a conversion, too
+    velocity, *others = msgspec.structs.astuple(checked(PreferredVelocity(**given), PLANAR, "it"))
+    assert (velocity.dtype, velocity.tolist()) == (np.float64, [1.0, 0.0])
+    assert others == [True, True, 2.0, False, b"\x92\x01\x02", True]
+    assert [type(each) for each in others] == [bool, bool, float, bool, bytes, bool]
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("velocity", "north"),
+        ("velocity", [1.0, [2.0]]),
+        ("velocity", np.array([1j, 0.0])),
+        ("velocity", [1e200, 0.0]),
+        ("arrived", np.array([True, False])),
+        ("pushing", np.zeros((2, 2))),
+        ("left", "far"),
+        ("left", float("inf")),
+        ("left", float("nan")),
+        ("note", [1, 2]),
+        ("note", "text"),
+        ("note", 3),
+        ("note", b"not MessagePack"),
+    ],
+)
+def test_field_that_cannot_be_converted_is_named_on_one_line(field: str, value: Any) -> None:
+    given: dict[str, Any] = {"velocity": np.zeros(2), "arrived": False, field: value}
+    with pytest.raises(PluginError, match=rf"^it returned (the )?{field}.*, must be .*$"):
+        checked(PreferredVelocity(**given), PLANAR, "it")
+
+
+def test_meanwhile_of_a_class_is_guarded_like_its_law(monkeypatch: pytest.MonkeyPatch) -> None:
+    notes = [bytearray(b"\x01"), [1, 2]]
+
+    class Talkative:
+        def __call__(self, situation: Situation) -> PreferredVelocity:
+            return PreferredVelocity(np.ones(2), arrived=False)
+
+        def meanwhile(self, situation: Situation) -> Any:
+            return notes.pop(0)
+
+    monkeypatch.setitem(laws.MAKERS, "talkative", lambda _: Talkative())
+    guarded: Any = made("talkative", None)  # type: ignore[arg-type]
+    assert asked(guarded, PLANAR).velocity.tolist() == [1.0, 1.0]
+    assert type(guarded.meanwhile(PLANAR)) is bytes
+    with pytest.raises(PluginError, match=r"returned note=\[1, 2\]"):
+        guarded.meanwhile(PLANAR)
+    with pytest.raises(PluginError, match="IndexError"):
+        guarded.meanwhile(PLANAR)
