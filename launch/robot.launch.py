@@ -4,17 +4,19 @@ With ``driver:=mavlink connection:=...`` the node that flies an ArduPilot or PX4
 ``driver:=crazyflie connection:=...`` that of a Crazyflie. With ``base:=...`` it finds the topics of a known base.
 
 ``ros2 launch`` ends with exit status 1 if a node did not start, or ended by itself. What was launched beside it, such
-as the vehicle's driver, goes on meanwhile.
+as the vehicle's driver, goes on meanwhile. The deadman and the robot's node end together, so that systemd can restart
+both.
 """
 
+import signal
 from pathlib import Path
 
 import numpy as np
 from launch import LaunchContext, LaunchDescription, LaunchDescriptionEntity
-from launch.actions import DeclareLaunchArgument, OpaqueFunction, RegisterEventHandler
-from launch.event_handlers import OnShutdown
-from launch.events import Shutdown
-from launch.events.process import ProcessExited
+from launch.actions import DeclareLaunchArgument, EmitEvent, OpaqueFunction, RegisterEventHandler, TimerAction
+from launch.event_handlers import OnProcessExit, OnShutdown
+from launch.events import Shutdown, matches_action
+from launch.events.process import ProcessExited, SignalProcess
 from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
@@ -39,6 +41,7 @@ BASES = {  # where their topics are, in the robot's namespace; config/ has a fil
     "turtlebot4": {"battery": "battery_state", "tf": "tf"},
 }
 DRIVES_ON = {"turtlebot3"}  # bases that go on for good as told last: a node stops them when the robot's is silent
+DEADMAN_GRACE_S = 1.0  # by which the deadman outlives the robot's node: its timeout of 0.4 s, and time to send the stop
 
 
 def generate_launch_description() -> LaunchDescription:
@@ -133,8 +136,10 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         )
 
     nodes = [node("robot_node", [*map(str, files), own])]
+    handlers = [RegisterEventHandler(OnShutdown(on_shutdown=tell))]
     if base in DRIVES_ON:
         nodes.append(node("deadman", []))
+        handlers += _end_together(*nodes)
     driver = argument("driver")
     if driver:
         executable, example = DRIVERS[driver]
@@ -151,7 +156,24 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
         raise InputError([f"{foreign[0]} is for driver:=mavlink alone"])
-    return [RegisterEventHandler(OnShutdown(on_shutdown=tell)), *nodes]
+    return [*handlers, *nodes]
+
+
+def _end_together(robot: Node, deadman: Node) -> list[RegisterEventHandler]:
+    """End each of the two nodes when the other has ended, and leave all other processes of the launch running.
+
+    The deadman first gets the time to stop the base. The robot must not drive without the deadman, its only stop.
+    """
+
+    def after(ended: Node, other: Node, delay: float) -> RegisterEventHandler:
+        def end_other(_: ProcessExited, context: LaunchContext) -> list[TimerAction]:
+            terminate = SignalProcess(signal_number=signal.SIGTERM, process_matcher=matches_action(other))
+            over = context.is_shutdown or other.return_code is not None
+            return [] if over else [TimerAction(period=delay, actions=[EmitEvent(event=terminate)])]
+
+        return RegisterEventHandler(OnProcessExit(target_action=ended, on_exit=end_other))
+
+    return [after(robot, deadman, DEADMAN_GRACE_S), after(deadman, robot, 0.0)]
 
 
 def _remappings(given: dict[str, str], base: dict[str, str]) -> list[tuple[str, str]]:

@@ -167,6 +167,36 @@ def test_a_robots_node_that_fails_does_not_end_the_driver_beside_it_and_gives_th
     assert ended.returncode == 1
 
 
+# Stands in for both nodes. They meet at a named pipe; then one fails, and the other waits for SIGTERM.
+NODE = """#!{python}
+import signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+fails = sys.argv[0].endswith("{fails}")
+open("{pipe}", "w" if fails else "r").close()
+if fails:
+    sys.exit(3)
+print("terminated" if signal.sigtimedwait([signal.SIGTERM], 30) else "left behind")
+"""
+
+
+@pytest.mark.parametrize("fails", ["robot_node", "deadman"])
+def test_launch_with_a_deadman_ends_with_status_1_when_either_node_fails(tmp_path: Path, fails: str) -> None:
+    os.mkfifo(tmp_path / "pipe")
+    for name in ("share/ament_index/resource_index/packages", "lib/swarm_consensus"):
+        (tmp_path / name).mkdir(parents=True)
+    (tmp_path / "share/ament_index/resource_index/packages/swarm_consensus").touch()
+    for name in ("robot_node", "deadman"):
+        executable = tmp_path / "lib/swarm_consensus" / name
+        executable.write_text(NODE.format(python=sys.executable, fails=fails, pipe=tmp_path / "pipe"))
+        executable.chmod(0o700)
+    environment = os.environ | LOCAL | {"ROS_LOG_DIR": str(tmp_path / "log"), "AMENT_PREFIX_PATH": str(tmp_path)}
+    command = [sys.executable, "-c", DRIVER, str(ROBOT), f"scenario:={SWAP}", "robot:=rover_west", "base:=turtlebot3"]
+    ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+    assert "] terminated" in ended.stdout
+    assert f"{fails} of rover_west ended with exit status 3" in ended.stdout + ended.stderr
+    assert ended.returncode == 1
+
+
 def launched(folder: Path, *arguments: str) -> subprocess.Popen[str]:
     """The world `alone`, launched for real into ``folder/run``."""
     return subprocess.Popen(
