@@ -14,6 +14,7 @@ from rclpy.node import Node
 from rclpy.qos import QoSProfile
 
 from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.ros import deadman
 from swarm_consensus.ros.conversions import command_to_ros
 from swarm_consensus.ros.odometry import WORLDS
 from swarm_consensus.ros.ticks import tick_nanoseconds
@@ -22,6 +23,11 @@ from swarm_consensus.ros.wire import pack_stamp, pack_texts
 TOPIC = "cmd_vel"
 TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped
 _NAMES = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}
+
+
+def driver_types(node: Node, topic: str) -> list[str]:
+    """Return the message type of each subscriber of a command topic, except a deadman, which drives nothing."""
+    return [each.topic_type for each in node.get_subscriptions_info_by_topic(topic) if each.node_name != deadman.NAME]
 
 
 class CommandPublisher:
@@ -76,7 +82,7 @@ class CommandPublisher:
     def look(self) -> str:
         """Take the type of whoever listens; return what a person should know if nobody hears this, or ''."""
         node = self._node
-        heard = [each.topic_type for each in node.get_subscriptions_info_by_topic(self.topic)]
+        heard = driver_types(node, self.topic)
         own = TYPES[self._stamped].__name__
         if any(_NAMES.get(kind) == self._stamped for kind in heard):
             return ""

@@ -27,6 +27,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.run.processes import die_with_parent
 
+NAME = "deadman"  # of the node: by it the robot's node tells it from a base, and from a competing controller
 LOOK_S = 0.05
 TIMEOUT_S = 0.4
 TYPES = {
@@ -53,7 +54,7 @@ class DeadmanNode(Node):
     def __init__(
         self, timeout: float, stamped: bool = True, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
-        super().__init__("deadman", start_parameter_services=False, **node)
+        super().__init__(NAME, start_parameter_services=False, **node)
         self._timeout, self._stamped, self._steady = timeout, stamped, steady
         self._moves = -math.inf  # when it was told last to move; -inf: it was told to stand, by us or by its robot
         kind = TwistStamped if stamped else Twist
@@ -78,7 +79,7 @@ class DeadmanNode(Node):
 def run(arguments: list[str]) -> None:
     """Watch until a signal ends it."""
     with session(arguments):
-        given, namespace = read_parameters(arguments, "deadman", TYPES)
+        given, namespace = read_parameters(arguments, NAME, TYPES)
         timeout = given.get("timeout", TIMEOUT_S)
         if not 0.1 <= timeout <= 10.0:
             raise SwarmError(f"parameter timeout is {timeout:g}, must be from 0.1 to 10 s")

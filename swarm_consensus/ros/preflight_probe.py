@@ -31,7 +31,9 @@ from swarm_consensus.preflight.readiness import Readiness, encode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.robot.following import heading_of
+from swarm_consensus.ros import deadman
 from swarm_consensus.ros.battery import BatteryReader
+from swarm_consensus.ros.commands import driver_types
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import frame_from_ros
@@ -120,8 +122,7 @@ class PreflightProbe:
     def _measured(self) -> Readiness:
         node, agent = self._node, self._agent
         now, own = self._now(), (node.get_name(), node.get_namespace())
-        givers = node.get_publishers_info_by_topic(self._commands)
-        takers = node.get_subscriptions_info_by_topic(self._commands)
+        givers = [each for each in node.get_publishers_info_by_topic(self._commands) if each.node_name != deadman.NAME]
         mine = [each.topic_type for each in givers if (each.node_name, each.node_namespace) == own]
         others = [each for each in givers if (each.node_name, each.node_namespace) != own]
         sensed, heard = agent.sensed, () if agent.neighbours is None else agent.neighbours.heard
@@ -136,7 +137,7 @@ class PreflightProbe:
             place=None if sensed is None else tuple(sensed.position.tolist()),
             heading=0.0 if sensed is None else heading_of(sensed.orientation),
             commands=mine[0] if mine else "",
-            takers=tuple(sorted({each.topic_type for each in takers})),
+            takers=tuple(sorted(set(driver_types(node, self._commands)))),
             rivals=tuple(sorted(f"{each.node_namespace.rstrip('/')}/{each.node_name}" for each in others)),
             charge=self._charge,
             driver=self._driver,

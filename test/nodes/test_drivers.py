@@ -179,7 +179,9 @@ class Base(FakeNode):
         return f"/r0/{name}"
 
     def get_subscriptions_info_by_topic(self, _: str) -> list[SimpleNamespace]:
-        return [SimpleNamespace(topic_type=f"geometry_msgs/msg/{kind}") for kind in self.kinds]
+        deadman = SimpleNamespace(node_name="deadman", topic_type="geometry_msgs/msg/TwistStamped")  # it is no base
+        bases = [SimpleNamespace(node_name="base", topic_type=f"geometry_msgs/msg/{kind}") for kind in self.kinds]
+        return [deadman, *bases]
 
 
 def commands(base: Base, stamped: bool | None, frame: str = "r0/base_link") -> CommandPublisher:

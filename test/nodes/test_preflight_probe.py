@@ -29,6 +29,7 @@ class Graphed(FakeNode):
         self.others = False
         self.clock = Clock()
         self.takes: list[str] = []
+        self.beside: list[str] = []  # nodes that both publish and subscribe to it
 
     def resolve_topic_name(self, topic: str) -> str:
         return f"/r0/{topic}"
@@ -40,10 +41,14 @@ class Graphed(FakeNode):
         return "/r0"
 
     def get_publishers_info_by_topic(self, _: str) -> list[SimpleNamespace]:
-        return [SimpleNamespace(node_name="robot", node_namespace="/r0", topic_type=STAMPED)]
+        return [endpoint(name, STAMPED) for name in ("robot", *self.beside)]
 
     def get_subscriptions_info_by_topic(self, _: str) -> list[SimpleNamespace]:
-        return [SimpleNamespace(topic_type=kind) for kind in self.takes]
+        return [endpoint("base", kind) for kind in self.takes] + [endpoint(name, STAMPED) for name in self.beside]
+
+
+def endpoint(name: str, kind: str) -> SimpleNamespace:
+    return SimpleNamespace(node_name=name, node_namespace="/r0", topic_type=kind)
 
 
 class Clock(FakeClock):
@@ -148,3 +153,21 @@ def test_a_robot_that_comes_back_may_be_anywhere(tmp_path: Path) -> None:
     PreflightProbe(node, agent, RobotParameters(tmp_path / "world.yaml", "r0"), steady=node.clock)  # type: ignore[arg-type]
     drive(node, 1.0)
     assert agent.unready == ""
+
+
+def checks(node: Graphed) -> dict[str, str]:
+    """Return the newest result of each check."""
+    return {pair.key: pair.value for pair in node.sent["preflight"][-1].status[0].values}
+
+
+def test_deadman_is_neither_a_base_nor_a_competing_controller(probe: Any) -> None:
+    _, node, agent = probe
+    node.others, node.beside = True, ["deadman"]
+    drive(node, 4.0)
+    assert "nothing takes its commands" in agent.unready
+    node.takes = [STAMPED]
+    drive(node, 3.0)
+    assert (agent.unready, checks(node)["commands"]) == ("", "ok")
+    node.beside.append("teleop")
+    drive(node, 3.0)
+    assert checks(node)["commands"].startswith("/r0/teleop commands the vehicle, too")
