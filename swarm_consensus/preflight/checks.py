@@ -98,7 +98,9 @@ def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 
 
 def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    if measured.charge is None:
+    if measured.battery_pending:
+        yield Problem("battery", "its battery has not reported yet, which can take 10 s: run preflight again")
+    elif measured.charge is None:
         if config.battery is not None:
             yield Problem("battery", "its charge is not known: let the driver tell `percentage`, 0 to 1, on `battery`")
     elif measured.charge < LOW:

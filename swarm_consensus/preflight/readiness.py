@@ -47,6 +47,7 @@ class Readiness(msgspec.Struct, frozen=True):
     free: float = 0.0  # bytes on its disk
     store: float | None = None  # s, that storing something took; None: it can't be stored
     synchronised: bool | None = None  # its clock, as its kernel knows it; None: not known
+    battery_pending: bool = False  # `battery` has a publisher, whose first message is not overdue yet
 
 
 encode = msgspec.json.Encoder().encode

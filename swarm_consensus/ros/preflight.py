@@ -26,7 +26,7 @@ LOOK_S = 0.1  # s, between two looks at the clock
 
 
 class PreflightNode(Node):
-    """Listens until each robot has told what it measures, or for so long.
+    """Listens until each robot has reported its measurements, battery included, or until the time is over.
 
     Parameters
     ----------
@@ -61,7 +61,8 @@ class PreflightNode(Node):
             self.modes[name] = message.status[0].message
 
     def _look(self) -> None:
-        if len(self.told) == len(self._names) or time.monotonic() >= self._until:
+        complete = sum(not each.battery_pending for each in self.told.values())
+        if complete == len(self._names) or time.monotonic() >= self._until:
             self._end()
 
 

@@ -12,6 +12,7 @@ out ``preflight``     diagnostic_msgs/DiagnosticArray    each two seconds, if an
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable
 from typing import Any
@@ -41,6 +42,7 @@ from swarm_consensus.ros.wire import frame_from_ros
 TOPIC, MEASURED = "preflight", "measured"
 LOOK_S = 0.5  # between two looks
 TELL_S = 2.0  # between two messages: of a hundred robots each has twelve kilobytes
+BATTERY_WAIT_S = 12.0  # for the first message of a battery publisher: a TurtleBot 4 reports every 10 s
 FIRST = "looks whether all is ready"  # status until the first of them
 
 
@@ -72,6 +74,10 @@ class PreflightProbe:
         self._set_out = agent.config.start is None
         self._batteries = BatteryReader(orders.battery_full)
         self._charge: float | None = None
+        self._battery_due: float | None = None  # s, until when its first message is awaited; None: no publisher seen
+        self._battery_topic = node.resolve_topic_name("battery")
+        # Subscribed for good, unlike the other topics: a battery may report less often than once in `WINDOW_S`.
+        node.create_subscription(BatteryState, "battery", self._on_battery, CLOCK.control)
         self._driver, self._vehicle, self._parameters = False, "", tuple[str, ...]()
         self._subscriptions: list[Any] = []
         self._since = 0.0  # s, when it began to listen
@@ -91,7 +97,6 @@ class PreflightProbe:
         self._subscriptions = [
             node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
             node.create_subscription(UInt8MultiArray, "rx", self._on_frame, CLOCK.air, raw=True),
-            node.create_subscription(BatteryState, "battery", self._on_battery, CLOCK.control),
             node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, CLOCK.control),
         ]
 
@@ -103,6 +108,8 @@ class PreflightProbe:
     def look(self) -> None:
         """Look whether the robot may set out, and tell who listens."""
         asked = self._told.get_subscription_count() > 0
+        if self._battery_due is None and self._node.count_publishers(self._battery_topic):
+            self._battery_due = self._steady() + BATTERY_WAIT_S
         if not self._subscriptions:
             if asked:
                 self._listen()
@@ -140,6 +147,7 @@ class PreflightProbe:
             takers=tuple(sorted(set(driver_types(node, self._commands)))),
             rivals=tuple(sorted(f"{each.node_namespace.rstrip('/')}/{each.node_name}" for each in others)),
             charge=self._charge,
+            battery_pending=self._battery_due is not None and self._steady() < self._battery_due,
             driver=self._driver,
             vehicle=self._vehicle,
             parameters=self._parameters,
@@ -180,7 +188,7 @@ class PreflightProbe:
         self._air.take(frame_from_ros(data), self._now())
 
     def _on_battery(self, message: BatteryState) -> None:
-        self._charge = self._batteries.read(message)
+        self._charge, self._battery_due = self._batteries.read(message), -math.inf
 
     def _on_vehicle(self, message: DiagnosticStatus) -> None:
         values = {pair.key: pair.value for pair in message.values}

@@ -11,11 +11,13 @@ from builtin_interfaces.msg import Time
 from diagnostic_msgs.msg import DiagnosticStatus, KeyValue
 from fakes import FakeClock, FakeNode, orders
 from nav_msgs.msg import Odometry as OdometryMessage
+from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.preflight.readiness import decode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros import preflight_probe
-from swarm_consensus.ros.preflight_probe import FIRST, MEASURED, PreflightProbe
+from swarm_consensus.ros.preflight import PreflightNode
+from swarm_consensus.ros.preflight_probe import BATTERY_WAIT_S, FIRST, MEASURED, PreflightProbe
 from swarm_consensus.ros.robot_parameters import RobotParameters
 
 TWIST, STAMPED = "geometry_msgs/msg/Twist", "geometry_msgs/msg/TwistStamped"
@@ -28,11 +30,15 @@ class Graphed(FakeNode):
         super().__init__()
         self.others = False
         self.clock = Clock()
+        self.batteries = 0  # publishers of `battery`
         self.takes: list[str] = []
         self.beside: list[str] = []  # nodes that both publish and subscribe to it
 
     def resolve_topic_name(self, topic: str) -> str:
         return f"/r0/{topic}"
+
+    def count_publishers(self, topic: str) -> int:
+        return self.batteries if topic == "/r0/battery" else 0
 
     def get_name(self) -> str:
         return "robot"
@@ -109,7 +115,7 @@ def test_once_it_set_out_it_measures_only_while_somebody_asks(probe: Any) -> Non
     _, node, _ = probe
     node.takes = [STAMPED]
     drive(node, 4.0)
-    assert node.listeners == {}
+    assert list(node.listeners) == ["battery"]
     assert node.sent["preflight"] == []
     node.others = True
     drive(node, 1.0)
@@ -171,3 +177,39 @@ def test_deadman_is_neither_a_base_nor_a_competing_controller(probe: Any) -> Non
     node.beside.append("teleop")
     drive(node, 3.0)
     assert checks(node)["commands"].startswith("/r0/teleop commands the vehicle, too")
+
+
+def test_low_battery_that_reported_before_anybody_asked_fails_preflight(probe: Any) -> None:
+    _, node, _ = probe
+    node.takes, node.batteries = [STAMPED], 1
+    drive(node, 9.0)
+    node.hear("battery", BatteryState(percentage=0.08, present=True))
+    node.others = True
+    drive(node, 4.0)
+    assert node.sent["preflight"][-1].status[0].level == DiagnosticStatus.ERROR
+    assert checks(node)["battery"] == "its battery is at 8%: charge it"
+
+
+@pytest.mark.usefixtures("ros")
+@pytest.mark.parametrize("reports", [True, False])
+def test_preflight_waits_for_the_first_battery_message_but_not_for_ever(probe: Any, reports: bool) -> None:
+    _, node, _ = probe
+    ended: list[bool] = []
+    station = PreflightNode(["r0"], 3600.0, lambda: ended.append(True))
+
+    def ask(seconds: float) -> None:
+        drive(node, seconds)
+        station._on_told("r0", node.sent["preflight"][-1])
+        station._look()
+
+    node.others, node.takes, node.batteries = True, [STAMPED], 1
+    ask(4.0)
+    assert node.sent["preflight"][-1].status[0].level == DiagnosticStatus.ERROR
+    assert "has not reported yet" in checks(node)["battery"]
+    assert not ended
+    if reports:
+        node.hear("battery", BatteryState(percentage=0.9, present=True))
+    ask(3.0 if reports else BATTERY_WAIT_S)
+    assert checks(node)["battery"] == "ok"
+    assert ended
+    station.destroy_node()
