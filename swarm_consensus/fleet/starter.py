@@ -49,6 +49,8 @@ RuntimeDirectory=%N
 RuntimeDirectoryPreserve=restart
 # as Ctrl-C does in a terminal: at SIGTERM a launch leaves its nodes behind
 KillSignal=SIGINT
+# only the launch is signalled, and it signals each node once: a second signal would cut the node's clean-up short
+KillMode=mixed
 Restart=on-failure
 RestartSec=1
 

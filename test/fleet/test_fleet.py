@@ -212,3 +212,10 @@ def test_the_verbs_say_where_robots_start_and_exit_by_what_is_missing(
     assert main(["fleet", "check", out]) == 1
     assert "rover_1: keys/rover_2.pub is missing" in capsys.readouterr().out
     assert main(["fleet", "check", str(tmp_path / "none")]) == 2
+
+
+def test_unit_signals_only_the_launch_and_a_unit_of_version_0_2_0_is_still_complete(fleet: Path) -> None:
+    unit = fleet / "rover_1/swarm.service"
+    assert {"KillSignal=SIGINT", "KillMode=mixed"} <= set(unit.read_text().splitlines())
+    unit.write_text(unit.read_text().replace("KillMode=mixed\n", ""))
+    assert not any(check(fleet, NOW).values())
