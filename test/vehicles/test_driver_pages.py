@@ -29,6 +29,10 @@ def test_the_crazyflies_of_its_world_file_can_be_flown(tmp_path: Path) -> None:
         assert load_flight({"scenario": str(path), "robot": robot, "connection": crazyflie}, "/")[0] == robot
 
 
+def test_crazyswarm2_is_started_with_the_gamepads_emergency_button() -> None:
+    assert "teleop:=" not in (DOCS / "crazyflie.md").read_text(encoding="utf-8")
+
+
 def test_the_table_of_bases_is_as_they_were_tried() -> None:
     page = (DOCS / "bases.md").read_text(encoding="utf-8")
     rows = {row[0]: row[1:] for row in (line.strip("| ").split(" | ") for line in page.splitlines() if line[:1] == "|")}
