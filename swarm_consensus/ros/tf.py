@@ -22,6 +22,7 @@ def listen(node: Node, transforms: Transforms, steady: Callable[[], float]) -> N
     try:
         kind = import_module("tf2_msgs.msg").TFMessage
     except ImportError:
+        transforms.unavailable = "tf cannot be read: install the ROS package tf2_msgs (ros-$ROS_DISTRO-tf2-msgs)"
         return
 
     def learn(message: Any, until: Callable[[], float]) -> None:

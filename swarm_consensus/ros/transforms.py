@@ -44,6 +44,7 @@ class Transforms:
 
     def __init__(self) -> None:
         self._told: dict[str, tuple[str, Pose, float]] = {}  # of each: its parent, where it is, and until when, s
+        self.unavailable = ""  # why tf cannot be received at all, if so
 
     def learn(self, parent: str, child: str, pose: Pose, until: float) -> None:
         """Take in where a frame is in its parent, which counts until a time of the steady clock, s."""
@@ -56,7 +57,7 @@ class Transforms:
             if frame in worlds:
                 return found
             if frame not in self._told:
-                return f"no tf says where '{frame}' is"
+                return self.unavailable or f"no tf says where '{frame}' is"
             parent, pose, until = self._told[frame]
             if now > until:
                 return f"tf from '{parent}' to '{frame}' is {now - until + OLD_S:.0f} s old"

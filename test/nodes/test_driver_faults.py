@@ -82,7 +82,7 @@ def changes_mode(flight: Flight, told: OdometryMessage) -> OdometryMessage:
         (dies, "odometry stale"),
         (lags, "odometry not used: its stamp is 1.9 s behind this computer's ROS time"),
         (jumps, "odometry jumped by 0.90 m: stands until its reference is there"),
-        (changes_frame, "odometry not used: it is in frame 'odom', not in 'map', and no tf says where 'odom' is."),
+        (changes_frame, "odometry not used: it is in frame 'odom', not in 'map', and "),
         (changes_mode, "flown by its pilot in LOITER"),
     ],
 )

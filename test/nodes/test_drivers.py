@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import math
+import sys
 from collections.abc import Callable
+from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -71,6 +73,13 @@ def test_frames_in_a_ring_lead_nowhere() -> None:
     for parent, child in (("a", "b"), ("b", "a")):
         transforms.learn(parent, child, Pose(np.zeros(3), LEVEL), math.inf)
     assert str(transforms.place("a", {"map"}, 0.0)).endswith("in itself")
+
+
+def test_missing_tf2_msgs_is_named_instead_of_a_missing_transform(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "tf2_msgs.msg", None)
+    read = OdometryReader(RATE, FakeClock(), partial(tf.listen, FakeNode()))
+    assert "not in 'map', and tf cannot be read: install the ROS package tf2_msgs" in str(read.read(message("odom")))
+    assert not isinstance(read.read(message("map")), str)
 
 
 def test_tf_is_listened_to_where_its_messages_are_installed(monkeypatch: pytest.MonkeyPatch) -> None:
