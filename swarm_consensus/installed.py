@@ -5,7 +5,9 @@ from __future__ import annotations
 import importlib
 import importlib.util
 import sys
+from importlib.machinery import PathFinder
 
+OLDEST_RCLPY = "7.1.4"  # the first with the EventsExecutor; package.xml requires the same
 _PACKAGES = {  # what each is called that one imports
     "numpy": "numpy",
     "scipy": "scipy",
@@ -37,7 +39,18 @@ def lacking(ros: bool) -> str:
         version = f"{sys.version_info.major}.{sys.version_info.minor}"
         why = str(error).partition("\n")[0]
         return f"ROS 2 is not for Python {version}, {sys.executable}: take the distribution's own python3 ({why})"
-    return ""
+    return outdated_rclpy()
+
+
+def outdated_rclpy() -> str:
+    """Return an error message if the installed rclpy is too old, or ''. This does not import rclpy."""
+    rclpy = importlib.util.find_spec("rclpy")
+    if rclpy is None or PathFinder.find_spec("experimental", rclpy.submodule_search_locations or []) is not None:
+        return ""
+    return (
+        f"rclpy {OLDEST_RCLPY} or newer is required, but {rclpy.origin} has no EventsExecutor:"
+        " use an up-to-date ROS 2 Jazzy or a later distribution; Humble and Iron are not supported"
+    )
 
 
 def end_if_lacking(ros: bool = False) -> None:

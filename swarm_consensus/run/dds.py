@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.installed import outdated_rclpy
 from swarm_consensus.run.environment import local_domain
 from swarm_consensus.run.options import Pace, Processes
 
@@ -40,11 +41,13 @@ def check_ros(what: str = OVER_DDS) -> None:
     Raises
     ------
     SwarmError
-        If it is not, with what to do.
+        If it is missing or too old, with what to do.
     """
     missing = [name for name in _ROS if importlib.util.find_spec(name) is None]
     if missing:
         raise SwarmError(_advice(f"{', '.join(missing)} not found", what))
+    if outdated := outdated_rclpy():
+        raise SwarmError(outdated)
 
 
 def run_dds(
