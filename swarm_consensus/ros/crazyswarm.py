@@ -24,6 +24,7 @@ from rcl_interfaces.msg import Parameter, ParameterType, ParameterValue
 from rcl_interfaces.srv import SetParameters
 from rclpy.node import Node
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.following import in_world
 from swarm_consensus.ros.qos import CLOCK
@@ -67,6 +68,16 @@ def interfaces() -> tuple[Any, Any]:
             f"{INTERFACES} can't be imported ({error}): it comes with Crazyswarm2, so source the workspace"
             " in which that was built (. install/setup.sh) before this node starts"
         ) from error
+
+
+def _pitch_inverted(orientation: Array) -> Array:
+    """Return the quaternion (x, y, z, w) with the same roll and yaw and the opposite pitch, in the Z-Y-X convention."""
+    x, y, z, w = orientation.tolist()
+    yaw = math.atan2(2.0 * (w * z + x * y), w * w + x * x - y * y - z * z)
+    pitch = math.asin(min(max(2.0 * (w * y - x * z), -1.0), 1.0))
+    # Rotate by -2 pitch about the pitch axis, which is the world's y axis turned by the yaw.
+    a, b, c = math.sin(pitch) * math.sin(yaw), -math.sin(pitch) * math.cos(yaw), math.cos(pitch)
+    return np.array([c * x + a * w + b * z, c * y + b * w - a * z, c * z + a * y - b * x, c * w - a * x - b * y])
 
 
 class Crazyswarm:
@@ -156,9 +167,12 @@ class Crazyswarm:
             return
         stamp, frame = message.header.stamp, message.header.frame_id
         if not message.child_frame_id:
-            # The server in C++ has its name for a frame, and the velocity in that of the world. The one in Python does
-            # as nav_msgs/Odometry wants it.
+            # The C++ back end uses the Crazyflie's name as the frame, and gives the velocity in the world frame.
             velocity, frame = in_world(orientation * [-1.0, -1.0, -1.0, 1.0], velocity), WORLD_FRAME
+        else:
+            # The cflib back end builds its quaternion from the firmware's `stabilizer.pitch`, which is positive nose
+            # up, without changing the sign (`_log_odom_data_callback`). Its velocity is in the body frame.
+            orientation = _pitch_inverted(orientation)
         self._take_motion(
             CrazyflieMotion(position, orientation, velocity), stamp.sec * 1_000_000_000 + stamp.nanosec, frame
         )

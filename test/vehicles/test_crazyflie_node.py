@@ -17,6 +17,7 @@ from crazyflie_vehicle import STEP, Crazyflie
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from nav_msgs.msg import Odometry
 from nodes.fakes import FakeNode
+from scipy.spatial.transform import Rotation
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.presets import presets
@@ -173,6 +174,19 @@ def test_odometry_of_both_servers_becomes_ours(frame: str, child: str, ours: str
     assert (stamp, told) == (7_000_000_000, ours)
     assert motion.position.tolist() == [1.0, 0.0, 2.0]
     assert motion.velocity == pytest.approx(velocity)
+
+
+@pytest.mark.parametrize(("child", "sign"), [("cf231", -1.0), ("", 1.0)], ids=["cflib", "cpp"])
+@pytest.mark.parametrize(("yaw", "pitch", "roll"), [(0.0, 0.3, 0.0), (2.5, -0.4, 0.2), (-1.0, 0.1, -0.5)])
+def test_pitch_of_both_back_ends_is_positive_nose_down(
+    child: str, sign: float, yaw: float, pitch: float, roll: float
+) -> None:
+    """The signs are those of Crazyswarm2 f6154e2: `_log_odom_data_callback` in Python, `on_logging_odom` in C++."""
+    link, told = Link(), odometry("world", child)
+    turn = told.pose.pose.orientation
+    turn.x, turn.y, turn.z, turn.w = Rotation.from_euler("ZYX", [yaw, sign * pitch, roll]).as_quat().tolist()
+    link.server.hear("/cf231/odom", told)
+    assert Rotation.from_quat(link.motions[0][0].orientation).as_euler("ZYX") == pytest.approx([yaw, pitch, roll])
 
 
 def test_an_estimate_that_broke_is_none() -> None:
