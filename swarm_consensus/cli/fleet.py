@@ -59,6 +59,7 @@ def _make(chosen: argparse.Namespace) -> int:
         sys.stderr.write(f"swarm: note: the private key of {name} was made elsewhere; copy it into {HOME}/keys there\n")
     for name in made.strays:
         sys.stderr.write(f"swarm: note: {made.folder / name} is of no robot of this world\n")
+    sys.stderr.writelines(f"swarm: warning: {words}\n" for words in made.warnings)
     return HELD
 
 

@@ -257,6 +257,7 @@ def _worlds(_: argparse.Namespace) -> int:
 def _check(chosen: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
     from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.worlds import find_world, load  # noqa: PLC0415
 
     problems: list[str] = []
@@ -272,6 +273,7 @@ def _check(chosen: argparse.Namespace) -> int:
             sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{words}")
             sys.stdout.writelines(f"{name}: {line}\n" for line in consequences(scenario))
             sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))
+            sys.stderr.writelines(f"swarm: warning: {name}: {words}\n" for words in takeoff_warnings(scenario))
         except InputError as error:
             problems += error.problems
     if problems:

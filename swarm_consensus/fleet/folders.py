@@ -13,6 +13,7 @@ from swarm_consensus.fleet.starter import Starting, files
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import PRIVATE, PUBLIC
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.takeoff import takeoff_warnings
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
@@ -33,6 +34,7 @@ class Made:
     devices: tuple[str, ...]
     elsewhere: tuple[str, ...]  # whose private keys were made elsewhere and stay there
     strays: tuple[str, ...]  # folders of who is no part of the world
+    warnings: tuple[str, ...] = ()  # about the world file, each beginning with its name
 
 
 def people_of(scenario: Scenario) -> tuple[str, ...]:
@@ -87,6 +89,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         devices=devices,
         elsewhere=tuple(name for name, folder in own.items() if not (out / folder / KEYS / (name + PRIVATE)).exists()),
         strays=tuple(sorted(folders - {*names, *devices, GROUND})),
+        warnings=tuple(f"{world}: {words}" for words in takeoff_warnings(scenario, deployed=True)),
     )
 
 
