@@ -36,7 +36,7 @@ class GivenOrder:
 
 
 @dataclass(slots=True)
-class _Request:
+class _QueuedRequest:
     """What the station signs and sends; merged halts share one request and its ruling."""
 
     body: Body
@@ -64,8 +64,8 @@ class OrderBook:
     def __init__(self, operator: str, count: int) -> None:
         self._operator, self._count = operator, count
         self._given: deque[GivenOrder] = deque(maxlen=KEPT)
-        self._waiting: deque[_Request] = deque()
-        self._sent: _Request | None = None
+        self._waiting: deque[_QueuedRequest] = deque()
+        self._sent: _QueuedRequest | None = None
         self._next = 1
 
     def forget(self) -> None:
@@ -86,13 +86,13 @@ class OrderBook:
             assert isinstance(body, Order)
             self._preempt(order, body)
         else:
-            self._waiting.append(_Request(body, [order]))
+            self._waiting.append(_QueuedRequest(body, [order]))
         return ""
 
     def _preempt(self, given: GivenOrder, halt: Order) -> None:
         """Put a halt first in the queue, and keep the unanswered stops that it does not supersede."""
         unanswered = [*filter(None, [self._sent]), *self._waiting]
-        first, merged = _Request(halt, [given]), halt
+        first, merged = _QueuedRequest(halt, [given]), halt
         self._sent, self._waiting = None, deque([first])
         for request in unanswered:
             body = request.body
