@@ -22,6 +22,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Literal
 
 from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.states import LifeState, VehicleState
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
@@ -67,6 +68,7 @@ class FlightReport:
     landed: str
     autopilot: str
     wrong: tuple[str, ...]  # parameters that break a promise
+    vehicle: VehicleState
 
 
 class Pilot:
@@ -142,7 +144,22 @@ class Pilot:
             landed=LANDED.get(heard.landed, "unknown"),
             autopilot="" if heard.autopilot is None else heard.autopilot.name,
             wrong=tuple(map(str, self._tuning.faults)) if self._tuning is not None and self._tuning.settled else (),
+            vehicle=VehicleState(self._state(now)),
         )
+
+    def _state(self, now: float) -> LifeState:
+        if self.heard.silent(now):
+            return LifeState.FAILSAFE if self.heard.airborne else LifeState.BOOTING
+        if self.stage == "ground":
+            blocked = self._wanting(now) not in ("", *self._orders.missing(now))
+            return LifeState.PREFLIGHT if blocked else LifeState.READY
+        return {
+            "arming": LifeState.READY,
+            "rising": LifeState.TAKING_OFF,
+            "flying": LifeState.IN_SWARM if self._obeys(now) else LifeState.PILOT,
+            "landing": LifeState.LANDING,
+            "away": LifeState.PILOT,
+        }[self.stage]
 
     def tick(self, now: float) -> list[Request]:
         """Do what is due; to be called some twenty times a second."""

@@ -1,4 +1,4 @@
-"""What is asked of an autopilot."""
+"""Requests from the driver to an autopilot. Vectors are north, east, down in the frame of its estimator."""
 
 from __future__ import annotations
 
@@ -6,12 +6,15 @@ import struct
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from swarm_consensus.arrays import Vector
+
+TAKE_OFF, SET_MODE, ARM, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 511, 512  # MAV_CMD
 _REAL = 9  # MAV_PARAM_TYPE_REAL32
 
 
 @dataclass(frozen=True, slots=True)
 class FlightOrder:
-    """A command, as COMMAND_LONG."""
+    """A command, sent as COMMAND_LONG."""
 
     number: int  # MAV_CMD
     values: tuple[float, ...] = ()  # up to seven
@@ -19,7 +22,7 @@ class FlightOrder:
 
 @dataclass(frozen=True, slots=True)
 class Fly:
-    """Go with a velocity until the next such request, or until the autopilot's time-out."""
+    """A velocity setpoint, valid until the next setpoint or the autopilot's timeout."""
 
     north: float  # m/s
     east: float  # m/s
@@ -29,7 +32,7 @@ class Fly:
 
 @dataclass(frozen=True, slots=True)
 class Stay:
-    """Be at a place in the estimator's own frame."""
+    """A position setpoint."""
 
     north: float  # m
     east: float  # m
@@ -38,34 +41,44 @@ class Stay:
 
 
 @dataclass(frozen=True, slots=True)
+class Track:
+    """A position setpoint with velocity and acceleration feedforward. PX4 gets these in flight; ArduPilot gets `Fly`."""
+
+    position: Vector  # m
+    velocity: Vector  # m/s
+    acceleration: Vector  # m/s^2
+    turn: float  # rad/s, clockwise seen from above
+
+
+@dataclass(frozen=True, slots=True)
 class ParameterRead:
-    """Tell a parameter."""
+    """A request for the value of a parameter."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Write:
-    """Set a parameter."""
+    """A request to set a parameter."""
 
     name: str
     value: float
-    kind: int  # MAV_PARAM_TYPE, as the autopilot told it
-    bytewise: bool = False  # a whole number is sent as its 32 bits
+    kind: int  # MAV_PARAM_TYPE, as the autopilot reported it
+    bytewise: bool = False  # an integer is sent as its 32 bits
 
 
-Request: TypeAlias = FlightOrder | Fly | Stay | ParameterRead | Write
+Request: TypeAlias = FlightOrder | Fly | Stay | Track | ParameterRead | Write
 
 
 def decode(value: float, kind: int) -> float:
-    """Return a number of which the bits were sent as those of a float."""
+    """Return the value of a parameter in bytewise encoding."""
     if kind == _REAL:
         return value
     return float(struct.unpack("<i", struct.pack("<f", value))[0])
 
 
 def encode(value: float, kind: int) -> float:
-    """Return the float whose bits are those of a whole number."""
+    """Return the bytewise encoding of a parameter value."""
     if kind == _REAL:
         return value
     return float(struct.unpack("<f", struct.pack("<i", round(value)))[0])

@@ -1,4 +1,28 @@
-"""What an autopilot said last, checked: what is no number, or no attitude, was not said."""
+"""The latest valid telemetry of one autopilot.
+
+Messages are duck-typed: ``get_type()`` and these fields, named as in pymavlink.
+
+==========================  ==========================================================================================
+HEARTBEAT                   type, autopilot, base_mode, custom_mode, system_status (5 during a failsafe)
+CURRENT_MODE (PX4)          custom_mode, intended_custom_mode (they differ during a failsafe)
+EXTENDED_SYS_STATE          landed_state
+ATTITUDE_QUATERNION         q1 to q4, rollspeed, pitchspeed, yawspeed
+LOCAL_POSITION_NED          time_boot_ms, x, y, z, vx, vy, vz
+GPS_RAW_INT                 fix_type, lat, lon, h_acc, v_acc
+GPS_GLOBAL_ORIGIN           latitude, longitude, altitude; requested with command 512
+HOME_POSITION               z
+EKF_STATUS_REPORT           flags (ArduPilot)
+ESTIMATOR_STATUS (PX4)      flags, pos_horiz_ratio, pos_horiz_accuracy, pos_vert_accuracy
+SYS_STATUS                  onboard_control_sensors_enabled and _health (bit 28: pre-arm checks), battery_remaining,
+                            voltage_battery, current_battery
+AUTOPILOT_VERSION           flight_sw_version; requested with command 512
+COMMAND_ACK                 command, result
+STATUSTEXT (ArduPilot)      text
+EVENT (PX4)                 id, log_levels, arguments
+PARAM_VALUE                 param_id, param_value, param_type
+TIMESYNC                    tc1, ts1; optional
+==========================  ==========================================================================================
+"""
 
 from __future__ import annotations
 
