@@ -1,6 +1,7 @@
 """ArduCopter: obeys velocities in GUIDED, and stops when none came for GUID_TIMEOUT.
 
-Names of parameters from 4.7 on come first, then those of older firmware.
+Parameter names are listed from the newest firmware to the oldest. Version 4.7 renamed the speeds and accelerations and
+changed them to SI units. Only 4.7.0 calls the jerk limits PSC_JERK_NE and PSC_JERK_D.
 """
 
 from __future__ import annotations
@@ -19,6 +20,9 @@ from swarm_consensus.vehicles.mavlink.parameters import (
 CENTI = 0.01
 _CROSSES = "it would fly home across the others' way"
 _FASTER = "it would fly by itself faster than the others count on"
+_EMPTY = "the vehicle must land where it is before its battery is empty"
+# GUID_OPTIONS bits that do not affect tracking: arming by transmitter (1), ignore pilot yaw (4), thrust as thrust (8).
+_HARMLESS_OPTIONS = (0, 1, 4, 5, 8, 9, 12, 13)
 _NUMBERS = {
     0: "STABILIZE", 1: "ACRO", 2: "ALT_HOLD", 3: "AUTO", 4: "GUIDED", 5: "LOITER", 6: "RTL", 7: "CIRCLE", 9: "LAND",
     11: "DRIFT", 13: "SPORT", 14: "FLIP", 15: "AUTOTUNE", 16: "POSHOLD", 17: "BRAKE", 18: "THROW", 19: "AVOID_ADSB",
@@ -28,12 +32,18 @@ _NUMBERS = {
 
 RULES = (
     patient({"GUID_TIMEOUT": 1.0}),
+    Rule(
+        {"GUID_OPTIONS": 1.0},
+        "the other options turn off position control or change how setpoints are followed",
+        among=_HARMLESS_OPTIONS,
+        optional=True,
+    ),
     Rule({"FS_THR_ENABLE": 1.0}, _CROSSES, among=(3, 0, 7)),  # land, nothing, brake
     Rule({"FS_GCS_ENABLE": 1.0}, _CROSSES, among=(5, 0, 7)),
     Rule({"FS_DR_ENABLE": 1.0}, _CROSSES, among=(1, 0), optional=True),
     Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, when it no longer knows where it is", among=(1, 3)),
-    Rule({"BATT_FS_LOW_ACT": 1.0}, _CROSSES, among=(1, 0, 7), optional=True),
-    Rule({"BATT_FS_CRT_ACT": 1.0}, _CROSSES, among=(1, 0, 7), optional=True),
+    Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
+    Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
     Rule({"FENCE_ACTION": 1.0}, _CROSSES, among=(2, 0, 4), optional=True),
     limited({"WP_SPD": 1.0, "WPNAV_SPEED": CENTI}, _FASTER, top_speed, 0.1),
     limited({"WP_SPD_UP": 1.0, "WPNAV_SPEED_UP": CENTI}, _FASTER, top_speed, 0.1),
@@ -42,9 +52,9 @@ RULES = (
     limited({"LAND_SPD_MS": 1.0, "LAND_SPEED": CENTI}, _FASTER, top_speed, 0.1),
     limited({"LAND_SPD_HIGH_MS": 1.0, "LAND_SPEED_HIGH": CENTI}, _FASTER, top_speed),
     braking({"WP_ACC": 1.0, "WPNAV_ACCEL": CENTI}, 5.0),
-    jerking({"PSC_NE_JERK": 1.0, "PSC_JERK_XY": 1.0}, "WP_ACC", 20.0),
+    jerking({"PSC_NE_JERK": 1.0, "PSC_JERK_NE": 1.0, "PSC_JERK_XY": 1.0}, "WP_ACC", 20.0),
     braking({"WP_ACC_Z": 1.0, "WPNAV_ACCEL_Z": CENTI}, 5.0),
-    jerking({"PSC_D_JERK": 1.0, "PSC_JERK_Z": 1.0}, "WP_ACC_Z", 50.0),
+    jerking({"PSC_D_JERK": 1.0, "PSC_JERK_D": 1.0, "PSC_JERK_Z": 1.0}, "WP_ACC_Z", 50.0),
 )
 
 ARDUPILOT = Autopilot(
