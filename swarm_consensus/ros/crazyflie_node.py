@@ -5,6 +5,7 @@ The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicle
 
 from __future__ import annotations
 
+import math
 import signal
 import sys
 import time
@@ -15,6 +16,9 @@ from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.driver_node import DriverNode, own_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import ENDINGS, EventLoop, run_main, session
@@ -26,6 +30,13 @@ from swarm_consensus.vehicles.crazyflie.requests import CrazyflieRequest
 from swarm_consensus.vehicles.crazyflie.told import CrazyflieMotion, CrazyflieState
 
 LEAVES_S = 0.1  # between what it is told last
+STAGES = {  # the value `stage` of the topic `vehicle`
+    LifeState.READY: "ground",
+    LifeState.TAKING_OFF: "rising",
+    LifeState.IN_SWARM: "flying",
+    LifeState.LANDING: "landing",
+    LifeState.PILOT: "away",
+}
 TYPES = {
     "scenario": str,  # the placed scenario, the same that the robot's node has
     "robot": str,  # its name there; default: the last part of the namespace
@@ -78,12 +89,15 @@ class CrazyflieNode(DriverNode):
 
     def state(self, report: CrazyflieReport) -> DiagnosticStatus:
         """Return how the vehicle stands, as it is published."""
-        values = {"armed": str(report.armed).lower(), "stage": report.stage}
+        values = {"armed": str(report.armed).lower(), "stage": STAGES[report.stage]}
+        values |= vehicle_state_to_ros(report.vehicle)
         return vehicle_to_ros(self._robot, report.why, f"Crazyflie {self._crazyflie}", values)
 
     def _take_state(self, state: CrazyflieState) -> None:
         self._flight.take_state(state, self._steady())
-        message = BatteryState(percentage=state.charge, voltage=state.voltage, present=True)
+        # Crazyswarm2 reports only the voltage, which depends on the load too much to give a state of charge.
+        message = BatteryState(voltage=state.voltage, present=True)
+        message.percentage = message.charge = message.capacity = math.nan
         message.header.stamp = self.get_clock().now().to_msg()
         self._battery.publish(message)
 
@@ -102,7 +116,7 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
     SwarmError
         If a parameter is missing, the scenario is bad, or what it says of the robot does not hold for a Crazyflie.
     """
-    _, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, as cf231")
+    scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, as cf231")
     crazyflie = given["connection"].strip("/")
     if crazyflie == own.name:
         raise SwarmError(
@@ -114,7 +128,8 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
             f"{given['scenario']}: silence_s of {own.name}'s vehicle '{own.vehicle}' is {own.model.silence:g}, must be"
             f" {OBEYS_S:g} or more: so long a Crazyflie goes on as told last. The vehicle 'crazyflie' has that"
         )
-    return own.name, CrazyflieTask(own.model, own.speed, float(own.position[2]))
+    altitude = takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2]))
+    return own.name, CrazyflieTask(own.model, own.speed, altitude)
 
 
 def run(arguments: list[str]) -> None:

@@ -3,6 +3,7 @@
 They are those of its firmware. A velocity goes before what it flies by itself, until it is handed back. Without a new
 one it levels out after half a second and drifts, and after two its motors stop for good. Left to itself without
 anything to do it stops its motors, too. It does not listen if asked to land while it lands, or to take off in the air.
+It ignores setpoints without CAN_FLY, which a deck fault clears (firmware 2a18fc29, `supervisor.c`, `stabilizer.c`).
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import numpy as np
 from swarm_consensus.robot.following import in_world
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
@@ -41,7 +43,9 @@ class Crazyflie:
         self.position, self.velocity, self.heading = np.array([0.0, 0.0, 0.02]), np.zeros(3), 0.0
         self.arms_itself, self.armed = arms_itself, arms_itself
         self.power, self.voltage = 0, 3.9
-        self.locked = self.crashed = self.tumbled = False
+        self.locked = self.crashed = self.tumbled = self.deck_fault = False
+        self.checks_pass = True  # the firmware's own preflight checks
+        self.ignores: tuple[type, ...] = ()  # kinds of request that have no effect
         self.heeds = False  # whether it flies by the controller that obeys velocities
         self.turned = -math.inf  # when its motors turned last
         self.told: tuple[float, WorldVelocity] | None = None  # when, and the last velocity; None: it was handed back
@@ -52,18 +56,24 @@ class Crazyflie:
 
     @property
     def damaged(self) -> bool:
-        return self.locked or self.crashed or self.tumbled
+        return self.locked or self.crashed or self.tumbled or self.deck_fault
+
+    @property
+    def can_fly(self) -> bool:
+        return self.armed and self.checks_pass and not self.damaged
 
     def hear(self, request: CrazyflieRequest) -> None:
         self.asked.append(request)
+        if isinstance(request, self.ignores):
+            return
         match request:
             case WorldVelocity():
                 self.told, self.way = (self.time, request), None
             case HandBack():
                 self.told = None
-            case Ascend(height, duration) if self.way is None and self.armed:
+            case Ascend(height, duration) if self.way is None and self.can_fly:
                 self.way = float(self.position[2]), height, self.time, self.time + duration, False
-            case Land(height, duration) if self.way is None or not self.way[4]:
+            case Land(height, duration) if self.can_fly and (self.way is None or not self.way[4]):
                 self.way = float(self.position[2]), height, self.time, self.time + duration, True
             case SetMotors(on):
                 self.armed = on or self.arms_itself
@@ -75,7 +85,7 @@ class Crazyflie:
         self.time += STEP
         if self.way is not None and self.way[4] and self.time > self.way[3]:
             self.way = None
-        wanted = None if self.damaged or not self.armed else self._wanted()
+        wanted = self._wanted() if self.can_fly else None
         flies = self.position[2] > 0.021
         if wanted is None:
             self.velocity = self.velocity - [0.0, 0.0, 9.81 * STEP] if flies else np.zeros(3)
@@ -108,6 +118,9 @@ class Crazyflie:
     def state(self) -> CrazyflieState:
         info = Supervisor(0)
         for bit, holds in {
+            Supervisor.CAN_ARM: self.checks_pass and not self.damaged and not self.armed,
+            Supervisor.CAN_FLY: self.can_fly,
+            Supervisor.DECK_FAULT: self.deck_fault,
             Supervisor.ARMED: self.armed,
             Supervisor.ARMS_ITSELF: self.arms_itself,
             Supervisor.FLYING: self.time - self.turned < 2.0 and not self.damaged,
@@ -133,11 +146,16 @@ class Flight:
         self.velocity: tuple[float, float, float] | None = (0.0, 0.0, 0.0)  # None: the robot's node is silent
         self.cut = False  # the radio's link, in both directions
         self.loss = 0.0  # share of what is lost on it
+        self.states: list[LifeState] = []  # those reported so far, without repetitions
         self._random = random.Random(seed)
 
     @property
     def why(self) -> str:
         return self.pilot.report(self.crazyflie.time).why
+
+    @property
+    def state(self) -> LifeState:
+        return self.pilot.report(self.crazyflie.time).vehicle.state
 
     def step(self) -> None:
         crazyflie, pilot = self.crazyflie, self.pilot
@@ -156,6 +174,9 @@ class Flight:
                 crazyflie.hear(request)
                 if isinstance(request, HeedVelocities):
                     pilot.take_controller()
+        assert (self.state is LifeState.IN_SWARM) == (not self.why)
+        if self.state not in self.states[-1:]:
+            self.states.append(self.state)
 
     def _arrives(self) -> bool:
         return not self.cut and self._random.random() >= self.loss

@@ -21,7 +21,9 @@ from scipy.spatial.transform import Rotation
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.presets import presets
+from swarm_consensus.robot.states import LifeState, VehicleState
 from swarm_consensus.ros import crazyflie_node
+from swarm_consensus.ros.conversions import vehicle_state_from_ros
 from swarm_consensus.ros.crazyflie_node import CrazyflieNode, load_flight
 from swarm_consensus.ros.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.executor import session
@@ -42,6 +44,7 @@ WORLD = """
 file_version: 1
 name: room
 bounds_m: [[-3, -3], [3, 3]]
+altitude_m: [0.5, 2.0]
 radio: {range_m: 20}
 robots:
   - {name: drone_1, vehicle: crazyflie, position_m: [0, 0, 1]}
@@ -143,9 +146,19 @@ def test_it_is_told_to_fly_by_the_controller_that_obeys_velocities(successful: b
 
 def test_its_status_is_read_with_bits_that_we_do_not_know() -> None:
     link = Link()
-    status = SimpleNamespace(supervisor_info=0x0F00 | 2 | 16, pm_state=3, battery_voltage=3.4)
+    status = SimpleNamespace(supervisor_info=0xF700 | 2 | 16, pm_state=3, battery_voltage=3.4)
     link.server.hear("/cf231/status", status)
     assert link.states == [CrazyflieState(Supervisor.ARMED | Supervisor.FLYING, 3, 3.4)]
+
+
+@pytest.mark.parametrize(
+    ("bit", "flag"), [(0, Supervisor.CAN_ARM), (3, Supervisor.CAN_FLY), (11, Supervisor.DECK_FAULT)]
+)
+def test_supervisor_bits_are_those_of_the_firmware(bit: int, flag: Supervisor) -> None:
+    """The numbers are those of `supervisor.info` in `supervisor.c`, firmware 2a18fc29."""
+    link = Link()
+    link.server.hear("/cf231/status", SimpleNamespace(supervisor_info=1 << bit, pm_state=0, battery_voltage=4.0))
+    assert link.states[0].info == flag
 
 
 def odometry(frame: str, child: str) -> Odometry:
@@ -229,11 +242,15 @@ def test_the_node_carries_messages_both_ways(monkeypatch: pytest.MonkeyPatch) ->
     assert isinstance(crazyflie.asked[-2], Land)
     obeys = sent["_vehicle"][-1]
     assert (obeys.level, obeys.message, obeys.hardware_id) == (DiagnosticStatus.OK, "", "Crazyflie cf231")
-    assert {each.key: each.value for each in obeys.values} == {"armed": "true", "stage": "flying"}
+    assert {"armed": "true", "stage": "flying"}.items() <= {each.key: each.value for each in obeys.values}.items()
+    assert vehicle_state_from_ros(obeys) == VehicleState(LifeState.IN_SWARM)
+    stages = [each.value for status in sent["_vehicle"] for each in status.values if each.key == "stage"]
+    assert list(dict.fromkeys(stages)) == ["ground", "rising", "flying"]
     stamp, numbers = read_numbers(sent["_odometry"][-1], ODOMETRY)
     assert (stamp, numbers[2], numbers[7]) == (7, pytest.approx(1.0, abs=0.15), pytest.approx(0.5, abs=0.01))
     assert first_text(sent["_odometry"][-1]) == "map"
-    assert sent["_battery"][-1].percentage == pytest.approx((3.9 - 3.2) / (4.1 - 3.2))
+    assert sent["_battery"][-1].voltage == pytest.approx(3.9)
+    assert math.isnan(sent["_battery"][-1].percentage)
 
 
 @pytest.fixture
@@ -245,7 +262,8 @@ def world(tmp_path: Path) -> Path:
 
 def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
     robot, task = load_flight({"scenario": str(world), "connection": "/cf231"}, "/drone_1")
-    assert (robot, task.altitude, task.speed, task.model.silence) == ("drone_1", 1.0, 1.0, 0.5)
+    assert (robot, task.speed, task.model.silence) == ("drone_1", 1.0, 0.5)
+    assert task.altitude == pytest.approx(0.7)  # the band's lower end and 0.2 m of tracking, not the start at 1 m
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.vehicles.crazyflie.requests import Ascend, HeedVelocities, Land, SetMotors, WorldVelocity
-from swarm_consensus.vehicles.crazyflie.told import CrazyflieState, Supervisor
 
 
 def flying(**more: object) -> Flight:
@@ -21,7 +21,7 @@ def flying(**more: object) -> Flight:
     return flight
 
 
-def test_it_rises_to_the_start_that_the_world_file_has_and_obeys() -> None:
+def test_it_rises_to_the_takeoff_altitude_and_obeys() -> None:
     flight = Flight(order="disarmed")
     flight.until("on the ground, disarmed: waits for an order")
     flight.wait(2.0)
@@ -97,6 +97,7 @@ def test_a_silent_robots_node_lets_it_stop_within_its_silence_then_land() -> Non
     flight.wait(0.5)  # `silence_s` of the preset
     assert flight.crazyflie.asked[-1] == WorldVelocity(0.0, 0.0, 0.0)
     assert flight.why == "hovers: no velocity comes from the robot's node"
+    assert flight.state is LifeState.FAILSAFE
     flight.wait(8.0)
     assert flight.crazyflie.position[2] == pytest.approx(1.0, abs=0.15)
     flight.until("lands by itself: no velocity comes from the robot's node")
@@ -139,6 +140,7 @@ def test_a_low_battery_lands_it() -> None:
     flight.crazyflie.power = 3
     flight.until("lands by itself: its battery is low")
     flight.until("its battery is low")
+    assert flight.states[-3:] == [LifeState.IN_SWARM, LifeState.FAILSAFE, LifeState.PREFLIGHT]
     assert not flight.crazyflie.damaged
     flight.crazyflie.power = 1
     flight.until("on the ground, disarmed: to fly again")
@@ -200,8 +202,10 @@ def test_somebody_elses_flight_is_left_alone() -> None:
     flight.crazyflie.hear(Ascend(0.5, 1.0))
     flight.until("it flies, and this driver did not start it")
     flight.crazyflie.asked.clear()
+    flight.order = "disarmed"
     flight.wait(3.0)
-    assert flight.crazyflie.asked == []
+    assert (flight.state, flight.crazyflie.asked) == (LifeState.PILOT, [])
+    flight.order = "armed"
     flight.crazyflie.hear(Land(0.04, 1.0))
     flight.until("on the ground, disarmed: to fly again")
 
@@ -211,7 +215,7 @@ def test_what_is_missing_is_said() -> None:
     assert flight.why == "waits"
     flight.pilot.tick(0.0)
     assert flight.why == "no status comes from Crazyswarm2"
-    flight.until("its start is 0.2 m up, must be 0.3 m or more above where it stands")
+    flight.until("its take-off altitude is 0.2 m, must be 0.3 m or more above where it stands")
 
 
 def test_it_does_not_start_with_a_controller_that_would_drop_it() -> None:
@@ -231,12 +235,115 @@ def test_old_and_broken_velocities_are_not_passed_on() -> None:
     assert len(flight.pilot.steer(VelocityCommand(np.ones(3), 0.0), now, age=0.1)) == 1
 
 
-def test_a_charge_is_guessed_from_one_cell_alone() -> None:
-    def charge(voltage: float) -> float:
-        return CrazyflieState(Supervisor(0), 0, voltage).charge
+@pytest.mark.parametrize("arms_itself", [True, False])
+def test_two_sorties_with_a_node_that_waits_for_each_state(arms_itself: bool) -> None:
+    """The node arms only a READY vehicle, and sends zero velocities until it is IN_SWARM."""
+    flight = Flight(order="disarmed", arms_itself=arms_itself)
+    for _ in range(2):
+        flight.wait(15.0)
+        assert flight.state is LifeState.READY
+        flight.order = "armed"
+        flight.until("")
+        flight.order = "disarmed"
+    flight.wait(15.0)
+    states = [state.value for state in flight.states if state is not LifeState.PREFLIGHT]  # it sets the controller
+    arming = [] if arms_itself else ["armed"]  # its status shows the disarming up to 1 s late
+    sortie = [*arming, "taking_off", "in_swarm", "landing", *arming, "ready"]
+    assert states == ["booting", "ready", *sortie, *sortie]
 
-    assert [charge(3.0), charge(3.65), charge(4.2)] == [0.0, pytest.approx(0.5), 1.0]
-    assert math.isnan(charge(7.4))
+
+def test_ready_needs_no_robot_node_and_ends_with_the_contact() -> None:
+    flight = Flight()
+    flight.velocity = None
+    flight.wait(3.0)
+    assert flight.state is LifeState.READY
+    flight.cut = True
+    flight.wait(4.0)
+    assert flight.state is LifeState.BOOTING
+
+
+@pytest.mark.parametrize("words", ["takes off", "", "lands, as ordered"])
+def test_lost_contact_in_flight_is_a_failsafe(words: str) -> None:
+    flight = Flight()
+    flight.until("takes off")
+    flight.order = "disarmed" if words.startswith("lands") else "armed"
+    flight.until(words)
+    flight.cut = True
+    flight.wait(4.0)
+    assert flight.state is LifeState.FAILSAFE
+
+
+def test_zero_velocities_end_a_failsafe_hover_and_disarmed_lands_it() -> None:
+    flight = flying()
+    flight.velocity = None
+    flight.until("hovers")
+    flight.velocity = (0.0, 0.0, 0.0)
+    flight.step()
+    assert flight.states[-2:] == [LifeState.FAILSAFE, LifeState.IN_SWARM]
+    flight.velocity = None
+    flight.until("hovers")
+    flight.pilot.told("disarmed", flight.crazyflie.time)
+    flight.step()
+    assert flight.state is LifeState.LANDING
+
+
+def test_disarming_keeps_following_velocities() -> None:
+    flight = flying()
+    flight.order, flight.velocity = "disarming", (0.5, 0.0, 0.0)
+    flight.wait(2.0)
+    assert flight.state is LifeState.IN_SWARM
+    assert flight.crazyflie.velocity[0] == pytest.approx(0.5, abs=0.01)
+
+
+def test_disarming_before_lift_off_prevents_the_takeoff() -> None:
+    flight = Flight(arms_itself=False)
+    flight.until("takes off")
+    flight.order = "disarming"
+    flight.wait(5.0)
+    assert flight.crazyflie.turned == -math.inf
+
+
+def test_a_lost_request_to_disarm_is_repeated() -> None:
+    flight = flying(arms_itself=False)
+    flight.order, flight.crazyflie.ignores = "disarmed", (SetMotors,)
+    flight.wait(15.0)
+    assert flight.state is LifeState.ARMED
+    flight.crazyflie.ignores = ()
+    flight.wait(2.5)  # one status to see it disarmed, one request to set the controller
+    assert (flight.state, flight.crazyflie.armed) == (LifeState.READY, False)
+
+
+@pytest.mark.parametrize("arms_itself", [True, False])
+@pytest.mark.parametrize(
+    ("name", "value", "words"),
+    [("deck_fault", True, "a deck reports a hardware fault"), ("checks_pass", False, "its firmware reports that it")],
+)
+def test_one_that_cannot_fly_fails_preflight(arms_itself: bool, name: str, value: bool, words: str) -> None:
+    flight = Flight(arms_itself=arms_itself)
+    setattr(flight.crazyflie, name, value)
+    flight.wait(20.0)
+    assert flight.why.startswith(words)
+    assert flight.states == [LifeState.BOOTING, LifeState.PREFLIGHT]
+    assert flight.crazyflie.asked == [HeedVelocities()]
+    setattr(flight.crazyflie, name, not value)
+    flight.until("")
+
+
+@pytest.mark.parametrize(("ignored", "cause"), [(SetMotors, "it does not arm"), (Ascend, "it ignores the take-off")])
+def test_a_takeoff_that_does_not_begin_times_out_and_needs_a_new_order(ignored: type, cause: str) -> None:
+    flight = Flight(arms_itself=False)
+    flight.crazyflie.ignores = (ignored,)
+    flight.until("takes off")
+    flight.until(f"take-off timed out after 10 s: {cause}", seconds=10.1)
+    flight.crazyflie.ignores = ()
+    flight.wait(20.0)
+    assert flight.why.startswith("take-off timed out")
+    assert flight.why.endswith("to disarm, then to arm")
+    assert not flight.crazyflie.armed
+    flight.order = "disarmed"
+    flight.step()
+    flight.order = "armed"
+    flight.until("")
 
 
 @settings(max_examples=40, deadline=None)
