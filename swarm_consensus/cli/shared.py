@@ -66,8 +66,9 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "Sign an order as an operator and send it until robots answer. Exit status: 0 allowed, 1 denied or no answer."
         " Orders: goto X Y [Z] | behaviour NAME [ROBOT] | formation X,Y for each robot | halt | resume | land |"
-        " arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO."
-        " goto, halt, resume, land, arm and disarm can be for some robots: --to."
+        " home | arm | disarm | fence X,Y for each corner [LOW..HIGH] | grant WHO ROLE | revoke WHO."
+        " home returns each robot to its start, where a drone lands and stops its motors; arm starts the next sortie."
+        " goto, halt, resume, land, home, arm and disarm can be for some robots: --to."
     )
     parser.add_argument("words", nargs="+", metavar="ORDER", help="an order and its words")
     parser.add_argument("--to", nargs="+", default=(), metavar="ROBOT", help="robots or groups that it is for (all)")
