@@ -293,6 +293,8 @@ class Agent:
             neighbours.update(said)
             sender = said.sender
             parts.meet(sender)
+            if not self._roll_call.out:
+                self._roll_call.meet(said, tick)
             if said.claims:
                 neighbours.learn(said.tick, said.claims)
             for remark in said.remarks:
@@ -383,7 +385,13 @@ class Agent:
         x, y, z = x + ahead * u - began[0], y + ahead * v - began[1], z + ahead * w - began[2]
         if aloft and norm(x, y, z) <= FIRST_STEPS * self._speed:
             return decision
-        return TickDecision(f"not heard by {self.names[self._roll_call.unaware]}", desired=decision.desired)
+        return TickDecision(self._unacknowledged(), desired=decision.desired)
+
+    def _unacknowledged(self) -> str:
+        words = f"not heard by {self.names[self._roll_call.unaware]}"
+        if self._roll_call.is_ignored(self._now):
+            return f"{words}: no robot accepts its frames; the world files or the keys may differ (swarm preflight)"
+        return words
 
     def _steer(self, wish: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
         """Behaviour, then slip, then filter."""

@@ -13,6 +13,9 @@ j. Who is in a view told it, so each had heard of the other. No time enters, nor
 is presumed dead stands still is assumed as elsewhere. A robot that comes back after a crash has forgotten whom it
 knew, and tells no view that lacks anybody before it hears of others that went out with one.
 
+Robots of version 0.1 report no view. The evidence that such a robot knows of another one is that it relays that robot's
+position. Silence is no evidence: a robot whose frames are refused hears everybody, and nobody objects to it.
+
 All hear of all in the first ticks of a usual start, and are out long before they come to the end of their leash.
 """
 
@@ -24,9 +27,9 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.network.said import Remark
+from swarm_consensus.network.said import Remark, Said
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.neighbours import Neighbours, bits_of
 
 TOPIC: Final = "here"  # of the notes
 _AGAIN: Final = 20  # ticks after which one that went out without somebody says so once more, for late-comers
@@ -76,7 +79,17 @@ class RollCall:
         self._others_left = False  # without somebody, so that it need not wait for them either
         self._left_behind = False  # by others, at the start
         self._answers_until = -1
+        self._began = 0  # first tick
+        self._met: dict[int, int] = {}  # tick of the last frame received directly from each robot
+        self._relayers = 0  # robots that have relayed this robot's position, a bit each
         self.out = count == 1
+
+    def meet(self, said: Said, tick: int) -> None:
+        """Note the sender of a frame, and whether the frame proves that it receives this robot's position."""
+        self._met[said.sender] = tick
+        for seen in said.sighted:
+            if seen.robot == self._own and self._due is not None and seen.tick > self._began:
+                self._relayers |= 1 << int(said.sender)
 
     def hear(self, remark: Remark, tick: int) -> None:
         """Take in what another robot says; what is no view changes nothing."""
@@ -100,7 +113,8 @@ class RollCall:
 
     def attend(self, neighbours: Neighbours, tick: int) -> None:
         """Find out whether the robot may go, without those that were never heard of; neighbours are up to date."""
-        self._due = tick + self._wait if self._due is None else self._due
+        if self._due is None:
+            self._began, self._due = tick, tick + self._wait
         if neighbours.heard_bits != self._heard:
             self._heard = neighbours.heard_bits
             self._view = _bitmap(self._heard | 1 << self._own, self._count)
@@ -122,7 +136,9 @@ class RollCall:
     def _may_go(self, dead: int, tick: int) -> bool:
         assert self._due is not None
         if self._knows_all and tick - self._objected >= self._patience:
-            return True
+            near = bits_of([robot for robot, last in self._met.items() if tick - last < self._patience])
+            if near and not near & ~(self._relayers | self._shared):
+                return True
         if not self._knows_all and tick < self._due and not self._others_left:
             return False
         return not self._lacking & ~dead and self._is_majority(self._shared)
@@ -141,6 +157,10 @@ class RollCall:
         """The first that is not known to have heard of this robot."""
         lacking = self._lacking
         return (lacking & -lacking).bit_length() - 1 if lacking else self._own
+
+    def is_ignored(self, tick: int) -> bool:
+        """Tell whether the robot has heard others for a long time, and none of them has shown that it hears it."""
+        return bool(self._met) and not self._relayers and tick - self._began >= self._patience
 
     def words(self, tick: int) -> bytes | None:
         """Return what to say in this tick's frame; None: nothing, since everybody knows."""

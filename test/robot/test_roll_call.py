@@ -10,9 +10,11 @@ from msgspec import Raw
 from true_path import true_path
 
 from swarm_consensus.network.said import Remark
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import bits_of
 from swarm_consensus.robot.roll_call import RollCall
+from swarm_consensus.robot.state import Odometry, TickInput
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
@@ -136,3 +138,35 @@ def test_late_comers_join_and_arrive(seed):
 def test_two_of_five_wait_for_the_majority():
     path = true_path(parse((LATE % (0.0, 99, 99)).replace("[-3, 3]}", "[-3, 3], joins_s: 99}"), "late"), 0)
     assert np.abs(path[:, -1, :, :2] - path[0, -1, :, :2]).max() < 0.18  # as far as a rover strays
+
+
+def row(count: int) -> tuple[AgentConfig, ...]:
+    robots = "".join(f"  - {{name: r{i}, vehicle: multirotor, position_m: [0, {i}, 1]}}\n" for i in range(count))
+    text = "file_version: 1\nname: row\nbounds_m: [[-3, -3], [30, 9]]\nradio: {range_m: 40}\nduration_s: 9\n"
+    goals = ", ".join(f"r{i}: [20, {i}]" for i in range(count))
+    scenario = parse(f"{text}mission: {{behaviour: go_to, goals_m: {{{goals}}}}}\nrobots:\n{robots}", "row")
+    return agent_configs(scenario, place(scenario, np.random.default_rng(0)))
+
+
+def drive(agents: list[Agent], ticks: int):
+    """Run agents with ideal bodies and a perfect radio, and return their last statuses."""
+    places, frames = [agent.config.start for agent in agents], ()
+    for tick in range(ticks):
+        seen = [Odometry(tick, each, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3)) for each in places]
+        outputs = [agent.tick(TickInput(tick, each, frames)) for agent, each in zip(agents, seen, strict=True)]
+        places, frames = [each.status.reference for each in outputs], tuple(each.frame for each in outputs)
+    return [each.status for each in outputs]
+
+
+def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
+    *others, fifth = drive([*map(Agent, row(4)), Agent(row(5)[4])], 300)
+    assert min(status.reference[0] for status in others) > 10.0
+    assert fifth.reference[0] <= 0.5  # the first steps: 0.5 s at 1 m/s
+    assert "the world files or the keys may differ" in fifth.mode
+
+
+def test_robots_set_out_beside_one_of_version_0_1_that_reports_no_view(monkeypatch):
+    agents = [*map(Agent, row(3))]
+    agents[0]._roll_call.out = True
+    monkeypatch.setattr(agents[0]._roll_call, "words", lambda _: None)
+    assert min(status.reference[0] for status in drive(agents, 300)) > 5.0
