@@ -117,6 +117,7 @@ class Monitor:
         shapely.prepare(self._fence)
         self._low, self._high = _bounds(self._fence, scenario, robots)
         self._take_off = TakeOff(count, scenario.altitude_m[0])
+        self._may_land: frozenset[int] = frozenset()
         self._links = HeldLinks(count)
         self._late = {index for index, robot in enumerate(robots) if robot.joins}  # and were not switched on so far
         self._given_up: list[tuple[str, ...]] = [()] * count  # whom each robot presumes dead
@@ -126,6 +127,13 @@ class Monitor:
 
     def record(self, record: TickRecord) -> None:
         """Take one tick: who lives, which links are held from now on, and the values that need no finer grid."""
+        if record.may_land != self._may_land:
+            self.settle()
+            for robot in self._may_land - record.may_land:
+                self._take_off.begin(robot)
+            self._may_land = record.may_land
+        if record.tick == 0 and self.scenario.sortie is not None:
+            self.last = record.truth.position
         if record.alive is not self.alive and not np.array_equal(record.alive, self.alive):
             self.settle()
             self._note_power(record)
@@ -298,6 +306,8 @@ class Monitor:
             return
         within = (path >= self._low) & (path <= self._high)
         within[..., 2] |= self._take_off.rising(path[..., 2])
+        for robot in self._may_land:
+            within[:, robot, 2] = path[:, robot, 2] <= self._high[robot, 2]
         if self._is_box and within.all():
             return
         out = self.alive & ~within.all(axis=-1)

@@ -19,6 +19,7 @@ from swarm_consensus.scenario.expect import Expect
 from swarm_consensus.scenario.facts import Agreement, Battery, Claims, Dock, Job, Permits, Squads, When
 from swarm_consensus.scenario.mission import Mission, PeakSpec, Plugin, ShapeSpec
 from swarm_consensus.scenario.numbers import Choice, Field, Interest, Lie, Quantity
+from swarm_consensus.scenario.sortie import Sortie, SortieFault
 from swarm_consensus.scenario.trust import Attacker, Bundle, CommandSpec, DecisionSpec, Operator, Security
 from swarm_consensus.scenario.vehicles import Origin, Vehicle
 from swarm_consensus.scenario.world import (
@@ -73,6 +74,8 @@ __all__ = [
     "Sensors",
     "ShapeSpec",
     "Share",
+    "Sortie",
+    "SortieFault",
     "Spawn",
     "Squads",
     "Strict",
@@ -99,6 +102,7 @@ class Scenario(Strict, frozen=True):
     mission: Mission = Mission()
     faults: list[Fault] = []
     gusts: list[Gust] = []
+    sortie: Sortie | None = None  # simulation only; None: multirotors start in the air, without an autopilot
     quantities: list[Quantity] = []
     lies: list[Lie] = []
     choices: list[Choice] = []

@@ -52,3 +52,7 @@ class Expect(Strict, frozen=True):
     claim_back_s: Positive | None = None  # a place whose holder crashed is free again so soon, as the dock itself knows
     tours_done: bool | None = None  # each robot of a tour was given power by each dock of it
     patrol_within_s: Positive | None = None  # no point of the patrol is ever longer without a visit
+    landed: bool | None = None  # at the end every multirotor is on the ground, with the motors of its autopilot off
+    home_within_m: Positive | None = None  # at the end every multirotor is this near where it started, in the plane
+    flights_at_least: Commits | None = None  # each multirotor took off and landed again so often
+    unordered_arming: Commits | None = None  # an autopilot starts its motors without an order at most so often

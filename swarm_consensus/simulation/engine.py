@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import repeat
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.errors import InputError
 from swarm_consensus.network.channel import Channel
 from swarm_consensus.network.frame import FrameError, unpack_ids
 from swarm_consensus.network.frame_reader import said_once
@@ -23,11 +24,16 @@ from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site
-from swarm_consensus.simulation.physics.world import Truth, World
+from swarm_consensus.simulation.landings import Landings
+from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.simulation.sensors import OdometrySensor
 from swarm_consensus.simulation.surroundings import Surroundings
+
+if TYPE_CHECKING:
+    from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
+    from swarm_consensus.simulation.sortie import SortieDrones
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +99,26 @@ class Simulation:
         self._asked: list[list[bytes]] = []  # what reaches each antenna that is no robot's
         self._plan = _power_plan(scenario, robots)
         self._odometry: tuple[Odometry | None, ...] = ()
+        self._airfield = world if isinstance(world, Airfield) else None
+        self._drones = self._park(rng)
+        self._landings = Landings(robots, on_ground=self._drones is not None)
+        self._permitted: frozenset[int] = frozenset()  # the touchdowns that the world knows of
         self._truth: Truth = world.truth()
+
+    def _park(self, rng: np.random.Generator) -> SortieDrones | None:
+        """Put the multirotors on the ground and give them their autopilots, if the scenario is a sortie."""
+        if self.scenario.sortie is None:
+            return None
+        if self._airfield is None:
+            raise InputError(["sortie is given, but drones cannot start on the ground in this physics: remove it"])
+        from swarm_consensus.simulation.sortie import SortieDrones  # noqa: PLC0415 - loads the MAVLink driver
+
+        return SortieDrones(self.scenario, self.robots, self._airfield, rng.spawn(1)[0])
+
+    @property
+    def autopilots(self) -> tuple[AutopilotTruth | None, ...]:
+        """The true state of each robot's simulated autopilot, None where it has none; empty without a sortie."""
+        return () if self._drones is None else self._drones.truth()
 
     @property
     def time(self) -> float:
@@ -127,7 +152,10 @@ class Simulation:
             device.speak(self._now, heard)
         charge = [None] * len(self.robots) if self.batteries is None else self.batteries.sensed()
         frames = map(tuple, heard)
-        told = map(TickInput, repeat(self.tick), self._odometry, frames, readings, charge, self._away())
+        told = list(map(TickInput, repeat(self.tick), self._odometry, frames, readings, charge, self._away()))
+        if self._drones is not None:
+            self._drones.sense(self.tick, self._truth, self._sensor.numbers, told)
+            self._odometry = tuple([each.odometry for each in told])
         return tuple([each if alive else None for each, alive in zip(told, self.alive.tolist(), strict=True)])
 
     def _power_events(self) -> tuple[PowerEvent, ...]:
@@ -143,7 +171,8 @@ class Simulation:
         """Switch a robot off or on, in the world and on the air; also for a process that died by itself."""
         self.alive = self.alive.copy()  # the one before stays as it was in all records
         self.alive[robot] = on
-        self.world.set_power(robot, on)
+        if self._drones is None or robot not in self._drones:  # an autopilot and its driver outlive the node
+            self.world.set_power(robot, on)
 
     def finish(self, responses: Sequence[TickOutput | None]) -> None:
         """Send the frames, record the tick and advance the physics by one period.
@@ -163,14 +192,22 @@ class Simulation:
         self._channel.send(self.time, [*frames, *self._surroundings.answer(self._asked)], stands, self._on_air)
         for device in self.devices:
             device.listen(self._now, frames)
+        flown = commands if self._drones is None else self._drones.steer(self.tick, responses, commands)
+        self._permit_touchdowns(responses)
         self._record(responses, frames, commands)
         if self.batteries is not None:
             given = sum([each.power for each in self.devices if each.power is not None], np.zeros(len(self.robots)))
             self.batteries.step(self._truth.velocity, self.alive, given)
-        path = self.world.step(commands)
+        path = self.world.step(flown)
         for observer in self.observers:
             observer.observe(path)
         self.tick += 1
+
+    def _permit_touchdowns(self, responses: Sequence[TickOutput | None]) -> None:
+        self._landings.update(responses, {} if self._drones is None else self._drones.near_ground())
+        if self._landings.permitted is not self._permitted and self._airfield is not None:
+            self._permitted = self._landings.permitted
+            self._airfield.permit_touchdown(self._permitted)
 
     @property
     def _now(self) -> Now:
@@ -198,6 +235,8 @@ class Simulation:
             readings=self._read,
             measured=self._sensor.numbers,
             passed=self._channel.pairs,
+            may_land=self._landings.permitted,
+            autopilots=self.autopilots,
             **{name: value for device in self.devices for name, value in device.seen().items()},
         )
         for observer in self.observers:

@@ -13,7 +13,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import Odometry, Status
 from swarm_consensus.simulation.physics.world import Truth
 
-if TYPE_CHECKING:  # what systems add to it
+if TYPE_CHECKING:  # what optional parts add to it
+    from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
     from swarm_consensus.systems.charging.device import DockView
     from swarm_consensus.systems.jobs.device import Effect
     from swarm_consensus.systems.operators.device import StationReply
@@ -41,3 +42,5 @@ class TickRecord(Struct, frozen=True):
     docks: tuple[DockView, ...] = ()  # what each dock saw in this tick
     measured: Array | None = None  # (n, 13) what `odometry` says, in one piece; NaN where a sensor was silent
     passed: NDArray[intp] | None = None  # (2, k) senders and hearers of the frames that came in this tick
+    may_land: frozenset[int] = frozenset()  # multirotors that are parked, take off or land in this period
+    autopilots: tuple[AutopilotTruth | None, ...] = ()  # of each robot, in a world with the section `sortie`

@@ -16,6 +16,7 @@ from swarm_consensus.scenario.checks.references import reference_problems
 from swarm_consensus.scenario.checks.relations import relation_problems
 from swarm_consensus.scenario.checks.robots import limit_problems, namesake_problems, robot_problems
 from swarm_consensus.scenario.checks.shapes import goal_problems, shape_problems
+from swarm_consensus.scenario.checks.sortie import sortie_problems
 from swarm_consensus.scenario.checks.starts import start_problems
 from swarm_consensus.scenario.checks.systems import system_problems
 from swarm_consensus.scenario.checks.vehicles import stopping_problems, vehicle_problems
@@ -34,6 +35,7 @@ _PARTS = (
     reference_problems,
     mission_problems,
     formation_problems,
+    sortie_problems,
     system_problems,
 )
 _PLACES = (stopping_problems, goal_problems, start_problems, chain_problems, sight_problems)
@@ -54,6 +56,7 @@ _ASIDE = (
     namesake_problems,
     reference_problems,
     mission_problems,
+    sortie_problems,
     sight_problems,
     start_problems,
     stopping_problems,

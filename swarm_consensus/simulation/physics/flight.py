@@ -32,14 +32,22 @@ class Autopilots:
         self._controls: list[MultirotorControl] = []
         self._blown: list[float] = []  # kg that the wind pushes
         self._wind = wind
+        self._robots = robots
+        self._step = step
         for row in self.rows:
-            heading, model = robots[row].heading, robots[row].model
-            frame = airframe_of(model)
-            if model.trails:
-                self._controls.append(TrailingControl(heading, step, frame, model))
-            else:
-                self._controls.append(MultirotorControl(heading, step, frame))
-            self._blown.append(frame.mass if model.trails and wind.blows else 0.0)
+            model = robots[row].model
+            self._controls.append(self._control(row, robots[row].heading))
+            self._blown.append(airframe_of(model).mass if model.trails and wind.blows else 0.0)
+
+    def _control(self, robot: int, heading: float) -> MultirotorControl:
+        model = self._robots[robot].model
+        if model.trails:
+            return TrailingControl(heading, self._step, airframe_of(model), model)
+        return MultirotorControl(heading, self._step, airframe_of(model))
+
+    def renew(self, robot: int, heading: float) -> None:
+        """Replace a robot's controller with one that has no command under way."""
+        self._controls[self.rows.index(robot)] = self._control(robot, heading)
 
     def command(self, commands: list[list[float]]) -> None:
         """Take the commands of all robots; see `World.step`."""

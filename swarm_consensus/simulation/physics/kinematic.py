@@ -8,6 +8,7 @@ spheres; touching is counted from the true distances.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import numpy as np
 from numpy.typing import NDArray
@@ -19,6 +20,7 @@ from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.point_bodies import move_all, point_body, state_all
 from swarm_consensus.simulation.physics.silence import Silence
 from swarm_consensus.simulation.physics.takeoff import TakeOff
+from swarm_consensus.simulation.physics.touchdown import Touchdowns
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 
@@ -43,10 +45,12 @@ class KinematicWorld:
         self._names = [robot.name for robot in robots]
         self._step = 1.0 / (scenario.control.rate_hz * substeps)
         self._steps = 0
-        wind = Wind(scenario.gusts)
-        self._bodies = [point_body(robot, self._step, wind) for robot in robots]
-        self._fliers = [body for body, model in zip(self._bodies, models, strict=True) if model.dims == 3]
+        self._robots, self._wind = robots, Wind(scenario.gusts)
+        self._bodies = [point_body(robot, self._step, self._wind) for robot in robots]
+        self._touchdowns = Touchdowns(robots, self._step)
         self._flies = np.array([model.dims == 3 for model in models])
+        self._aloft = self._flies  # multirotors that may not touch the ground
+        self._fliers = [body for body, flies in zip(self._bodies, self._aloft, strict=True) if flies]
         self._rest = np.array([model.height for model in models])
         self._position = np.array([robot.rests for robot in robots])
         self._power = np.ones(len(robots), dtype=bool)
@@ -66,6 +70,9 @@ class KinematicWorld:
         path = np.ascontiguousarray(ways.swapaxes(0, 1))
         self._count_contacts(path)
         self._steps += self.substeps
+        if self._touchdowns.permitted:
+            for robot in self._touchdowns.hard(self._position[:, 2].tolist(), path):
+                self.contacts.append(Contact(self._steps * self._step, self._names[robot], "ground"))
         self._position = path[-1]
         return path
 
@@ -83,6 +90,30 @@ class KinematicWorld:
         self._silence.run_dry(robot)
         self.set_power(robot, False)
 
+    def park(self, robot: int, east: float, north: float) -> None:
+        """Put a multirotor on the ground; see `Airfield.park`."""
+        self._renew(robot, (east, north, self._robots[robot].model.height))
+        self._position = np.array([body.place for body in self._bodies])
+        self._clearance.apart = self._clearance.from_walls = 0.0
+
+    def set_motors(self, robot: int, on: bool) -> None:
+        """Start or stop the motors of a multirotor; see `Airfield.set_motors`."""
+        if on:
+            self._renew(robot, self._bodies[robot].place)
+        self._bodies[robot].power = on and bool(self._power[robot])
+
+    def permit_touchdown(self, robots: frozenset[int]) -> None:
+        """Name the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
+        self._touchdowns.permitted = robots
+        self._aloft = self._flies & [robot not in robots for robot in range(len(self._bodies))]
+        self._fliers = [body for body, aloft in zip(self._bodies, self._aloft, strict=True) if aloft]
+
+    def _renew(self, robot: int, place: Sequence[float]) -> None:
+        """Replace a body with one at rest, which has no command under way."""
+        fresh = replace(self._robots[robot], position=np.array(place), heading=self._bodies[robot].heading, joins=0.0)
+        self._bodies[robot] = point_body(fresh, self._step, self._wind)
+        self.permit_touchdown(self._touchdowns.permitted)
+
     def close(self) -> None:
         """Nothing to release."""
 
@@ -95,7 +126,7 @@ class KinematicWorld:
             self._touching = set()
             return
         ways = length(path - np.concatenate((self._position[None], path[:-1]))).max(axis=1)  # (s,) m
-        grounded = self._power & self._flies & (path[..., 2] <= self._rest) & ~rising
+        grounded = self._power & self._aloft & (path[..., 2] <= self._rest) & ~rising
         for step, (position, moved, down) in enumerate(zip(path, ways.tolist(), grounded, strict=True)):
             self._clearance.go(moved)
             time = (self._steps + step + 1) * self._step

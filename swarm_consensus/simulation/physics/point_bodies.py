@@ -69,6 +69,9 @@ class PointBody:
             if z <= self._rest:
                 z = self._rest
                 self.low = True
+                u, v, w = self.velocity
+                if w < 0.0 and self.power:
+                    self.velocity = (u, v, 0.0)
             self.place = (x, y, z)
             path.add(x)
             path.add(y)

@@ -20,6 +20,7 @@ from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import GEAR_FRICTION, TORQUE, wheel_speeds
 from swarm_consensus.simulation.physics.silence import Silence
 from swarm_consensus.simulation.physics.takeoff import TakeOff
+from swarm_consensus.simulation.physics.touchdown import Touchdowns, resting_height
 from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 
@@ -101,6 +102,9 @@ class RigidWorld:
         self._engine = engine
         self._steps = 0
         self._power = [True] * len(robots)
+        self._robots = robots
+        self._stopped: set[int] = set()  # multirotors with power whose motors are off
+        self._touchdowns = Touchdowns(robots, 1.0 / PHYSICS_HZ)
         self._take_off = TakeOff(len(robots), scenario.altitude_m[0])
         rovers = [row for row, robot in enumerate(robots) if robot.model.dims == 2]
         self._rovers = [row for row in rovers if not robots[row].model.trails]
@@ -129,10 +133,12 @@ class RigidWorld:
             self._clearance.between(position)
             self._clearance.to_walls(position, np.array(self._power))
         path: list[float] = []
+        start = self._engine.states
+        turning = [on and row not in self._stopped for row, on in enumerate(self._power)]
         for _ in range(self.substeps):
             before = self._engine.states
             if self._autopilots.rows:
-                acting = self._autopilots.wrenches(before, self._power, self._steps / PHYSICS_HZ)
+                acting = self._autopilots.wrenches(before, turning, self._steps / PHYSICS_HZ)
                 self._engine.push(self._autopilots.rows, acting)
             if self._trailing.rows:
                 self._engine.drive(self._trailing.rows, self._trailing.wheels(told), self._trailing.torques)
@@ -142,7 +148,11 @@ class RigidWorld:
             self._count_contacts()
             for state in self._engine.states:
                 path += state[:3]
-        return np.array(path).reshape(self.substeps, -1, 3)
+        places = np.array(path).reshape(self.substeps, -1, 3)
+        if self._touchdowns.permitted:
+            for robot in self._touchdowns.hard([state[2] for state in start], places):
+                self.contacts.append(Contact(self._steps / PHYSICS_HZ, self._names[robot], "ground"))
+        return places
 
     def _drive_on(self, told: Sequence[Sequence[float]]) -> None:
         """Tell the motors of rovers without inertia what they are to do for a control period."""
@@ -168,6 +178,24 @@ class RigidWorld:
         """Take the power from a robot and its vehicle for good."""
         self._silence.run_dry(robot)
         self.set_power(robot, False)
+
+    def park(self, robot: int, east: float, north: float) -> None:
+        """Put a multirotor on the ground; see `Airfield.park`."""
+        place = (east, north, resting_height(self._robots[robot].model))
+        self._engine.put(robot, place, upright(self._heading(robot)))
+        self._clearance.apart = self._clearance.from_walls = 0.0
+
+    def set_motors(self, robot: int, on: bool) -> None:
+        """Start or stop the motors of a multirotor; see `Airfield.set_motors`."""
+        if on:
+            self._stopped.discard(robot)
+            self._autopilots.renew(robot, self._heading(robot))
+        else:
+            self._stopped.add(robot)
+
+    def permit_touchdown(self, robots: frozenset[int]) -> None:
+        """Name the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
+        self._touchdowns.permitted = robots
 
     def close(self) -> None:
         """Release the physics engine."""
@@ -198,7 +226,9 @@ class RigidWorld:
         touching = set()
         rising = self._take_off.rising(np.array([[state[2] for state in self._engine.states]]))[0]
         for first, second, distance in self._engine.near():
-            if not (self._lives(first) or self._lives(second)) or (second == self._ground and rising[first]):
+            if not (self._lives(first) or self._lives(second)):
+                continue
+            if second == self._ground and (rising[first] or first in self._touchdowns.permitted):
                 continue
             pair = self._pair(first, second)
             if distance <= 0.0 or pair in self._touching:

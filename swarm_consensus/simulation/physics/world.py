@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from swarm_consensus.arrays import Array
 
@@ -30,6 +30,23 @@ class Contact:
     time: float  # s since the start
     first: str  # name of a robot
     second: str  # name of a robot, "obstacle_<index>" or "ground" (the latter for living multirotors only)
+
+
+@runtime_checkable
+class Airfield(Protocol):
+    """A `World` in which multirotors can park, take off and land."""
+
+    def park(self, robot: int, east: float, north: float) -> None:
+        """Put a multirotor on the ground, at rest, m."""
+        ...
+
+    def set_motors(self, robot: int, on: bool) -> None:
+        """Start or stop the motors of a multirotor; for contacts it is alive either way."""
+        ...
+
+    def permit_touchdown(self, robots: frozenset[int]) -> None:
+        """Name the multirotors for which only a hard impact counts as a contact with the ground."""
+        ...
 
 
 class World(Protocol):

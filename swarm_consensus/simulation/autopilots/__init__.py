@@ -1,0 +1,1 @@
+"""Simulated ArduPilot and PX4 multirotors, as the MAVLink driver sees them."""

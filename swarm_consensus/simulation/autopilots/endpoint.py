@@ -1,0 +1,220 @@
+"""The MAVLink side of a simulated autopilot: it streams telemetry and answers the driver's requests."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+
+from swarm_consensus.simulation.autopilots.firmware import ACCEPTED, FAILED, UNSUPPORTED, Firmware
+from swarm_consensus.simulation.autopilots.message import MavlinkMessage
+from swarm_consensus.vehicles.mavlink.requests import (
+    ARM,
+    REQUEST_MESSAGE,
+    SET_INTERVAL,
+    SET_MODE,
+    TAKE_OFF,
+    FlightOrder,
+    ParameterRead,
+    Request,
+    Write,
+    encode,
+)
+
+_QUADROTOR, _ARMED, _CUSTOM_MODE = 2, 128, 1
+_STANDBY, _ACTIVE, _CRITICAL = 3, 4, 5  # MAV_STATE
+_INT32, _REAL32 = 6, 9  # MAV_PARAM_TYPE
+_PREARM_CHECK = 1 << 28  # of MAV_SYS_STATUS_SENSOR
+_HALF = math.sqrt(0.5)
+_EARLY = 1e-6  # s, so that rounding never delays a message by a tick
+LEAST_ACCURACY = 0.3  # m, what the simulated receivers of both programs report, at least
+
+
+class MavlinkEndpoint:
+    """Connects a `Firmware` to a driver. A message is sent at most once in a control period."""
+
+    def __init__(self, firmware: Firmware) -> None:
+        self._firmware = firmware
+        self._state: Sequence[float] = ()
+        self._intervals: dict[int, float] = {}  # s, by message number
+        self._due: dict[int, float] = {}
+        protocol = firmware.traits.protocol
+        self._modes = {
+            name: main << 16 | sub << 24 if protocol.sub_modes else main for (main, sub), name in protocol.modes.items()
+        }
+        self._makers: dict[int, Callable[[], MavlinkMessage | None]] = {
+            0: self._heartbeat,
+            1: self._system_status,
+            24: self._gnss,
+            31: self._attitude,
+            32: self._position,
+            49: self._origin,
+            148: self._version,
+            242: self._home,
+            245: self._landed_state,
+            protocol.estimator: firmware.estimator_status,
+        }
+        if protocol.sub_modes:
+            self._makers[436] = self._current_mode
+        self._mode = ("", "")
+        self.reset()
+
+    def reset(self) -> None:
+        """Return to the default message rates, as after a boot."""
+        self._intervals = {number: 1.0 / rate for number, rate in self._firmware.traits.rates.items()}
+        self._due = dict.fromkeys(sorted(self._intervals), -math.inf)
+
+    def send(self, state: Sequence[float]) -> list[MavlinkMessage]:
+        """Return the messages that are due, given the body's 13 numbers in the order of `Truth`."""
+        firmware, due = self._firmware, self._due
+        messages, firmware.outbox, self._state = firmware.outbox, [], state
+        if 436 in due and self._mode != (firmware.mode, firmware.intended_mode):  # noqa: PLR2004 - sent on each change
+            self._mode, due[436] = (firmware.mode, firmware.intended_mode), -math.inf
+        now = firmware.now
+        for number, time in due.items():
+            if time <= now:
+                due[number] = now + self._intervals[number] - _EARLY
+                message = self._makers[number]()
+                if message is not None:
+                    messages.append(message)
+        return messages
+
+    def take(self, request: Request) -> None:
+        """Carry out a request; the answer comes with the next `send`."""
+        firmware = self._firmware
+        if isinstance(request, FlightOrder):
+            result = self._command(request.number, (*request.values, *(0.0,) * (7 - len(request.values))))
+            firmware.outbox.append(MavlinkMessage(mavpackettype="COMMAND_ACK", command=request.number, result=result))
+        elif isinstance(request, ParameterRead | Write):
+            self._parameter(request)
+        else:
+            firmware.take_setpoint(request)
+
+    def _command(self, number: int, values: Sequence[float]) -> int:
+        firmware = self._firmware
+        if number == ARM:
+            return firmware.arm() if values[0] else self._disarm()
+        if number == SET_MODE:
+            mode = firmware.traits.protocol.modes.get((round(values[1]), round(values[2])))
+            return FAILED if mode is None else firmware.select(mode)
+        if number == TAKE_OFF:
+            return firmware.take_off(values)
+        if number in (SET_INTERVAL, REQUEST_MESSAGE):
+            return self._stream(round(values[0]), values[1] * 1e-6 if number == SET_INTERVAL else None)
+        return UNSUPPORTED
+
+    def _disarm(self) -> int:
+        if self._firmware.airborne:
+            return FAILED
+        self._firmware.disarm()
+        return ACCEPTED
+
+    def _stream(self, number: int, interval: float | None) -> int:
+        """Send a message at an interval, s, or once."""
+        if number not in self._makers:
+            return FAILED
+        if interval is None:
+            message = self._makers[number]()
+            self._firmware.outbox += [] if message is None else [message]
+        else:
+            self._intervals[number] = interval if interval > 0.0 else math.inf
+            self._due = dict(sorted({**self._due, number: -math.inf}.items()))
+        return ACCEPTED
+
+    def _parameter(self, request: ParameterRead | Write) -> None:
+        firmware, name = self._firmware, request.name
+        if name not in firmware.parameters:
+            return
+        if isinstance(request, Write):
+            firmware.parameters[name] = request.value
+        kind = _INT32 if isinstance(firmware.traits.parameters[name], int) else _REAL32
+        value = firmware.parameters[name]
+        value = encode(value, kind) if firmware.traits.protocol.bytewise else float(value)
+        firmware.outbox.append(
+            MavlinkMessage(mavpackettype="PARAM_VALUE", param_id=name, param_value=value, param_type=kind)
+        )
+
+    def _heartbeat(self) -> MavlinkMessage:
+        firmware = self._firmware
+        return MavlinkMessage(
+            mavpackettype="HEARTBEAT",
+            type=_QUADROTOR,
+            autopilot=firmware.traits.protocol.number,
+            base_mode=_CUSTOM_MODE | _ARMED * firmware.armed,
+            custom_mode=self._modes[firmware.mode],
+            system_status=_CRITICAL if firmware.failsafe else _ACTIVE if firmware.armed else _STANDBY,
+        )
+
+    def _current_mode(self) -> MavlinkMessage:
+        mode, intended = self._modes[self._firmware.mode], self._modes[self._firmware.intended_mode]
+        return MavlinkMessage(mavpackettype="CURRENT_MODE", custom_mode=mode, intended_custom_mode=intended)
+
+    def _landed_state(self) -> MavlinkMessage:
+        return MavlinkMessage(mavpackettype="EXTENDED_SYS_STATE", landed_state=self._firmware.landed_state)
+
+    def _version(self) -> MavlinkMessage:
+        return MavlinkMessage(mavpackettype="AUTOPILOT_VERSION", flight_sw_version=self._firmware.traits.version)
+
+    def _system_status(self) -> MavlinkMessage:
+        firmware = self._firmware
+        return MavlinkMessage(
+            mavpackettype="SYS_STATUS",
+            onboard_control_sensors_enabled=_PREARM_CHECK,
+            onboard_control_sensors_health=_PREARM_CHECK * (firmware.armed or firmware.ready_to_arm),
+            battery_remaining=round(100.0 * firmware.charge),
+            voltage_battery=round(10300.0 + 2300.0 * firmware.charge),  # mV, three cells
+            current_battery=1500 if firmware.armed else 0,  # cA
+        )
+
+    def _gnss(self) -> MavlinkMessage:
+        firmware = self._firmware
+        sortie, estimator = firmware.sortie, firmware.estimator
+        accuracy = sortie.gnss_accuracy_m
+        if accuracy is None:
+            accuracy = max(0.5 * sortie.gnss_error_m[1], LEAST_ACCURACY)
+        latitude, longitude = (0, 0) if firmware.frame is None else firmware.frame.to_global(estimator.measured)
+        return MavlinkMessage(
+            mavpackettype="GPS_RAW_INT",
+            fix_type=3 if estimator.has_fix else 1,
+            lat=latitude,
+            lon=longitude,
+            h_acc=round(1000.0 * accuracy),
+            v_acc=round(1000.0 * accuracy),
+        )
+
+    def _attitude(self) -> MavlinkMessage:
+        state = self._state
+        x, y, z, w = state[3:7]
+        return MavlinkMessage(
+            mavpackettype="ATTITUDE_QUATERNION",
+            q1=_HALF * (w + z),
+            q2=_HALF * (x + y),
+            q3=_HALF * (x - y),
+            q4=_HALF * (w - z),
+            rollspeed=state[10],
+            pitchspeed=-state[11],
+            yawspeed=-state[12],
+        )
+
+    def _position(self) -> MavlinkMessage | None:
+        firmware = self._firmware
+        if firmware.frame is None or math.isnan(self._state[0]):
+            return None
+        north, east, down = firmware.frame.to_local(firmware.estimator.position)
+        u, v, w = firmware.guidance.velocity
+        boot = round(1000.0 * (firmware.now - firmware.booted))
+        return MavlinkMessage(
+            mavpackettype="LOCAL_POSITION_NED", time_boot_ms=boot, x=north, y=east, z=down, vx=v, vy=u, vz=-w
+        )
+
+    def _origin(self) -> MavlinkMessage | None:
+        if self._firmware.frame is None:
+            return None
+        north, east, up = self._firmware.frame.origin
+        return MavlinkMessage(mavpackettype="GPS_GLOBAL_ORIGIN", latitude=north, longitude=east, altitude=up)
+
+    def _home(self) -> MavlinkMessage | None:
+        frame, home = self._firmware.frame, self._firmware.home
+        if frame is None or home is None:
+            return None
+        north, east, down = frame.to_local(home)
+        return MavlinkMessage(mavpackettype="HOME_POSITION", x=north, y=east, z=down)

@@ -1,0 +1,260 @@
+"""What the simulated ArduPilot and PX4 have in common: arming, the land detector, the battery and the pilot."""
+
+from __future__ import annotations
+
+import math
+from abc import ABC, abstractmethod
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+import numpy as np
+
+from swarm_consensus.geodesy import GeoPlace
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.scenario import Sortie
+from swarm_consensus.simulation.autopilots.drift import SensorDrift
+from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTimes
+from swarm_consensus.simulation.autopilots.guidance import Guidance
+from swarm_consensus.simulation.autopilots.local_frame import LocalFrame
+from swarm_consensus.simulation.autopilots.message import MavlinkMessage
+from swarm_consensus.simulation.physics.multirotor import Vector
+from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
+from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
+
+ON_GROUND, IN_AIR, TAKING_OFF, LANDING = 1, 2, 3, 4  # MAV_LANDED_STATE
+ACCEPTED, REJECTED, UNSUPPORTED, FAILED = 0, 1, 3, 4  # MAV_RESULT
+_CLEAR = 0.1  # m, above which a take-off has left the ground
+PILOT_DESCENT = 0.5  # m/s, of a pilot who lands
+
+
+@dataclass(frozen=True, slots=True)
+class AutopilotTruth:
+    """The true state of a simulated autopilot, whatever its driver believes."""
+
+    armed: bool  # the motors run
+    airborne: bool  # by its land detector
+    mode: str  # as the driver names it: "GUIDED", "OFFBOARD", "LAND", ...
+    failsafe: str  # the cause of an active failsafe: "battery", "position" or "offboard"; "": none
+
+
+@dataclass(frozen=True, slots=True)
+class FirmwareTraits:
+    """The constants in which the autopilots differ."""
+
+    protocol: Autopilot
+    version: int  # flight_sw_version
+    parameters: Mapping[str, float]  # defaults; integers are INT32 parameters
+    rates: Mapping[int, float]  # Hz by message number, of what is streamed without a request
+    estimator: EstimatorTimes
+    boot_mode: str
+    pilot_mode: str  # in which a pilot takes over
+    spool_up: float  # s, from arming until it can leave the ground
+    land_detection: float  # s, from touchdown until it reports that it is on the ground
+    critical_charge: float  # at which the battery failsafe triggers
+
+
+class Firmware(ABC):
+    """The flight logic of one autopilot. Each control period: `sense`, any requests, then `control`.
+
+    Parameters
+    ----------
+    sortie
+        The conditions of the flight.
+    model
+        The vehicle.
+    zero
+        Where the world frame has its origin.
+    period
+        Control period, s.
+    rng
+        Source of the sensors' errors.
+    """
+
+    traits: FirmwareTraits
+
+    def __init__(
+        self, sortie: Sortie, model: VehicleModel, zero: GeoPlace, period: float, rng: np.random.Generator
+    ) -> None:
+        self.sortie = sortie
+        self.parameters = dict(self.traits.parameters)
+        self.estimator = Estimator(SensorDrift(sortie, rng), self.traits.estimator)
+        self.guidance = Guidance(model, self.estimator, period)
+        self.outbox: list[MavlinkMessage] = []  # what it sends once: texts and events
+        self.now = 0.0  # s
+        self.booted = math.inf  # s
+        self.frame: LocalFrame | None = None
+        self.home: Vector | None = None  # m, the estimate when it armed
+        self.mode = self.intended_mode = self.traits.boot_mode
+        self.armed = self.airborne = False
+        self.failsafe = ""
+        self.charge = 1.0
+        self.battery_critical = False
+        self.heading = 0.0  # rad, counter-clockwise from east
+        self.sticks: Vector = ZERO  # m/s in the world frame, what the pilot commands in `pilot_mode`
+        self.pilot_lands = False
+        self._zero, self._period = zero, period
+        self._ground = resting_height(model) + TOUCHING
+        self._touches = True
+        self._left_ground = False  # in this flight
+        self._armed_at = self._landed_at = self._flew_at = -math.inf
+        self._hold: Vector | None = None  # m, the position that the present mode holds
+
+    @property
+    def truth(self) -> AutopilotTruth:
+        """Its true state."""
+        return AutopilotTruth(self.armed, self.airborne, self.mode, self.failsafe)
+
+    @property
+    def near_ground(self) -> bool:
+        """Whether it is parked, takes off or lands."""
+        return self.landed_state != IN_AIR or self.pilot_lands or not self._left_ground
+
+    @property
+    def ready_to_arm(self) -> bool:
+        """Whether its pre-arm checks pass."""
+        return not self._refusal()
+
+    def boot(self, now: float) -> None:
+        """Power on at a time, s; the parameters are kept."""
+        self.booted = now
+        self.estimator.ready_at = now + self.sortie.boot_s
+        self.estimator.valid = False
+        self.frame = self.home = None
+        self.failsafe = ""
+        self.mode = self.intended_mode = self.traits.boot_mode
+
+    def sense(self, now: float, position: Vector | None, velocity: Vector, heading: float, altitude: float) -> None:
+        """Take the measured position, m, velocity, m/s, and heading, rad, and the true altitude, m, at a time, s."""
+        self.now, self.heading, self.guidance.velocity = now, heading, velocity
+        self._touches = altitude <= self._ground
+        self._left_ground = self.airborne and (self._left_ground or altitude > self._ground + _CLEAR)
+        estimator = self.estimator
+        estimator.update(now, position)
+        if self._hold is not None and estimator.jump != (0.0, 0.0):  # a reset moves the target, not the body
+            self._hold = (self._hold[0] + estimator.jump[0], self._hold[1] + estimator.jump[1], self._hold[2])
+        if self.frame is None and estimator.valid:
+            self.frame = LocalFrame(self._zero, self.traits.protocol.projection, estimator.position)
+            self.home = estimator.position
+        if self.armed:
+            self.charge = max(self.charge - self._period / self.sortie.flight_time_s, 0.0)
+            if self.charge == 0.0:
+                self.disarm()
+        self.battery_critical = self.battery_critical or self.charge <= self.traits.critical_charge
+        self._monitor()
+
+    def control(self) -> tuple[float, float, float, float]:
+        """Return the velocity in the world frame, m/s, and the yaw rate, rad/s, for this period."""
+        if not self.armed:
+            return 0.0, 0.0, 0.0, 0.0
+        (x, y, z), turn = self._fly()
+        if not self.airborne:
+            self.guidance.release()
+            if z > 0.0 and self.now - self._armed_at >= self.traits.spool_up:
+                self.airborne, self._flew_at = True, self.now
+            else:
+                self._idle(self.now - max(self._armed_at, self._landed_at), self._landed_at > self._armed_at)
+            return 0.0, 0.0, 0.0, 0.0
+        if not self._touches or z > 0.0:
+            self._flew_at = self.now
+        elif self.now - self._flew_at >= self.traits.land_detection:
+            self.airborne, self._landed_at = False, self.now
+        if self._touches:
+            return 0.0, 0.0, z, 0.0
+        if not self.estimator.valid:
+            x, y = self.sortie.wind_m_s
+        return x, y, z, turn
+
+    def arm(self) -> int:
+        """Start the motors if the pre-arm checks pass; return the MAV_RESULT."""
+        if self.armed:
+            return ACCEPTED
+        refusal = self._refusal()
+        if refusal:
+            return self._refuse(refusal)
+        self.armed, self._armed_at, self.home, self._hold = True, self.now, self.estimator.position, None
+        return ACCEPTED
+
+    def disarm(self) -> None:
+        """Stop the motors."""
+        self.armed = self.airborne = self.pilot_lands = False
+
+    def take_over(self, sticks: Vector) -> None:
+        """Let the pilot switch to a manual mode and fly at a velocity in the world frame, m/s."""
+        self.sticks = sticks if self.airborne else ZERO
+        self.select(self.traits.pilot_mode)
+
+    def hand_back(self, lands: bool) -> None:
+        """Let the pilot release the sticks, and then land or switch back to the driver's mode."""
+        self.sticks, self._hold = ZERO, None
+        if self.mode != self.traits.pilot_mode:
+            return
+        if lands:
+            self.pilot_lands = self.armed
+        elif self.airborne:
+            self.select(self.traits.protocol.ours)
+
+    def _enter(self, mode: str) -> None:
+        self.mode, self._hold, self.pilot_lands = mode, None, False
+        self.guidance.release()
+
+    def _hover(self) -> Vector:
+        """Return the command that holds the position at which the present mode began, m/s."""
+        if self._hold is None:
+            self._hold = self.guidance.stopping_point()
+        return self.guidance.approach(self._hold)
+
+    def _vertically(self, up: float) -> Vector:
+        """Return the command that climbs at a speed, m/s, above the position at which the present mode began."""
+        x, y, _ = self._hover()
+        return x, y, up
+
+    def _piloted(self) -> Vector:
+        if self.pilot_lands:
+            return self._vertically(-PILOT_DESCENT)
+        return self.guidance.follow(self.sticks)
+
+    def _turn_to(self, course: float) -> float:
+        """Return the yaw rate towards a course clockwise from north, rad/s."""
+        return math.remainder(0.5 * math.pi - course - self.heading, math.tau)
+
+    @property
+    @abstractmethod
+    def landed_state(self) -> int:
+        """MAV_LANDED_STATE."""
+
+    @abstractmethod
+    def select(self, mode: str) -> int:
+        """Change the mode as the driver or the pilot asks; return the MAV_RESULT."""
+
+    @abstractmethod
+    def take_off(self, values: Sequence[float]) -> int:
+        """Carry out MAV_CMD_NAV_TAKEOFF; return the MAV_RESULT."""
+
+    @abstractmethod
+    def take_setpoint(self, setpoint: Fly | Stay | Track) -> None:
+        """Take a SET_POSITION_TARGET_LOCAL_NED."""
+
+    @abstractmethod
+    def estimator_status(self) -> MavlinkMessage:
+        """Return the message with the estimator's flags."""
+
+    @abstractmethod
+    def _refusal(self) -> str:
+        """Return why it does not arm, or ''."""
+
+    @abstractmethod
+    def _refuse(self, refusal: str) -> int:
+        """Report a refused arming; return the MAV_RESULT."""
+
+    @abstractmethod
+    def _monitor(self) -> None:
+        """Trigger and clear failsafes."""
+
+    @abstractmethod
+    def _fly(self) -> tuple[Vector, float]:
+        """Return the velocity, m/s, and the yaw rate, rad/s, that the present mode asks for."""
+
+    @abstractmethod
+    def _idle(self, seconds: float, flown: bool) -> None:
+        """Disarm if it has stood on the ground for too long with the motors on, before or after a flight."""

@@ -1,0 +1,64 @@
+"""An autopilot's position loop: from setpoints and the estimate to the velocity that the simulated body is given."""
+
+from __future__ import annotations
+
+import math
+
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator
+from swarm_consensus.simulation.physics.multirotor import Vector
+
+GAIN = 1.0  # 1/s: PSC_NE_POS_P of ArduCopter is 1, MPC_XY_P of PX4 0.95
+
+
+class Guidance:
+    """Steers by the estimate, so that an error of the estimate moves the true body; all in the world frame."""
+
+    def __init__(self, model: VehicleModel, estimator: Estimator, period: float) -> None:
+        self.velocity = ZERO  # m/s, of the body
+        self._model, self._estimator, self._period = model, estimator, period
+        self._compensated = ZERO  # m, the part of the estimate's error by which the body has been moved
+
+    def release(self) -> None:
+        """Take the present error of the estimate as the one with which the setpoint was chosen."""
+        self._compensated = self._estimator.error
+
+    def stopping_point(self) -> Vector:
+        """Return where the estimate comes to rest if the body brakes now, m."""
+        x, y, z = self._estimator.position
+        u, v, w = self.velocity
+        ahead = self._model.lag + 0.5 * math.sqrt(u * u + v * v + w * w) / self._model.braking
+        return x + ahead * u, y + ahead * v, z + ahead * w
+
+    def follow(self, velocity: Vector) -> Vector:
+        """Return the command with which the estimated position moves at a velocity, m/s."""
+        ex, ey, ez = self._estimator.error
+        cx, cy, cz = self._compensated
+        x, y, z = GAIN * (ex - cx), GAIN * (ey - cy), GAIN * (ez - cz)
+        self._compensated = (cx + self._period * x, cy + self._period * y, cz + self._period * z)
+        return velocity[0] - x, velocity[1] - y, velocity[2] - z
+
+    def approach(self, target: Vector, velocity: Vector = ZERO) -> Vector:
+        """Return the command towards a target, m, that moves at a velocity, m/s; a NaN coordinate is not controlled.
+
+        The loop acts on stopping points, because the body's lag contains the real autopilot's own position loop.
+        """
+        self.release()
+        x, y, z = self.stopping_point()
+        u, v, w = velocity
+        ahead = self._model.lag + 0.5 * math.sqrt(u * u + v * v + w * w) / self._model.braking
+        x, y, z = target[0] + ahead * u - x, target[1] + ahead * v - y, target[2] + ahead * w - z
+        return (
+            u if math.isnan(x) else u + GAIN * x,
+            v if math.isnan(y) else v + GAIN * y,
+            w if math.isnan(z) else w + GAIN * z,
+        )
+
+
+def limited(velocity: Vector, horizontal: float, up: float, down: float) -> Vector:
+    """Return a velocity within an autopilot's speed limits, m/s."""
+    x, y, z = velocity
+    speed = math.hypot(x, y)
+    if speed > horizontal:
+        x, y = x * horizontal / speed, y * horizontal / speed
+    return x, y, min(max(z, -down), up)

@@ -1,0 +1,148 @@
+"""One drone of a simulated sortie: the real MAVLink driver, a simulated autopilot, and the faults of both."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.scenario import SortieFault
+from swarm_consensus.simulation.autopilots.endpoint import MavlinkEndpoint
+from swarm_consensus.simulation.autopilots.estimator import ZERO
+from swarm_consensus.simulation.autopilots.firmware import Firmware
+from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.place import Seen
+
+RESTART_S = 2.0  # for which a driver or an autopilot is down, unless the fault says otherwise
+LOW_CHARGE = 0.2
+GLITCH = (5.0, 0.0)  # m
+
+
+class SimulatedDrone:
+    """Carries messages and requests between a `Pilot` and a `Firmware`, as the driver's ROS node does in the field.
+
+    Parameters
+    ----------
+    task
+        For the driver.
+    firmware
+        Not booted yet.
+    power_on
+        When both start, s.
+    faults
+        Of this drone.
+    """
+
+    def __init__(self, task: FlightTask, firmware: Firmware, power_on: float, faults: Sequence[SortieFault]) -> None:
+        self.firmware = firmware
+        self.pilot: Pilot | None = None  # None while the driver does not run
+        self._task = task
+        self._endpoint = MavlinkEndpoint(firmware)
+        self._driver_from = self._link_from = self._boot_at = power_on  # s
+        self._report = ("waits for the driver", VehicleState(LifeState.BOOTING))
+        self._charge: float | None = None
+        changes = [(fault.at_s, True, fault) for fault in faults]
+        changes += [(fault.until_s, False, fault) for fault in faults if fault.until_s is not None]
+        self._changes = sorted(changes, key=lambda change: change[:2], reverse=True)
+
+    def sense(self, now: float, state: Sequence[float], altitude: float, told: TickInput) -> Seen | None:
+        """Run the autopilot's sensors and the driver's receiver, and add the driver's report to a robot's input.
+
+        Parameters
+        ----------
+        now
+            Time, s.
+        state
+            The measured position (NaN if the sensor is silent), the orientation, the velocity in the world frame and
+            the angular velocity in the body frame: 13 numbers.
+        altitude
+            The true one, m.
+        told
+            The robot's input.
+
+        Returns
+        -------
+        Seen or None
+            The odometry that the driver publishes in this tick.
+        """
+        firmware = self.firmware
+        while self._changes and self._changes[-1][0] <= now:
+            _, begins, fault = self._changes.pop()
+            (self._begin if begins else self._end)(fault, now)
+        if now >= self._boot_at:
+            self._boot_at = math.inf
+            firmware.boot(now)
+            self._endpoint.reset()
+        if self.pilot is None and now >= self._driver_from:
+            self.pilot = Pilot(self._task)
+        if told.charge is not None:  # the world has the section `battery`
+            firmware.charge = min(firmware.charge, told.charge)
+        east, north, up, x, y, z, w, u, v, climb = state[:10]
+        heading = math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))
+        firmware.sense(now, None if math.isnan(east) else (east, north, up), (u, v, climb), heading, altitude)
+        seen = self._receive(now, state)
+        told.charge, (told.away, told.vehicle) = self._charge, self._report
+        return seen
+
+    def _receive(self, now: float, state: Sequence[float]) -> Seen | None:
+        messages, pilot = self._endpoint.send(state), self.pilot
+        if pilot is None:
+            return None
+        moved = False
+        if now >= self._link_from:
+            for message in messages:
+                pilot.take_message(message, now)
+                moved = moved or message.mavpackettype == "LOCAL_POSITION_NED"
+        report, charge = pilot.report(now), pilot.heard.charge
+        self._report, self._charge = (report.why, report.vehicle), None if math.isnan(charge) else charge
+        return pilot.see() if moved else None
+
+    def steer(self, now: float, response: TickOutput | None) -> tuple[float, float, float, float]:
+        """Pass a robot's answer through driver and autopilot; return the body's command as `World.step` takes it."""
+        pilot = self.pilot
+        if pilot is not None:
+            requests = []
+            if response is not None:
+                if response.status is not None:
+                    pilot.told(response.status.armed, now)
+                requests = pilot.steer(response.command, now)
+            requests += pilot.tick(now)
+            if now >= self._link_from:
+                for request in requests:
+                    self._endpoint.take(request)
+        east, north, up, turn = self.firmware.control()
+        cosine, sine = math.cos(self.firmware.heading), math.sin(self.firmware.heading)
+        return cosine * east + sine * north, cosine * north - sine * east, up, turn
+
+    def _begin(self, fault: SortieFault, now: float) -> None:
+        firmware = self.firmware
+        back = now + RESTART_S if fault.until_s is None else fault.until_s
+        match fault.kind:
+            case "low_battery":
+                firmware.charge = min(firmware.charge, LOW_CHARGE if fault.charge is None else fault.charge)
+                firmware.battery_critical |= fault.failsafe
+            case "gnss_glitch":
+                firmware.estimator.offset = fault.offset_m or GLITCH
+            case "gnss_loss":
+                firmware.estimator.jammed = True
+            case "pilot_takeover":
+                firmware.take_over(fault.velocity_m_s or ZERO)
+                if fault.lands and fault.until_s is None:
+                    self._end(fault, now)
+            case "driver_restart":
+                self.pilot, self._driver_from = None, max(back, self._driver_from)
+            case "autopilot_restart":
+                self._link_from = max(back, self._link_from)
+                if not firmware.airborne:  # a reboot in the air is a crash, which no software of ours can handle
+                    firmware.disarm()
+                    self._boot_at = self._link_from
+
+    def _end(self, fault: SortieFault, _: float) -> None:
+        firmware = self.firmware
+        if fault.kind == "gnss_glitch":
+            firmware.estimator.offset = (0.0, 0.0)
+        elif fault.kind == "gnss_loss":
+            firmware.estimator.jammed = False
+        elif fault.kind == "pilot_takeover":
+            firmware.hand_back(fault.lands)
