@@ -117,6 +117,8 @@ class SwarmPicture:
 def _told(status: Status, age: float) -> dict[str, Any]:
     return {
         "age": round(age, 1),
+        "state": status.state.value,
+        "reason": status.reason.value,
         "mode": status.mode,
         "why": status.held_up_by,
         "errand": status.errand,

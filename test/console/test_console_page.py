@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
+import numpy as np
 import pytest
 
 pytest.importorskip("aiohttp")
@@ -14,7 +15,10 @@ pytest.importorskip("aiohttp")
 from aiohttp.test_utils import TestServer
 from console.browser import CHROMIUM, Browser
 
+from swarm_consensus.console.picture import _told
 from swarm_consensus.console.server import ConsoleServer
+from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import LifeState, Reason
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 
@@ -30,6 +34,7 @@ class Station:
         self.given: list[tuple[list[str], list[str]]] = []
         self.proposal: list[float] | None = [1.5, 2.0]
         self.journal: dict[str, Any] = {}
+        self.first: dict[str, Any] | None = None  # status of the first robot, if it is not the usual one
         robots = [{"name": name, "flies": name == "one", "radius": 0.2} for name in NAMES]
         self.plan = {
             "name": "<i>swarm</i>",
@@ -47,10 +52,15 @@ class Station:
 
     def lists(self) -> dict[str, Any]:
         status = {"mode": "moving", "why": "", "errand": "", "charge": 0.5, "lambda2": 1.0}
+        status |= {"state": "in_swarm", "reason": ""}
         order = {"words": "goto 1 1", "places": [[1, 1]], "state": "allowed", "why": "<u>why</u>", "age": 1}
         order |= {"obeyed": ["one"], "refused": [], "silent": ["two"]}
         ill = status | {"mode": "halted by <s>bob</s>"}
-        return {"status": [status, status, ill], "orders": [order], "proposal": self.proposal} | self.journal
+        return {
+            "status": [self.first or status, status, ill],
+            "orders": [order],
+            "proposal": self.proposal,
+        } | self.journal
 
     def give(self, words: list[str], to: list[str]) -> str:
         self.given.append((words, to))
@@ -101,7 +111,7 @@ def test_a_person_sees_selects_commands_and_halts() -> None:
         async with opened(station) as browser:
             # what comes from the air or a file stays text, and alarms are on top
             first = await browser.value("document.querySelector('#robots tr').textContent")
-            assert first == "<b>x</b>50 %halted by <s>bob</s>"
+            assert first == "<b>x</b>50 %halted by <s>bob</s>in_swarm"
             assert await browser.value("document.querySelectorAll('b, i, u, s').length") == 0
             assert await browser.value("document.title") == "<i>swarm</i>"
             assert await browser.value("document.getElementById('halt').checkVisibility()") is False
@@ -123,6 +133,54 @@ def test_a_person_sees_selects_commands_and_halts() -> None:
     assert (goto, to) == ("goto", ["one", "two"])
     assert (float(x), float(y)) == pytest.approx((2.0, -3.0), abs=0.05)
     assert station.given[1] == (["halt"], [])
+
+
+def test_home_is_for_the_selected_robots_or_for_all() -> None:
+    async def whole() -> Station:
+        station = Station()
+        async with opened(station) as browser:
+            await log_in(browser)
+            await browser.value("document.querySelector('[data-do=home]').click()")
+            await touch(browser, *PLACES[1])
+            await browser.value("document.querySelector('[data-do=home]').click()")
+            await wait_for(station, 2, browser)
+        return station
+
+    assert asyncio.run(whole()).given == [(["home"], []), (["home"], ["two"])]
+
+
+def test_warnings_follow_state_and_reason_and_fall_back_to_the_text() -> None:
+    cases = [  # state, reason, text, CSS class of the text
+        (LifeState.READY, Reason.DISARMED, "disarmed", ""),
+        (LifeState.LANDED, Reason.ORDERED_DOWN, "at home", ""),
+        (LifeState.TAKING_OFF, Reason.VEHICLE, "takes off", ""),
+        (LifeState.RETURNING, Reason.ORDERED_DOWN, "moving", ""),
+        (LifeState.RETURNING, Reason.BLOCKED, "blocked", "warn"),
+        (LifeState.PREFLIGHT, Reason.DISARMED, "deck fault", "warn"),
+        (LifeState.PILOT, Reason.VEHICLE, "manual mode", "warn"),
+        (LifeState.FAILSAFE, Reason.VEHICLE, "hovers", "warn"),
+        (LifeState.LANDED, Reason.LOW_BATTERY, "low battery", "warn"),
+        (LifeState.READY, Reason.GNSS, "no fix", "warn"),
+        (LifeState.IN_SWARM, Reason.GIVING_WAY, "moving", "warn"),
+        (LifeState.IN_SWARM, Reason.NONE, "moving", "good"),
+        (LifeState.IN_SWARM, Reason.NONE, "halted by bob", "warn"),  # a robot of version 0.2
+    ]
+    row = "[...document.querySelectorAll('#robots tr')].find((row) => row.cells[0].textContent === 'one')"
+
+    async def whole() -> list[str]:
+        station, zero, shown = Station(), np.zeros(3), []
+        async with opened(station) as browser:
+            for number, (state, reason, text, _) in enumerate(cases):
+                charge = 0.6 + number / 100  # marks the row of this case
+                status = Status(text, zero, zero, zero, (), (), (), 0, charge=charge, state=state, reason=reason)
+                station.first = _told(status, 0.0)
+                await browser.until(f"{row}.cells[1].textContent === '{60 + number} %'")
+                keys = await browser.value(f"{row}.querySelector('small').textContent")
+                assert keys == f"{state.value}: {reason.value}".removesuffix(": ")
+                shown.append(await browser.value(f"{row}.cells[2].className"))
+        return shown
+
+    assert asyncio.run(whole()) == [kind for *_, kind in cases]
 
 
 def test_a_fence_is_drawn_by_its_corners() -> None:

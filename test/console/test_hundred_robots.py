@@ -45,6 +45,7 @@ class Crowd:
 
     def lists(self) -> dict[str, Any]:
         status = {"mode": "moving", "why": "", "errand": "", "charge": 0.5, "lambda2": 1.0}
+        status |= {"state": "in_swarm", "reason": ""}
         return {"status": [status] * COUNT, "orders": [], "proposal": None}
 
     def give(self, words: list[str], to: list[str]) -> str:

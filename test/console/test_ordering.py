@@ -95,7 +95,7 @@ def test_answered_halt_is_not_repeated() -> None:
 
 def test_land_disarm_and_fence_follow_a_halt_and_other_orders_are_given_up() -> None:
     book, fence = OrderBook("alice", 3), order("fence", Fence([(0.0, 0.0), (5.0, 0.0), (0.0, 5.0)]))
-    for body in (order("land"), order("resume"), order("disarm"), order("arm"), fence):
+    for body in (order("land"), order("home"), order("resume"), order("disarm"), order("arm"), fence):
         book.give(body.action, body, 0.0)
     book.due()
     book.give("halt for b", order("halt", robots=[1]), 1.0)

@@ -5,6 +5,11 @@ import { Player } from "./player.js";
 
 const KEPT = 600; // points of a history
 const LATE = 1.5; // s without a picture, after which the page says so
+const LOW = 0.15; // state of charge below which a battery is a warning
+// Values of `LifeState` and `Reason` in robot/states.py.
+const ALARM_STATES = ["pilot", "failsafe"], ALARM_REASONS = ["low_battery", "gnss"];
+const PARKED = ["ready", "landed"], UNREADY = ["booting", "preflight"];
+const ROUTINE_REASONS = ["", "ordered_down", "disarmed", "vehicle"]; // expected during take-off, return and landing
 const get = (id) => document.getElementById(id);
 const make = (name, text, kind) => {
   const made = document.createElement(name);
@@ -165,13 +170,20 @@ function fence() {
 
 // beside the map
 
+// Return [rank in the list, text, CSS class] for a robot's status.
 function trouble(robot, i) {
   const heard = map.moment.robots[i];
-  if (!robot || !heard) return [3, "never heard", "bad"];
-  if (heard[4] > 3) return [3, `not heard for ${Math.round(heard[4])} s`, "bad"];
-  if (robot.mode !== "moving") return [2, robot.mode, "warn"];
-  if (robot.charge !== null && robot.charge < 0.15) return [2, "battery is low", "warn"];
-  return [robot.why ? 1 : 0, robot.errand || (robot.why ? `slowed: ${robot.why}` : "moves"), robot.why ? "" : "good"];
+  if (!robot || !heard) return [4, "never heard", "bad"];
+  if (heard[4] > 3) return [4, `not heard for ${Math.round(heard[4])} s`, "bad"];
+  const { state, reason } = robot, moving = robot.mode === "moving";
+  const text = moving ? robot.errand || (robot.why ? `slowed: ${robot.why}` : "moves") : robot.mode;
+  if (ALARM_STATES.includes(state) || ALARM_REASONS.includes(reason)) return [3, text, "warn"];
+  // Robots of version 0.2 always read as in_swarm without a reason, so only their text shows a hold.
+  const held = state === "in_swarm" ? reason || !moving : !PARKED.includes(state) && !ROUTINE_REASONS.includes(reason);
+  if (held || UNREADY.includes(state)) return [2, text, "warn"];
+  if (robot.charge !== null && robot.charge < LOW) return [2, "battery is low", "warn"];
+  if (state !== "in_swarm") return [0, text, ""];
+  return robot.why ? [1, text, ""] : [0, text, "good"];
 }
 
 function list() {
@@ -180,7 +192,9 @@ function list() {
   get("robots").replaceChildren(...rows.map(({ about, i, robot, ill }) => {
     const row = make("tr"), charge = robot && robot.charge !== null ? `${Math.round(100 * robot.charge)} %` : "";
     row.className = map.chosen.has(i) ? "chosen" : "";
-    row.append(make("td", about.name), make("td", charge), make("td", ill[1], ill[2]));
+    const does = make("td", ill[1], ill[2]);
+    if (robot) does.append(make("small", robot.reason ? `${robot.state}: ${robot.reason}` : robot.state));
+    row.append(make("td", about.name), make("td", charge), does);
     row.addEventListener("click", (event) => pick(i, event.ctrlKey || event.shiftKey || event.metaKey));
     return row;
   }));
