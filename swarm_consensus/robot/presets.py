@@ -31,6 +31,18 @@ _OTHERS = {
         braking=2.9,
         silence=0.3,
     ),
+    "px4_quad": VehicleModel(
+        kind="multirotor",
+        radius=0.36,
+        speed=3.0,
+        tracking=1.0,
+        lookahead=0.0,
+        yaw_rate=1.5,
+        height=0.15,
+        lag=0.6,
+        braking=2.9,
+        silence=0.6,
+    ),
     "turtlebot": VehicleModel(
         kind="rover",
         radius=0.25,

@@ -5,15 +5,19 @@ The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicle
 
 from __future__ import annotations
 
+import math
 import sys
 import time
 from collections.abc import Callable, Mapping
+from itertools import product
 from typing import Any
 
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.driver_node import DriverNode, own_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
@@ -89,6 +93,7 @@ class MavlinkNode(DriverNode):
             "landed": report.landed,
             "autopilot": report.autopilot,
             "parameters": "; ".join(report.wrong),
+            **vehicle_state_to_ros(report.vehicle),
         }
         hardware = f"MAVLink system {self._link.system}" if self._link.system else ""
         return vehicle_to_ros(self._robot, report.why, hardware, values)
@@ -120,13 +125,16 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
     if not 0 <= system <= 255:
         raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first that is heard")
     origin = scenario.origin
+    corners = scenario.bounds_m if len(scenario.bounds_m) > 2 else list(product(*zip(*scenario.bounds_m, strict=True)))
+    farthest = max(math.dist(corner[:2], own.position[:2]) for corner in corners)
     task = FlightTask(
         model=own.model,
         speed=own.speed,
-        altitude=float(own.position[2]),
+        altitude=takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2])),
         origin=None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m),
         level=given.get("level", True),
         configure=given.get("configure", False),
+        extent=(farthest, scenario.altitude_m[1]),
     )
     return own.name, task
 

@@ -28,6 +28,10 @@ class MotorOrders:
         if word in ("disarming", "disarmed"):
             self.spent = False
 
+    def stands(self, now: float) -> bool:
+        """Tell whether the order is ``armed`` and the robot's node has repeated it recently."""
+        return self.word == "armed" and now - self._heard <= DEAF_S
+
     def missing(self, now: float) -> Iterator[str]:
         """Say what a flight waits for."""
         if now - self._heard > DEAF_S:

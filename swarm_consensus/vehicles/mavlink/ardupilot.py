@@ -1,4 +1,4 @@
-"""ArduCopter: obeys velocities in GUIDED, and stops when none came for GUID_TIMEOUT.
+"""ArduCopter: follows velocity setpoints in GUIDED, and stops when none has arrived for GUID_TIMEOUT.
 
 Parameter names are listed from the newest firmware to the oldest. Version 4.7 renamed the speeds and accelerations and
 changed them to SI units. Only 4.7.0 calls the jerk limits PSC_JERK_NE and PSC_JERK_D.
@@ -9,8 +9,11 @@ from __future__ import annotations
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import ardupilot_projection
 from swarm_consensus.vehicles.mavlink.parameters import (
+    CROSSES,
+    FASTER,
     Rule,
     braking,
+    fence,
     jerking,
     limited,
     patient,
@@ -18,8 +21,7 @@ from swarm_consensus.vehicles.mavlink.parameters import (
 )
 
 CENTI = 0.01
-_CROSSES = "it would fly home across the others' way"
-_FASTER = "it would fly by itself faster than the others count on"
+_FENCE_ON = ("FENCE_ENABLE", "FENCE_AUTOENABLE")
 _EMPTY = "the vehicle must land where it is before its battery is empty"
 # GUID_OPTIONS bits that do not affect tracking: arming by transmitter (1), ignore pilot yaw (4), thrust as thrust (8).
 _HARMLESS_OPTIONS = (0, 1, 4, 5, 8, 9, 12, 13)
@@ -30,6 +32,11 @@ _NUMBERS = {
     27: "AUTO_RTL", 28: "TURTLE",
 }  # fmt: skip
 
+
+def _off(name: str, why: str, when: tuple[str, ...] = ()) -> Rule:
+    return Rule({name: 1.0}, why, among=(0,), optional=True, when=when, manual=True)
+
+
 RULES = (
     patient({"GUID_TIMEOUT": 1.0}),
     Rule(
@@ -38,19 +45,31 @@ RULES = (
         among=_HARMLESS_OPTIONS,
         optional=True,
     ),
-    Rule({"FS_THR_ENABLE": 1.0}, _CROSSES, among=(3, 0, 7)),  # land, nothing, brake
-    Rule({"FS_GCS_ENABLE": 1.0}, _CROSSES, among=(5, 0, 7)),
-    Rule({"FS_DR_ENABLE": 1.0}, _CROSSES, among=(1, 0), optional=True),
+    Rule({"FS_THR_ENABLE": 1.0}, CROSSES, among=(3, 0, 7)),  # land, nothing, brake
+    Rule({"FS_GCS_ENABLE": 1.0}, CROSSES, among=(5, 0, 7)),
+    Rule({"FS_DR_ENABLE": 1.0}, CROSSES, among=(1, 0), optional=True),
     Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, when it no longer knows where it is", among=(1, 3)),
+    Rule({"BATT_MONITOR": 1.0}, "set up a battery monitor", least=lambda *_: 1.0, optional=True, manual=True),
     Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
     Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),
-    Rule({"FENCE_ACTION": 1.0}, _CROSSES, among=(2, 0, 4), optional=True),
-    limited({"WP_SPD": 1.0, "WPNAV_SPEED": CENTI}, _FASTER, top_speed, 0.1),
-    limited({"WP_SPD_UP": 1.0, "WPNAV_SPEED_UP": CENTI}, _FASTER, top_speed, 0.1),
-    limited({"WP_SPD_DN": 1.0, "WPNAV_SPEED_DN": CENTI}, _FASTER, top_speed, 0.1),
-    limited({"RTL_SPEED_MS": 1.0, "RTL_SPEED": CENTI}, _FASTER, top_speed, optional=True),
-    limited({"LAND_SPD_MS": 1.0, "LAND_SPEED": CENTI}, _FASTER, top_speed, 0.1),
-    limited({"LAND_SPD_HIGH_MS": 1.0, "LAND_SPEED_HIGH": CENTI}, _FASTER, top_speed),
+    Rule({"FENCE_ACTION": 1.0}, CROSSES, among=(2, 0, 4), optional=True),
+    fence("FENCE_RADIUS", 0, when=_FENCE_ON),
+    fence("FENCE_ALT_MAX", 1, when=_FENCE_ON),
+    _off("AVOID_ENABLE", "avoidance would change velocity commands without notice", (*_FENCE_ON, "PRX1_TYPE")),
+    _off("AVD_ENABLE", "ADS-B avoidance would cross the paths of other robots"),
+    _off("PLND_ENABLED", "a precision landing would leave the column that other robots keep clear"),
+    Rule(
+        {"FS_EKF_THRESH": 1.0}, "0 turns the estimator's failsafe off", least=lambda *_: 0.1, optional=True, manual=True
+    ),
+    Rule(
+        {"DISARM_DELAY": 1.0}, "idle motors must stop by themselves", least=lambda *_: 5.0, limit=127.0, optional=True
+    ),
+    limited({"WP_SPD": 1.0, "WPNAV_SPEED": CENTI}, FASTER, top_speed, 0.1),
+    limited({"WP_SPD_UP": 1.0, "WPNAV_SPEED_UP": CENTI}, FASTER, top_speed, 0.1),
+    limited({"WP_SPD_DN": 1.0, "WPNAV_SPEED_DN": CENTI}, FASTER, top_speed, 0.1),
+    limited({"RTL_SPEED_MS": 1.0, "RTL_SPEED": CENTI}, FASTER, top_speed, optional=True),
+    limited({"LAND_SPD_MS": 1.0, "LAND_SPEED": CENTI}, FASTER, top_speed, 0.1),
+    limited({"LAND_SPD_HIGH_MS": 1.0, "LAND_SPEED_HIGH": CENTI}, FASTER, top_speed),
     braking({"WP_ACC": 1.0, "WPNAV_ACCEL": CENTI}, 5.0),
     jerking({"PSC_NE_JERK": 1.0, "PSC_JERK_NE": 1.0, "PSC_JERK_XY": 1.0}, "WP_ACC", 20.0),
     braking({"WP_ACC_Z": 1.0, "WPNAV_ACCEL_Z": CENTI}, 5.0),
@@ -60,11 +79,13 @@ RULES = (
 ARDUPILOT = Autopilot(
     name="ArduPilot",
     number=3,
+    versions=((4, 5), (4, 7)),
     modes={(number, 0): name for number, name in _NUMBERS.items()},
     sub_modes=False,
     ours="GUIDED",
     landing=("LAND",),
     returning=("RTL", "SMART_RTL", "AUTO_RTL"),
+    holding="BRAKE",
     streamed=False,
     bytewise=False,
     projection=ardupilot_projection,

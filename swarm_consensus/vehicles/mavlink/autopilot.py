@@ -1,4 +1,4 @@
-"""What differs between autopilots, as data."""
+"""The differences between autopilots, as data."""
 
 from __future__ import annotations
 
@@ -15,22 +15,39 @@ class Autopilot:
 
     name: str
     number: int  # MAV_AUTOPILOT
-    modes: Mapping[tuple[int, int], str]  # main and sub mode, as MAV_CMD_DO_SET_MODE takes them
-    sub_modes: bool  # whether a heartbeat has both in one number
-    ours: str  # the mode in which it obeys velocities
+    versions: tuple[tuple[int, int], tuple[int, int]]  # oldest and newest supported major and minor version
+    modes: Mapping[tuple[int, int], str]  # by main and sub mode, as MAV_CMD_DO_SET_MODE takes them
+    sub_modes: bool  # a heartbeat packs both into one number
+    ours: str  # the mode in which it follows setpoints
     landing: tuple[str, ...]  # modes in which it lands where it is, the plain one first
     returning: tuple[str, ...]  # modes in which it flies home
-    streamed: bool  # it enters our mode only while it is told where to be, and rises by being told so
-    bytewise: bool  # whole numbers among parameters are sent as their 32 bits
+    holding: str  # the mode in which a failsafe stops it
+    streamed: bool  # it needs a steady stream of setpoints with positions, also to arm and to take off
+    bytewise: bool  # integer parameters are sent as their 32 bits
     projection: Projection
-    estimator: int  # number of the message that tells how its estimator is
+    estimator: int  # number of the message with its estimator's status
     rules: tuple[Rule, ...]
 
+    @property
+    def automatic(self) -> tuple[str, ...]:
+        """The modes that a failsafe may select."""
+        return (*self.landing, *self.returning, self.holding)
+
     def mode(self, custom: int) -> str:
-        """Return the name of a mode as a heartbeat tells it."""
+        """Return the name of a heartbeat's custom mode."""
         key = (custom >> 16 & 0xFF, custom >> 24 & 0xFF) if self.sub_modes else (custom, 0)
         return self.modes.get(key, f"mode {custom}")
 
     def choice(self, mode: str) -> tuple[int, int]:
-        """Return main and sub mode by name."""
+        """Return the main and sub mode that have a name."""
         return next(key for key, name in self.modes.items() if name == mode)
+
+    def unsupported(self, version: tuple[int, int, int] | None) -> str:
+        """Return why a firmware version cannot be flown, or ''."""
+        if version is None:
+            return f"waiting for {self.name}'s version"
+        oldest, newest = self.versions
+        if oldest <= version[:2] <= newest:
+            return ""
+        supported = f"{oldest[0]}.{oldest[1]} to {newest[0]}.{newest[1]}"
+        return f"{self.name} version is {'.'.join(map(str, version))}, must be {supported}: install such a firmware"

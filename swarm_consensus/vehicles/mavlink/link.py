@@ -8,7 +8,17 @@ from types import ModuleType
 from typing import Any
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.vehicles.mavlink.requests import FlightOrder, Fly, ParameterRead, Request, Stay, Write, encode
+from swarm_consensus.vehicles.mavlink.newer_messages import decoded
+from swarm_consensus.vehicles.mavlink.requests import (
+    FlightOrder,
+    Fly,
+    ParameterRead,
+    Request,
+    Stay,
+    Track,
+    Write,
+    encode,
+)
 from swarm_consensus.vehicles.mavlink.transport import Transport
 
 AUTOPILOT, COMPANION = 1, 191  # components
@@ -18,7 +28,7 @@ BEAT_S = 1.0
 CLOCK_S = 0.2  # between two questions for the autopilot's time
 MOST = 256  # readings at once, so that a flood does not keep the node from its other work
 LOCAL = 1  # MAV_FRAME_LOCAL_NED
-ONLY_VELOCITY, ONLY_PLACE = 0b0101_1100_0111, 0b1001_1111_1000  # what is to be ignored of a target
+ONLY_VELOCITY, ONLY_PLACE, ALL_BUT_YAW = 0b0101_1100_0111, 0b1001_1111_1000, 0b0100_0000_0000  # fields to ignore
 
 
 def dialect() -> ModuleType:
@@ -92,6 +102,8 @@ class Link:
         elif isinstance(request, Stay):
             place, rest = (request.north, request.east, request.down), (0.0,) * 6
             self._aim(to, ONLY_PLACE, (*place, *rest, request.heading, 0.0))
+        elif isinstance(request, Track):
+            self._aim(to, ALL_BUT_YAW, (*request.position, *request.velocity, *request.acceleration, 0.0, request.turn))
         elif isinstance(request, ParameterRead):
             self._send(mav.param_request_read_encode(*to, request.name.encode(), -1))
         elif isinstance(request, Write):
@@ -110,7 +122,7 @@ class Link:
         self._mav.seq = (self._mav.seq + 1) % 256
 
     def _parse(self, data: bytes) -> list[Any]:
-        return self._mav.parse_buffer(data) or []
+        return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
     def _is_ours(self, message: Any) -> bool:
         """Tell whether the vehicle's autopilot says this; the first one heard is the vehicle, if none was chosen."""

@@ -1,8 +1,7 @@
-r"""Parameters of an autopilot on which the promises of the world file rest, each a row of a table.
+"""Rules for the autopilot parameters on which the world file's vehicle data depend.
 
-The world file says how fast a vehicle is, how it comes to rest and for how long it obeys a silent robot. Whether that
-is so lies in parameters of its autopilot: those that say how it brakes, when it gives up waiting, how fast it flies by
-itself, and where it goes when something fails. A row has what a parameter must be, and why.
+The world file states a vehicle's speed, stopping distance and command timeout. They are true only if the autopilot is
+configured accordingly, and if none of its failsafes flies across the paths of other robots.
 """
 
 from __future__ import annotations
@@ -13,10 +12,10 @@ from dataclasses import dataclass
 
 from swarm_consensus.robot.vehicle import VehicleModel
 
-LATENCY = 0.1  # s, from the robot's last command to the autopilot's clock that counts from it
-SHORTEST = 0.2  # s: an autopilot that waits less brakes for each command that is lost
-REACTION = 0.15  # s, from an autopilot's changed mind to a changed tilt; flown: 0.17 to 0.3 s
-SHARE = 0.8  # of the way to rest, for full deceleration
+LATENCY = 0.1  # s, from the robot's last command to the start of the autopilot's timeout
+SHORTEST = 0.2  # s: with a shorter timeout the autopilot brakes for every lost command
+REACTION = 0.15  # s, from a new setpoint to a new tilt; measured: 0.17 to 0.3 s
+SHARE = 0.8  # of the stopping distance, at full deceleration
 TOLERANCE = 1e-4  # relative: parameters have 32 bits
 
 
@@ -26,13 +25,14 @@ class Stated:
 
     speed: float  # m/s, the robot's limit
     model: VehicleModel
+    extent: tuple[float, float] = (0.0, 0.0)  # m, greatest distance and altitude from its start; 0: not known
 
     def deceleration(self) -> float:
-        """Least that keeps the stated way to rest from full speed, m/s^2, with a fifth of the way left for the jerk."""
+        """Return the least deceleration, m/s^2, that keeps the stated stopping distance from full speed."""
         return self.speed**2 / (2.0 * SHARE * self._room(self.speed))
 
     def jerk(self, deceleration: float) -> float:
-        r"""Least jerk, m/s^3, that keeps the stated way to rest, from full speed and from a third of it.
+        r"""Return the least jerk, m/s^3, that keeps the stopping distance from full speed and from a third of it.
 
         A body that changes its deceleration by J a second, up to A, rests after v^2 / 2A + v A / 2J if it gets as far
         as A, which takes v >= A^2 / J, and else after v sqrt(v / J).
@@ -49,28 +49,30 @@ class Stated:
         return speed * most / (2.0 * left) if left > 0.0 else math.inf
 
     def _room(self, speed: float) -> float:
-        """Return the stated way to rest without that of the reaction, m; never none, so that a bound stays a number."""
+        """Return the stopping distance without the reaction, m; always positive, so that bounds are finite."""
         return max(self.model.stopping(speed) - REACTION * speed, 1e-3 * speed)
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """What a parameter must be; its names from the newest firmware to the oldest, each with its unit in SI."""
+    """The allowed values of one parameter."""
 
-    names: Mapping[str, float]
-    why: str
+    names: Mapping[str, float]  # from the newest firmware to the oldest, each with its unit in SI
+    why: str  # the consequence of a wrong value
     among: tuple[float, ...] = ()  # allowed values, the recommended one first
     most: Callable[[Stated], float] | None = None  # in SI
     least: Callable[[Stated, float], float] | None = None  # in SI, given the other parameter
     other: str = ""  # any name of the parameter on which the least value depends
-    limit: float = 0.0  # in SI: the autopilot can't do less (most), or more (least)
-    instead: str = ""  # what to do where that is not enough
+    limit: float = 0.0  # in SI: the autopilot cannot do less (with `most`) or more (with `least`)
+    instead: str = ""  # the repair where no value is enough
     optional: bool = False  # not every firmware has it
+    when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
+    manual: bool = False  # it is a protection that the user has chosen, so the driver never changes it
 
 
 @dataclass(frozen=True, slots=True)
 class ParameterValue:
-    """A parameter as an autopilot told it."""
+    """A parameter as an autopilot reported it."""
 
     value: float
     kind: int  # MAV_PARAM_TYPE
@@ -78,75 +80,83 @@ class ParameterValue:
 
 @dataclass(frozen=True, slots=True)
 class ParameterFault:
-    """A parameter that breaks a promise."""
+    """A parameter that breaks a rule."""
 
     name: str
     value: float
-    repair: float | None  # None: no value of it keeps the promise
+    repair: float | None  # the value to set; None: the user has to act
     bound: str
-    why: str  # or what to do, where there is no repair
+    why: str
 
     def __str__(self) -> str:
-        """Say it in a sentence."""
-        if self.repair is None:
-            return f"{self.name} can't be {self.bound}, as the world file asks: {self.why}"
+        """Return the name, value, bound and reason as a sentence."""
         return f"{self.name} is {self.value:g}, must be {self.bound}: {self.why}"
 
 
-_LONGER = "it takes longer to stop than the world file says"
-_MEASURE = "state lag_s and braking_m_s2 in the world file as they are"
-_SLOWER = "give the vehicle a higher speed"
+LONGER = "the vehicle would take longer to stop than the world file states"
+CROSSES = "a return to launch would cross the paths of other robots"
+FASTER = "the autopilot would fly faster than other robots expect"
+MEASURE = "state the measured lag_s and braking_m_s2 in the world file"
+_SLOWER = "give the vehicle a higher speed in the world file"
+_FENCED = "the autopilot's fence lies inside the world; widen it, or shrink bounds_m and altitude_m"
 
 
 def limited(
     names: Mapping[str, float], why: str, most: Callable[[Stated], float], least: float = 0.0, optional: bool = False
 ) -> Rule:
-    """Return a rule for what must not be too much; less than the given least the autopilot can't do."""
+    """Return the rule for a speed limit that the autopilot cannot set below `least`."""
     return Rule(names, why, most=most, limit=least, instead=_SLOWER, optional=optional)
 
 
 def braking(names: Mapping[str, float], most: float) -> Rule:
-    """Return a rule for a greatest deceleration; more than the given most the autopilot can't do."""
-    return Rule(names, _LONGER, least=lambda stated, _: stated.deceleration(), limit=most, instead=_MEASURE)
+    """Return the rule for a deceleration limit that the autopilot cannot set above `most`."""
+    return Rule(names, LONGER, least=lambda stated, _: stated.deceleration(), limit=most, instead=MEASURE)
 
 
 def jerking(names: Mapping[str, float], other: str, most: float) -> Rule:
-    """Return a rule for a greatest jerk, beside a deceleration."""
-    return Rule(names, _LONGER, least=lambda stated, now: stated.jerk(now), other=other, limit=most, instead=_MEASURE)
+    """Return the rule for the jerk limit that goes with the deceleration limit `other`."""
+    return Rule(names, LONGER, least=lambda stated, now: stated.jerk(now), other=other, limit=most, instead=MEASURE)
 
 
 def patient(names: Mapping[str, float]) -> Rule:
-    """Return a rule for how long an autopilot waits for the next command."""
+    """Return the rule for an autopilot's setpoint timeout."""
     return Rule(
         names,
-        "it goes on for longer once its robot is silent",
+        "the vehicle would keep flying for longer than silence_s after its commands stop",
         most=lambda stated: stated.model.silence - LATENCY,
         limit=SHORTEST,
         instead=f"state silence_s of {SHORTEST + LATENCY:g} or more in the world file",
     )
 
 
+def fence(name: str, axis: int, when: tuple[str, ...]) -> Rule:
+    """Return the rule for the radius (axis 0) or the ceiling (axis 1) of the autopilot's own fence."""
+    return Rule(
+        {name: 1.0}, _FENCED, least=lambda stated, _: stated.extent[axis], optional=True, when=when, manual=True
+    )
+
+
 def top_speed(stated: Stated) -> float:
-    """Return the speed that neighbours count on, m/s."""
+    """Return the speed that other robots expect, m/s."""
     return stated.speed
 
 
 def names_of(rules: Sequence[Rule]) -> tuple[str, ...]:
-    """Return every name that is to be asked for."""
-    return tuple(name for rule in rules for name in rule.names)
+    """Return the name of every parameter that has to be read."""
+    return tuple(dict.fromkeys(name for rule in rules for name in (*rule.names, *rule.when)))
 
 
 def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[str]:
-    """Return the newest name of each parameter that no firmware lacks and this one has not told."""
+    """Return the newest name of each required parameter that the autopilot has not reported."""
     return [next(iter(rule.names)) for rule in rules if not rule.optional and not found.keys() & rule.names.keys()]
 
 
 def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
-    """Return what breaks the promises of the world file, in the order of the table."""
+    """Return the parameters that break their rules, in the order of the rules."""
     known = [(rule, _told(rule, found)) for rule in rules]
     faults = []
     for rule, told in known:
-        if told is not None:
+        if told is not None and (not rule.when or any(name in found and found[name].value > 0 for name in rule.when)):
             name, value, unit = told
             fault = _fault(rule, name, value, unit, stated, _other(rule, known))
             faults += [fault] if fault else []
@@ -168,7 +178,8 @@ def _other(rule: Rule, known: Sequence[tuple[Rule, tuple[str, float, float] | No
 def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, other: float) -> ParameterFault | None:
     if rule.among:
         either = " or ".join(f"{each:g}" for each in rule.among)
-        return None if value in rule.among else ParameterFault(name, value, rule.among[0], either, rule.why)
+        repair = None if rule.manual else rule.among[0]
+        return None if value in rule.among else ParameterFault(name, value, repair, either, rule.why)
     if rule.most is not None:
         bound, side, words = rule.most(stated), 1, "at most"
     else:
@@ -176,14 +187,17 @@ def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, oth
         bound, side, words = rule.least(stated, other), -1, "at least"
     if side * value * unit <= side * bound + TOLERANCE * abs(bound):
         return None
-    if side * bound < side * rule.limit * (1.0 - side * TOLERANCE):
-        return ParameterFault(name, value, None, f"{words} {bound / unit:.3g}", rule.instead)
-    return ParameterFault(name, value, _rounded(bound / unit, -side), f"{words} {bound / unit:.3g}", rule.why)
+    words = f"{words} {_rounded(bound / unit, -side):g}"
+    if rule.manual:
+        return ParameterFault(name, value, None, words, rule.why)
+    if side * bound < side * rule.limit - TOLERANCE * abs(rule.limit):
+        return ParameterFault(name, value, None, words, f"the autopilot cannot do that; {rule.instead}")
+    return ParameterFault(name, value, _rounded(bound / unit, -side), words, rule.why)
 
 
 def _rounded(value: float, side: int) -> float:
     """Round a repair to three digits, downwards (-1) or upwards (1)."""
-    if value == 0.0:
+    if value == 0.0 or not math.isfinite(value):
         return value
     step = 10.0 ** (math.floor(math.log10(abs(value))) - 2)
     steps = value / step

@@ -1,361 +1,360 @@
-"""Flies one vehicle for its robot's node: messages and time in, requests and words out; no clock, no socket.
+"""The life cycle of one MAVLink multirotor: messages and time in, requests and a report out; no clock, no socket.
 
-======================  =============================================================================================
-stage                   what happens
-======================  =============================================================================================
-``ground``              disarmed; waits for all that a flight needs, and for the robot's node to say ``armed``
-``arming``              asks for the autopilot's mode, then for its motors
-``rising``              straight up to where the scenario has the robot's start
-``flying``              velocities of the robot's node go to the autopilot, each once, as they come
-``landing``             the robot's node said ``disarmed``
-``away``                the autopilot or its pilot flies: hands off, until our mode is back
-======================  =============================================================================================
+The state is derived from the latest telemetry and the order of the robot's node, so a driver that restarts finds it
+again. Each state has one action.
 
-After a flight that ended without an order, an operator has to disarm and arm the robot before it takes off again.
+==============  ======================================================================================================
+BOOTING         requests telemetry
+PREFLIGHT       reads the parameters, and corrects them if that is allowed
+READY           on the order ``armed``, selects GUIDED or OFFBOARD and arms
+ARMED           starts the take-off
+TAKING_OFF      climbs vertically to `FlightTask.altitude`
+IN_SWARM        forwards velocity commands, and holds position when there are none
+LANDING         selects LAND, and disarms on the ground
+FAILSAFE        holds position if it still has control; never selects GUIDED or OFFBOARD
+PILOT           sends no commands
+==============  ======================================================================================================
+
+Once the motors have stopped, they start again only after the order has changed to ``disarmed`` and back to ``armed``.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, replace
-from typing import Any, Literal
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.state import VelocityCommand
-from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.robot.states import Fix, LifeState, VehicleState
 from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.vehicles.mavlink.accuracy import Accuracy
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.parameters import Stated
 from swarm_consensus.vehicles.mavlink.place import Seen, VehiclePlace
-from swarm_consensus.vehicles.mavlink.requests import FlightOrder, Fly, Request, Stay
-from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, MotionReport, Telemetry
+from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, TAKE_OFF, FlightOrder, Fly, Request, Stay
+from swarm_consensus.vehicles.mavlink.streams import Throttle, telemetry_requests
+from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
+from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
 from swarm_consensus.vehicles.mavlink.tuning import Tuning
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
-AGAIN_S = 1.0  # between two requests for one thing
-RECENT_S = 6.0  # an alarm explains a mode into which the autopilot went within that time
-NEAR = 0.3  # m, from the end of the way up
-STEP_S = 1.0  # s, of its speed: so far ahead is the place that an autopilot without a command for it rises to
-LOWEST = 0.3  # m, least way up
-INTERVAL, SET_MODE, ARM, TAKE_OFF = 511, 176, 400, 22  # MAV_CMD
-RATES = {0: 5, 1: 2, 31: 30, 32: 30, 49: 1, 242: 1, 245: 5}  # Hz, by number of the message
+ANSWER_S = 3.0  # motors that start, or a refusal that arrives, within this time answer our request to arm
+SPOOL_S = 5.0  # ArduPilot reports a take-off that it has accepted only when its motors are up to speed
+GAP_S = 0.07  # PX4 gets a further setpoint if the last one is older
+NEAR = 0.2  # m, below the take-off altitude, where the take-off ends
+CLIMB_LEAD = 1.0  # m, by which PX4's take-off setpoint is above the vehicle; it climbs at about 1 m/s then
+LOWEST = 0.3  # m, least height of a take-off
 LANDED = {1: "on the ground", 2: "in the air", 3: "takes off", 4: "lands"}
-TOLD = {"HEARTBEAT", "LOCAL_POSITION_NED", "ATTITUDE_QUATERNION", "EXTENDED_SYS_STATE", "SYS_STATUS"}
-
-Stage = Literal["ground", "arming", "rising", "flying", "landing", "away"]
+_STILL: Vector = (0.0, 0.0, 0.0)
+_FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
 
 
 @dataclass(frozen=True, slots=True)
 class FlightTask:
-    """What a pilot is told at its start."""
+    """The configuration of a pilot."""
 
     model: VehicleModel
     speed: float  # m/s, the robot's limit
-    altitude: float  # m above the ground, where its flight begins
-    origin: GeoPlace | None = None  # of the world's frame
+    altitude: float  # m, in the world frame, up to which the autopilot takes off
+    origin: GeoPlace | None = None  # of the world frame
     level: bool = True  # see `VehiclePlace`
-    configure: bool = False  # set parameters that are wrong
+    configure: bool = False  # correct wrong parameters
+    extent: tuple[float, float] = (0.0, 0.0)  # m, distance and altitude that the autopilot's own fence must allow
 
 
 @dataclass(frozen=True, slots=True)
 class FlightReport:
-    """How it stands; `why` is empty exactly when the autopilot obeys the robot's node."""
+    """The state of a vehicle."""
 
-    why: str
+    why: str  # for people; empty exactly in IN_SWARM
     armed: bool
     mode: str
     landed: str
     autopilot: str
-    wrong: tuple[str, ...]  # parameters that break a promise
+    wrong: tuple[str, ...]  # parameters that break a rule
     vehicle: VehicleState
 
 
 class Pilot:
-    """Flies one vehicle.
+    """Flies one vehicle for its robot's node.
 
     Parameters
     ----------
     task
-        What the world file says of it.
+        What the world file and the user say of the vehicle.
     """
 
     def __init__(self, task: FlightTask) -> None:
         self.heard = Telemetry()
-        self.stage: Stage = "ground"
-        self.others: tuple[int, ...] = ()  # systems of further vehicles on the link, if nobody said which one is ours
+        self.others: tuple[int, ...] = ()  # systems on the link, if there are several and none is chosen
         self._task = task
+        self._orders = MotorOrders()
+        self._throttle = Throttle()
+        self._accuracy = Accuracy(task.origin is not None, task.level)
         self._where = VehiclePlace(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
-        self._restarts = 0
-        self._orders = MotorOrders()
-        self._was_ours = False  # while it arms or lands: the autopilot took the mode that it was told
-        self._left = False  # while it rises: it left the ground
-        self._mode, self._since = "", -math.inf  # the autopilot's mode, and since when
-        self._spot: Stay | None = None  # where it stood last
-        self._why = "waits for the autopilot"
-        self._due: dict[str, float] = {}
-        self._stages: dict[Stage, Callable[[float, Autopilot], list[Request]]] = {
-            "ground": self._ground,
-            "arming": self._arming,
-            "rising": self._rising,
-            "flying": self._flying,
-            "landing": self._landing,
-            "away": self._away,
-        }
+        self._asked = -math.inf  # when it last asked to arm
+        self._had_mode = False  # while arming: the autopilot has been in our mode
+        self._rising = self._flown = self._landing = False  # our take-off is under way; it was airborne; we land it
+        self._spot: Vector | None = None  # m, where the take-off began
+        self._trajectory: Trajectory | None = None
+        self._command = (_STILL, 0.0)  # the last velocity, north, east, down, and yaw rate
+        self._sent = -math.inf  # when the last setpoint went out
 
     def take_message(self, message: Any, now: float) -> None:
-        """Take in a message of pymavlink that the vehicle sent, at a time, s."""
-        self.heard.update(message, now)
-        if message.get_type() == "PARAM_VALUE" and self._tuning is not None:
+        """Take a message that arrived from the autopilot at a time, s."""
+        heard = self.heard
+        armed, restarts = heard.armed, heard.restarts
+        heard.update(message, now)
+        if heard.restarts != restarts:
+            self._tuning, self._had_mode = None, False
+            self._where = VehiclePlace(self._task.origin, self._task.model.height, self._task.level)
+        if heard.armed != armed:
+            self._rising = heard.armed and now - self._asked < ANSWER_S
+            self._flown = self._landing = self._had_mode = False
+            self._asked = -math.inf
+            self._orders.spent = not heard.armed and self._orders.word == "armed"
+        self._flown = self._flown or heard.airborne
+        if self._tuning is not None and message.get_type() == "PARAM_VALUE":
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
-        if self.heard.mode != self._mode:
-            self._mode, self._since = self.heard.mode, now
 
     def told(self, order: str, now: float) -> None:
-        """Take in what the robot's node says of its motors: ``armed``, ``disarming``, ``disarmed``, or nothing."""
+        """Take the order of the robot's node: ``armed``, ``disarming``, ``disarmed``, or '' for none."""
         self._orders.hear(order, now)
 
     def steer(self, command: VelocityCommand, now: float, age: float = 0.0) -> list[Request]:
-        """Pass a velocity of the robot's node on; not if it is old, s, or the autopilot is not ours."""
+        """Return the setpoint for a velocity command of a given age, s; none if it is stale or not to be followed."""
         forward, left, up = command.linear.tolist()
         if age > FRESH_S or not math.isfinite(forward + left + up + command.yaw_rate):
             return []
-        self._orders.commanded = now
-        motion = self.heard.motion
-        if motion is None or not self._obeys(now):
+        self._orders.commanded, self._command = now, (_STILL, 0.0)
+        motion, autopilot = self.heard.motion, self.heard.autopilot
+        if motion is None or autopilot is None or self._state(now)[0] is not LifeState.IN_SWARM:
             return []
         course = heading(motion.attitude)
         cosine, sine = math.cos(course), math.sin(course)
-        return [Fly(cosine * forward + sine * left, sine * forward - cosine * left, -up, -command.yaw_rate)]
+        self._command = ((cosine * forward + sine * left, sine * forward - cosine * left, -up), -command.yaw_rate)
+        return self._setpoint(now, autopilot)
 
     def see(self) -> Seen | None:
-        """Return the vehicle's odometry, in the world's frame; None while it is not known."""
-        autopilot = self.heard.autopilot
-        return None if autopilot is None or self.heard.unsure() else self._where.see(self.heard, autopilot)
+        """Return the odometry in the world frame, in flight also while dead reckoning; None if there is none."""
+        heard, autopilot = self.heard, self.heard.autopilot
+        return None if autopilot is None or (not heard.armed and heard.unsure()) else self._where.see(heard, autopilot)
 
     def report(self, now: float) -> FlightReport:
-        """Return how it stands."""
-        heard = self.heard
+        """Return the state at a time, s."""
+        heard, accuracy, tuning = self.heard, self._accuracy, self._tuning
+        state, why = self._state(now)
+        fix = Fix.LOST if heard.silent(now) else accuracy.fix(heard)
         return FlightReport(
-            why="" if self._obeys(now) else self._why or "waits",
+            why=why,
             armed=heard.armed,
             mode=heard.mode,
             landed=LANDED.get(heard.landed, "unknown"),
             autopilot="" if heard.autopilot is None else heard.autopilot.name,
-            wrong=tuple(map(str, self._tuning.faults)) if self._tuning is not None and self._tuning.settled else (),
-            vehicle=VehicleState(self._state(now)),
+            wrong=tuple(map(str, tuning.faults)) if tuning is not None and tuning.settled else (),
+            vehicle=VehicleState(state, fix, accuracy.horizontal.value, accuracy.vertical.value),
         )
 
-    def _state(self, now: float) -> LifeState:
-        if self.heard.silent(now):
-            return LifeState.FAILSAFE if self.heard.airborne else LifeState.BOOTING
-        if self.stage == "ground":
-            blocked = self._wanting(now) not in ("", *self._orders.missing(now))
-            return LifeState.PREFLIGHT if blocked else LifeState.READY
-        return {
-            "arming": LifeState.READY,
-            "rising": LifeState.TAKING_OFF,
-            "flying": LifeState.IN_SWARM if self._obeys(now) else LifeState.PILOT,
-            "landing": LifeState.LANDING,
-            "away": LifeState.PILOT,
-        }[self.stage]
-
     def tick(self, now: float) -> list[Request]:
-        """Do what is due; to be called some twenty times a second."""
+        """Return the requests that are due; call it about twenty times a second."""
+        heard, autopilot, task = self.heard, self.heard.autopilot, self._task
+        requests = telemetry_requests(heard, self._throttle, now)
+        if autopilot is None or heard.kind not in MULTIROTORS or heard.silent(now):
+            self._trajectory = None
+            return requests
+        if self._tuning is None:
+            self._tuning = Tuning(autopilot, Stated(task.speed, task.model, task.extent), task.configure)
+        self._where.look(heard, now, standing=not heard.armed or (heard.landed == ON_GROUND and not self._flown))
+        self._accuracy.update(heard, now)
+        writable = not (heard.armed or self.others or autopilot.unsupported(heard.version))
+        return requests + self._tuning.tick(now, writable) + self._act(self._state(now)[0], now, autopilot)
+
+    def _state(self, now: float) -> tuple[LifeState, str]:
+        """Return the state and its explanation."""
         heard, autopilot = self.heard, self.heard.autopilot
-        if heard.heard == -math.inf:
-            return []
+        if not heard.mode and not heard.kind:
+            return LifeState.BOOTING, "waiting for the autopilot"
         if heard.silent(now):
-            self._why = "autopilot silent"
-            return self._rates(now, autopilot)
+            return LifeState.FAILSAFE if heard.armed else LifeState.BOOTING, "autopilot silent"
         if autopilot is None or heard.kind not in MULTIROTORS:
-            self._why = "this is no multirotor with ArduPilot or PX4, and this driver flies no other vehicle"
-            return []
-        if self._tuning is None or heard.restarts > self._restarts:
-            self._restarts = heard.restarts
-            self._tuning = Tuning(autopilot, Stated(self._task.speed, self._task.model), self._task.configure)
-        self._where.look(heard, now)
-        requests = self._rates(now, autopilot) + self._tuning.tick(now, write=not heard.armed)
-        for _ in self._stages:  # a stage that it enters has its say at once
-            before = self.stage
-            requests += self._stages[before](now, autopilot)
-            if self.stage == before:
-                break
-        return requests
-
-    def _obeys(self, now: float) -> bool:
-        heard = self.heard
-        return self.stage == "flying" and heard.ours and heard.airborne and not heard.silent(now)
-
-    def _ground(self, now: float, _: Autopilot) -> list[Request]:
-        """Wait."""
-        if self.heard.armed:
-            self.stage = "away"
-            return []
-        self._stand()
-        self._why = self._wanting(now)
-        if not self._why:
-            self.stage, self._was_ours = "arming", False
-        return []
-
-    def _arming(self, now: float, autopilot: Autopilot) -> list[Request]:
-        """Ask for our mode, then for the motors."""
-        heard = self.heard
+            why = "unsupported vehicle: this driver flies only multirotors with ArduPilot or PX4"
+            return LifeState.PILOT if heard.armed else LifeState.PREFLIGHT, why
         if heard.armed:
-            self.stage, self._left = "rising" if heard.ours else "away", False
-            return []
-        self._stand()
-        if self._wanting(now):
-            self.stage = "ground"
-            return []
+            return self._armed_state(now, autopilot)
+        problem = next(self._problems(autopilot), "")
+        if problem:
+            return LifeState.PREFLIGHT, problem
         refusal, when = heard.refusal
-        self._why = f"arming is refused: {refusal}" if now - when < RECENT_S else "arms"
-        requests: list[Request] = [self._spot] if autopilot.streamed and self._spot is not None else []
-        if heard.ours:
-            self._was_ours = True
-            return requests + self._again("arm", now, FlightOrder(ARM, (1.0,)))
-        if self._was_ours:  # its pilot wants another one
-            self.stage, self._orders.spent = "ground", True
-            return []
-        return requests + self._choose(autopilot.ours, now, autopilot)
+        arming = f"arming refused: {refusal}" if now - when < ANSWER_S else "arming"
+        return LifeState.READY, next(self._orders.missing(now), arming)
 
-    def _rising(self, now: float, autopilot: Autopilot) -> list[Request]:
-        """Go straight up."""
+    def _armed_state(self, now: float, autopilot: Autopilot) -> tuple[LifeState, str]:  # noqa: PLR0911
+        """Return the state of a vehicle whose motors run. The first condition that holds decides."""
         heard = self.heard
-        self._why = "takes off"
-        self._left = self._left or heard.landed != ON_GROUND
-        if not heard.armed:  # the autopilot gives up motors that were not used, and may start them again
-            self.stage, self._orders.spent = "ground", self._left
-            return []
+        ordered = self._landing or self._orders.word == "disarmed"
+        descending = heard.mode in autopilot.landing
+        if not heard.landed:
+            return LifeState.BOOTING, "waiting for the autopilot"
+        if not (self._rising or self._flown or heard.airborne):
+            return LifeState.PILOT, f"armed by hand in {heard.mode}"
+        if not (heard.ours or heard.failsafe or (descending and ordered)):
+            return LifeState.PILOT, f"the pilot has control in {heard.mode}"
+        if self._landing or (ordered and not (descending and heard.failsafe)):
+            return LifeState.LANDING, "landing"
+        fix = self._accuracy.fix(heard)
+        if self._rising and not self._flown:
+            if heard.ours and fix is Fix.GOOD and self._orders.stands(now):
+                return LifeState.ARMED, "armed"
+            return LifeState.LANDING, "take-off cancelled"
         if not heard.ours:
-            self.stage = "away"
-            return []
-        if self._orders.word == "disarmed":
-            self.stage, self._was_ours = "landing", False
-            return []
-        return self._draw_up() if autopilot.streamed else self._send_up(now)
+            cause = heard.cause or _FIXES.get(fix, "")
+            return LifeState.FAILSAFE, f"autopilot failsafe in {heard.mode}{': ' if cause else ''}{cause}"
+        return self._guided_state(fix, autopilot)
 
-    def _send_up(self, now: float) -> list[Request]:
-        """Let the autopilot take off by itself: a velocity would end that."""
-        heard, motion = self.heard, self.heard.motion
-        if heard.landed == IN_AIR:
-            self.stage = "flying"
-        if heard.landed != ON_GROUND or motion is None:
-            return []
-        above = 0.0 if heard.home is None else heard.home - motion.position[2]
-        height = above + self._where.rise(heard, self._task.altitude)
-        return self._again("take off", now, FlightOrder(TAKE_OFF, (0.0,) * 6 + (height,)))
-
-    def _draw_up(self) -> list[Request]:
-        """Tell an autopilot to be a bit higher than it is, until it is high enough."""
-        motion = self.heard.motion
-        if motion is None:
-            return []
-        rise = self._where.rise(self.heard, self._task.altitude)
-        if self.heard.landed == IN_AIR and rise < NEAR:
-            self.stage = "flying"
-        down = motion.position[2] - min(rise, STEP_S * self._task.speed)
-        return [replace(self._spot or _here(motion), down=down)]
-
-    def _flying(self, _: float, __: Autopilot) -> list[Request]:
-        """Leave the word to the robot's node, see `steer`."""
-        heard = self.heard
-        self._why = ""
-        if not heard.ours or not heard.airborne:
-            self.stage = "away"
-        elif self._orders.word == "disarmed":
-            self.stage, self._was_ours = "landing", False
-        return []
-
-    def _landing(self, now: float, autopilot: Autopilot) -> list[Request]:
-        """Land, since the robot's node says so."""
-        heard = self.heard
-        self._why = "lands, as ordered"
-        if not heard.armed:
-            self.stage = "ground"
-            return []
+    def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
+        """Return the state of a vehicle that has left the ground and follows our setpoints."""
+        heard, tuning = self.heard, self._tuning
+        if fix is not Fix.GOOD:
+            return LifeState.FAILSAFE, f"stopped: {_FIXES[fix]}"
+        if self._rising or heard.landed == TAKING_OFF:
+            return LifeState.TAKING_OFF, "taking off"
         if heard.landed == ON_GROUND:
-            return self._again("disarm", now, FlightOrder(ARM, (0.0,)))
-        if heard.mode in autopilot.landing:
-            self._was_ours = True
-            return []
-        if self._was_ours or not heard.ours:
-            self.stage = "away"
-            return []
-        return self._choose(autopilot.landing[0], now, autopilot)
+            return LifeState.FAILSAFE, "touched down without an order"
+        problem = self._where.missing or (autopilot.unsupported(heard.version) if heard.version else "")
+        if not problem and tuning is not None and tuning.read and tuning.faults:
+            problem = f"parameter {tuning.faults[0]}"
+        return (LifeState.FAILSAFE, f"stopped: {problem}") if problem else (LifeState.IN_SWARM, "")
 
-    def _away(self, now: float, autopilot: Autopilot) -> list[Request]:
-        """Keep the hands off."""
-        heard = self.heard
-        if not heard.armed:
-            self.stage, self._orders.spent = "ground", self._orders.word == "armed"
-            return []
-        if heard.ours and heard.landed == IN_AIR and self.see() is not None:
-            self.stage = "flying"
-            return []
-        alarm, when = heard.alarm
-        itself = alarm if self._since - RECENT_S < when < self._since + RECENT_S else ""
-        if heard.mode in autopilot.returning:
-            self._why = f"returns to launch{': ' if itself else ''}{itself}"
-        elif heard.mode in autopilot.landing:
-            self._why = f"lands by itself: {itself}" if itself else "lands, as its pilot or a ground station chose"
-        elif heard.landed == ON_GROUND:
-            self._why = f"on the ground, armed by hand in {heard.mode}"
-        elif heard.ours:
-            self._why = self._where.missing or "takes off"
-        elif itself:
-            self._why = f"flies by itself in {heard.mode}: {itself}"
-        else:
-            self._why = f"flown by its pilot in {heard.mode}"
-        ready = self._orders.word == "armed" and now - self._orders.commanded < FRESH_S and heard.motion is not None
-        if not autopilot.streamed or not ready or heard.motion is None:
-            return []
-        return [_here(heard.motion)]  # without it the pilot could not give our mode back
-
-    def _wanting(self, now: float) -> str:
-        """Say what is missing before it may take off, or ''."""
-        return next(self._wants(now), "")
-
-    def _wants(self, now: float) -> Iterator[str]:
+    def _problems(self, autopilot: Autopilot) -> Iterator[str]:
+        """Yield the preflight checks that fail."""
         heard, task = self.heard, self._task
         if self.others:
             systems = ", ".join(map(str, self.others))
             yield f"several vehicles are on this link (systems {systems}): choose one with the parameter system"
-        if self._tuning is not None and self._tuning.wrong():
-            yield self._tuning.wrong()
+        parameters = "waiting for the autopilot" if self._tuning is None else self._tuning.wrong()
+        yield from filter(None, (autopilot.unsupported(heard.version), parameters))
         if heard.unsure():
-            yield f"waits for the estimator: {heard.unsure()}"
+            yield f"waiting for the estimator: {heard.unsure()}"
+        fix = self._accuracy.fix(heard)
+        if fix is not Fix.GOOD:
+            yield f"waiting for GNSS: {_FIXES[fix]}"
         if self._where.missing:
             yield self._where.missing
-        if not self._where.rise(heard, task.altitude) >= LOWEST:  # nor is a nan
+        if heard.landed != ON_GROUND:
+            yield "waiting for the autopilot to detect the ground"
+        if not self._where.rise(heard, task.altitude) >= LOWEST:  # also true for nan
             yield (
-                f"its start is {task.altitude:g} m up, must be {LOWEST:g} m or more above where it stands: "
-                "raise the third number of its position_m in the world file"
+                f"the take-off altitude is {task.altitude:g} m, must be at least {LOWEST:g} m above the vehicle: "
+                "raise its position_m and altitude_m in the world file"
             )
-        yield from self._orders.missing(now)
 
-    def _stand(self) -> None:
-        if self.heard.motion is not None:
-            self._spot = _here(self.heard.motion)
-
-    def _choose(self, mode: str, now: float, autopilot: Autopilot) -> list[Request]:
-        return self._again("mode", now, FlightOrder(SET_MODE, (1.0, *map(float, autopilot.choice(mode)))))
-
-    def _again(self, what: str, now: float, *requests: Request, every: float = AGAIN_S) -> list[Request]:
-        """Return the requests if it is long enough since they were made last."""
-        if now < self._due.get(what, -math.inf):
+    def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911
+        """Return the requests of a state."""
+        heard = self.heard
+        if not (heard.ours and heard.airborne):
+            self._trajectory = None
+        if not heard.armed:
+            if state is LifeState.READY and not any(self._orders.missing(now)):
+                return self._arm(now, autopilot)
+            self._had_mode = False
             return []
-        self._due[what] = now + every
-        return list(requests)
+        if state is LifeState.BOOTING:
+            return []
+        if state is LifeState.PILOT:
+            self._rising = self._landing = False
+            return self._standby(autopilot)
+        if state is LifeState.LANDING:
+            self._rising, self._landing, self._flown = False, True, True
+            return self._land(now, autopilot)
+        if not heard.ours:
+            return self._standby(autopilot)
+        if self._rising:  # also during a glitch: the vehicle is safer at its take-off altitude than just above ground
+            return self._climb(now) if autopilot.streamed else self._take_off(now)
+        if state is LifeState.IN_SWARM and now - self._orders.commanded <= FRESH_S:
+            return self._setpoint(now, autopilot) if autopilot.streamed and now - self._sent > GAP_S else []
+        return self._stop(now, autopilot) if heard.landed == IN_AIR else []
 
-    def _rates(self, now: float, autopilot: Autopilot | None) -> list[Request]:
-        """Ask for the messages that we need, often until they come: a restart or another station may change them."""
-        rates = RATES if autopilot is None else RATES | {autopilot.estimator: 2}
-        orders = [FlightOrder(INTERVAL, (float(number), 1e6 / rate)) for number, rate in rates.items()]
-        complete = self.heard.names >= TOLD and not self.heard.silent(now)
-        return self._again("rates", now, *orders, every=10.0 if complete else AGAIN_S)
+    def _arm(self, now: float, autopilot: Autopilot) -> list[Request]:
+        """Select our mode, then arm."""
+        requests: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed else []  # PX4 arms only with setpoints
+        if self.heard.ours:
+            self._had_mode = True
+            if self._throttle.due("arm", now):
+                self._asked = now
+                requests.append(FlightOrder(ARM, (1.0,)))
+            return requests
+        if self._had_mode:  # the pilot has selected another mode
+            self._orders.spent = True
+            return []
+        return requests + self._select(autopilot.ours, now, autopilot)
 
+    def _take_off(self, now: float) -> list[Request]:
+        """Let ArduPilot take off by itself; a setpoint would abort that."""
+        heard, motion = self.heard, self.heard.motion
+        self._rising = heard.landed != IN_AIR
+        spooling = now - heard.accepted.get(TAKE_OFF, -math.inf) < SPOOL_S
+        if heard.landed != ON_GROUND or motion is None or spooling or not self._throttle.due("take off", now):
+            return []
+        above_home = 0.0 if heard.home is None else heard.home - motion.position[2]
+        return [FlightOrder(TAKE_OFF, (0.0,) * 6 + (above_home + self._where.rise(heard, self._task.altitude),))]
 
-def _here(motion: MotionReport) -> Stay:
-    return Stay(*motion.position, heading(motion.attitude))
+    def _climb(self, now: float) -> list[Request]:
+        """Keep PX4's setpoint above the vehicle until it has reached the take-off altitude."""
+        heard, motion, position = self.heard, self.heard.motion, self.heard.position
+        if motion is None or position is None:
+            return []
+        if self._spot is None or not self._flown:
+            self._spot = position
+        north, east, _ = self._spot
+        rise = self._where.rise(heard, self._task.altitude)
+        if heard.landed == IN_AIR and rise < NEAR:
+            self._rising = False
+            self._trajectory = Trajectory(self._task.model, (north, east, position[2] - rise), _STILL, now)
+        offset, down = heard.resets.offset, motion.position[2] - min(rise, CLIMB_LEAD)
+        return [Stay(north + offset[0], east + offset[1], down, heading(motion.attitude))]
+
+    def _land(self, now: float, autopilot: Autopilot) -> list[Request]:
+        heard = self.heard
+        if heard.landed == ON_GROUND:
+            idle: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed and heard.ours else []
+            return [*idle, FlightOrder(ARM, (0.0,))] if self._throttle.due("disarm", now) else idle
+        if heard.mode in autopilot.landing:
+            return self._standby(autopilot)
+        stop = self._stop(now, autopilot) if heard.ours else []
+        return stop + self._select(autopilot.landing[0], now, autopilot)
+
+    def _stop(self, now: float, autopilot: Autopilot) -> list[Request]:
+        self._command = (_STILL, 0.0)
+        return self._setpoint(now, autopilot)
+
+    def _setpoint(self, now: float, autopilot: Autopilot) -> list[Request]:
+        """Return the setpoint for the last command. ArduPilot integrates a velocity to a position by itself."""
+        heard, (velocity, turn) = self.heard, self._command
+        self._sent = now
+        if not autopilot.streamed:
+            return [Fly(*velocity, turn)]
+        position = heard.position
+        if self._trajectory is None:
+            if heard.motion is None or position is None:
+                return []
+            self._trajectory = Trajectory(self._task.model, position, heard.motion.velocity, now)
+        return [self._trajectory.follow(velocity, turn, position, heard.resets.offset, now)]
+
+    def _standby(self, autopilot: Autopilot) -> list[Request]:
+        """Keep setpoints flowing while PX4 is in another mode, where they have no effect.
+
+        Without them the pilot could not select OFFBOARD, and a failsafe for missing setpoints would not end.
+        """
+        motion = self.heard.motion
+        if not autopilot.streamed or not self.heard.airborne or motion is None:
+            return []
+        return [Stay(*motion.position, heading(motion.attitude))]
+
+    def _select(self, mode: str, now: float, autopilot: Autopilot) -> list[Request]:
+        if not self._throttle.due(mode, now):
+            return []
+        return [FlightOrder(SET_MODE, (1.0, *map(float, autopilot.choice(mode))))]

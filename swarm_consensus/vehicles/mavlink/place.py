@@ -1,4 +1,4 @@
-"""Where a vehicle is in the world's frame."""
+"""The pose of a vehicle in the world frame."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ from dataclasses import dataclass
 
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, from_origin, into_body, to_world
-from swarm_consensus.vehicles.mavlink.telemetry import MotionReport, Telemetry
+from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
-WITHOUT_S = 5.0  # s, after which a vehicle that tells no global origin has none
+WITHOUT_S = 5.0  # s, after which a vehicle that reports no global origin is taken to have none
 
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """Odometry as ROS has it."""
+    """Odometry in the conventions of ROS."""
 
     position: tuple[float, float, float]  # m, world frame: east, north, up from the ground
     orientation: tuple[float, float, float, float]  # x, y, z, w, body to world
@@ -24,34 +24,35 @@ class Seen:
 
 
 class VehiclePlace:
-    """Joins a vehicle's own frame to the world's.
+    """Transforms from the frame of a vehicle's estimator to the world frame.
 
     Parameters
     ----------
     origin
-        Where the world's zero lies, with the altitude of the ground there; None: the vehicles' frame is the world's.
+        Geodetic position of the world's origin, at ground level; None: the estimator's frame is the world frame.
     height
         Of the body's centre above the ground when it rests there, m.
     level
-        Whether all start from ground as high as the world's zero. Then altitude counts from the ground on which the
-        vehicle stood last, which is known to centimetres; altitude above sea level is off by metres where it comes
-        from plain satellite navigation.
+        Whether all vehicles start at the altitude of the origin. Altitude then counts from the ground on which the
+        vehicle stood last, because altitude above sea level from plain GNSS is wrong by metres.
     """
 
     def __init__(self, origin: GeoPlace | None, height: float, level: bool) -> None:
-        self.missing = "waits for the estimator"  # what is wanting before places can be told, or ''
+        self.missing = "waiting for the estimator"  # why the transform is not known, or ''
         self._origin, self._height, self._level = origin, height, level
         self._ground: float | None = None  # m down in the estimator's frame, of the body's centre when it stood last
-        self._since: float | None = None  # when the estimator first knew a position, but no global origin
-        self._local = False  # the vehicle's own frame is the world's, whatever it learns later
+        self._since: float | None = None  # when the estimator first had a position but no global origin
+        self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
-    def look(self, heard: Telemetry, now: float) -> None:
-        """Note the ground, that under a vehicle at rest or under its last start, and where its frame begins."""
-        if heard.motion is not None and not heard.armed:
+    def look(self, heard: Telemetry, now: float, standing: bool) -> None:
+        """Update the transform at a time, s; `standing` says that the vehicle is on the ground before a flight."""
+        if heard.motion is not None and standing:
             self._ground = heard.motion.position[2]
-        elif self._ground is None and heard.home is not None:
+        elif self._ground is None and heard.home is not None:  # the driver has started in the air
             self._ground = heard.home
         self.missing = self._missing(heard, now)
+        if not self.missing and self._level and self._ground is None:
+            self.missing = "waiting for the autopilot's home position"
 
     def _missing(self, heard: Telemetry, now: float) -> str:
         theirs = heard.origin
@@ -59,35 +60,36 @@ class VehiclePlace:
             return ""
         if theirs is not None:
             return (
-                "the world file does not say where on earth its zero is: add the line  "
+                "the world file has no origin: add the line  "
                 f"origin: {{latitude_deg: {theirs.latitude:.7f}, longitude_deg: {theirs.longitude:.7f}, "
                 f"altitude_m: {theirs.altitude:.1f}}}  or another place, the same for all robots"
             )
         if self._origin is not None:
-            return "waits for the estimator: no global origin"
+            return "waiting for the estimator: no global origin"
         if heard.unsure():
             self._since = None
         elif self._since is None:
             self._since = now
         self._local = self._since is not None and now - self._since >= WITHOUT_S
-        return "" if self._local else "waits for the estimator: it may have a global origin"
+        return "" if self._local else "waiting for the estimator: it may have a global origin"
 
     def rise(self, heard: Telemetry, altitude: float) -> float:
-        """Return how far an altitude of the world's frame lies above the vehicle, m; nan if nobody knows."""
-        return math.nan if heard.motion is None else altitude - self._up(heard.motion, heard)
+        """Return how far an altitude of the world frame lies above the vehicle, m; nan if that is not known."""
+        position = heard.position
+        return math.nan if position is None else altitude - self._up(position[2], heard)
 
     def see(self, heard: Telemetry, autopilot: Autopilot) -> Seen | None:
-        """Return the vehicle's place and motion; None if it is not known."""
-        motion = heard.motion
-        if motion is None or self.missing:
+        """Return the vehicle's odometry; None if it is not known."""
+        motion, position = heard.motion, heard.position
+        if motion is None or position is None or self.missing:
             return None
-        north, east, _ = motion.position
+        north, east, down = position
         if self._origin is not None:
-            if heard.origin is None:  # it began anew
+            if heard.origin is None:  # the autopilot has rebooted
                 return None
             there = autopilot.projection(heard.origin.latitude, heard.origin.longitude, north, east)
             east, north = from_origin(self._origin, *there)
-        up = self._up(motion, heard)
+        up = self._up(down, heard)
         if not math.isfinite(east + north + up):
             return None
         roll, pitch, yaw = motion.rates
@@ -99,8 +101,7 @@ class VehiclePlace:
             time=motion.time,
         )
 
-    def _up(self, motion: MotionReport, heard: Telemetry) -> float:
-        down = motion.position[2]
+    def _up(self, down: float, heard: Telemetry) -> float:
         if self._level and self._ground is not None:
             return self._height + self._ground - down
         if self._origin is None or heard.origin is None:

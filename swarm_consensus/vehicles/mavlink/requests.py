@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 from swarm_consensus.arrays import Vector
 
-TAKE_OFF, SET_MODE, ARM, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 511, 512  # MAV_CMD
+TAKE_OFF, SET_MODE, ARM, RUN_CHECKS, SET_INTERVAL, REQUEST_MESSAGE = 22, 176, 400, 401, 511, 512  # MAV_CMD
 _REAL = 9  # MAV_PARAM_TYPE_REAL32
 
 
@@ -42,7 +42,7 @@ class Stay:
 
 @dataclass(frozen=True, slots=True)
 class Track:
-    """A position setpoint with velocity and acceleration feedforward. PX4 gets these in flight; ArduPilot gets `Fly`."""
+    """A position setpoint with velocity and acceleration feedforward, for PX4 in flight."""
 
     position: Vector  # m
     velocity: Vector  # m/s

@@ -11,10 +11,9 @@ LOCAL_POSITION_NED          time_boot_ms, x, y, z, vx, vy, vz
 GPS_RAW_INT                 fix_type, lat, lon, h_acc, v_acc
 GPS_GLOBAL_ORIGIN           latitude, longitude, altitude; requested with command 512
 HOME_POSITION               z
-EKF_STATUS_REPORT           flags (ArduPilot)
-ESTIMATOR_STATUS (PX4)      flags, pos_horiz_ratio, pos_horiz_accuracy, pos_vert_accuracy
-SYS_STATUS                  onboard_control_sensors_enabled and _health (bit 28: pre-arm checks), battery_remaining,
-                            voltage_battery, current_battery
+EKF_STATUS_REPORT           flags, pos_horiz_variance (ArduPilot)
+ESTIMATOR_STATUS (PX4)      flags, pos_horiz_accuracy, pos_vert_accuracy
+SYS_STATUS                  battery_remaining, voltage_battery, current_battery
 AUTOPILOT_VERSION           flight_sw_version; requested with command 512
 COMMAND_ACK                 command, result
 STATUSTEXT (ArduPilot)      text
@@ -31,69 +30,94 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from swarm_consensus.arrays import Vector
+from swarm_consensus.vehicles.mavlink import events
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
-from swarm_consensus.vehicles.mavlink.measured import Measured
+from swarm_consensus.vehicles.mavlink.measured import RESTART, Measured
 from swarm_consensus.vehicles.mavlink.px4 import PX4
+from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE
+from swarm_consensus.vehicles.mavlink.resets import Resets
 
 AUTOPILOTS = {each.number: each for each in (ARDUPILOT, PX4)}
-MULTIROTORS = {
-    2,
-    3,
-    4,
-    13,
-    14,
-    15,
-    29,
-    35,
-}  # MAV_TYPE: quadrotor, coaxial, helicopter, hexa-, octo-, tri-, deca-, dodeca-
-ARMED = 128  # of MAV_MODE_FLAG
-ON_GROUND, IN_AIR = 1, 2  # of MAV_LANDED_STATE; 3 and 4 are on the way up and down
-SILENT_S = 1.0
-OLD_S = 0.3  # of an attitude that goes with a position
+MULTIROTORS = {2, 3, 4, 13, 14, 15, 29, 35}  # MAV_TYPE: rotorcraft with 1 to 12 rotors
+ARMED = 128  # MAV_MODE_FLAG
+CRITICAL = 5  # MAV_STATE
+ON_GROUND, IN_AIR, TAKING_OFF = 1, 2, 3  # MAV_LANDED_STATE
+FIX_3D = 3  # GPS_FIX_TYPE
+SILENT_S = 1.0  # without any message
+OLD_S = 0.3  # age of an attitude that still goes with a position
+STALE_S = 1.0  # age of a position or a fix that no longer counts
+CAUSE_S = 1.5  # an alarm explains a change of mode within this time
 ALARMS = ("failsafe", "fence", "battery")
-REFUSALS = ("prearm", "arm:", "arming denied", "preflight fail")
-_ESTIMATES = {1: "attitude", 2: "horizontal velocity", 32: "altitude"}  # flags of an estimator
+REFUSALS = ("prearm", "arm:", "arming denied", "preflight fail", "mode change to guided failed")
+UNEXPLAINED = "a pre-arm check fails; a ground station shows which"
+_ESTIMATES = {1: "attitude", 2: "horizontal velocity", 32: "altitude"}  # estimator flags
 _HORIZONTAL = 8 | 16  # relative or absolute position
-_CONSTANT = 128  # it holds a position that it does not know
+_CONSTANT, _PREDICTED = 128, 256  # PX4 sets both at rest; the first alone means that there is no position source
 
 Quaternion = tuple[float, float, float, float]
 
 
 @dataclass(frozen=True, slots=True)
 class MotionReport:
-    """Where a vehicle is and how it moves, in its estimator's frame: north, east, down."""
+    """The state of a vehicle in its estimator's frame: north, east, down."""
 
-    position: tuple[float, float, float]  # m
-    velocity: tuple[float, float, float]  # m/s
+    position: Vector  # m
+    velocity: Vector  # m/s
     attitude: Quaternion  # w, x, y, z
-    rates: tuple[float, float, float]  # rad/s, about forward, right, down
-    time: float  # s, when it was measured, on the clock of `Telemetry.hear`
+    rates: Vector  # rad/s, about forward, right, down
+    time: float  # s, of the measurement, on the clock of `Telemetry.update`
+
+
+@dataclass(frozen=True, slots=True)
+class GnssReport:
+    """A 3D fix of the receiver."""
+
+    latitude: float  # deg
+    longitude: float  # deg
+    horizontal: float  # m, RMS error that the receiver claims; 0: not reported
+    vertical: float  # m
 
 
 class Telemetry:
-    """Listens to one vehicle."""
+    """Collects the messages of one autopilot. Values that are not finite are discarded."""
 
     def __init__(self) -> None:
-        self.heard = -math.inf  # when the last message came
+        self.heard = -math.inf  # when the last message arrived
         self.kind = 0  # MAV_TYPE
         self.number = 0  # MAV_AUTOPILOT
         self.armed = False
         self.mode = ""
-        self.landed = 0  # MAV_LANDED_STATE; 0: not told
+        self.failsafe = False  # the autopilot, not a person or this driver, chose the mode
+        self.cause = ""  # of the failsafe, if the autopilot named one
+        self.landed = 0  # MAV_LANDED_STATE; 0: not reported
+        self.charge = math.nan  # fraction of the battery's capacity
+        self.voltage = math.nan  # V
+        self.current = math.nan  # A
+        self.refusal = ("", -math.inf)  # why it does not arm, and when it said so
+        self.accepted: dict[int, float] = {}  # when each command was last accepted
+        self.restarts = 0
+        self._critical = False
+        self._changed = self._alarmed = -math.inf  # when the mode changed, and when the last alarm was raised
+        self._forget()
+
+    def _forget(self) -> None:
+        """Drop what does not survive a reboot of the autopilot."""
+        self.version: tuple[int, int, int] | None = None
         self.motion: MotionReport | None = None
         self.origin: GeoPlace | None = None  # of the estimator
         self.home: float | None = None  # m down in the estimator's frame, of the place where it was armed
-        self.charge = math.nan  # share of the battery's capacity
-        self.voltage = math.nan  # V
-        self.current = math.nan  # A
-        self.alarm = ("", -math.inf)  # what the autopilot said last of a failsafe, and when
-        self.refusal = ("", -math.inf)  # why it does not arm, and when it said so
-        self.restarts = 0
-        self.names: set[str] = set()  # of messages that came
+        self.gnss: GnssReport | None = None  # the last one
+        self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
+        self.resets = Resets()
+        self.names: set[str] = set()  # of the messages that have arrived
         self._flags: int | None = None  # of the estimator
-        self._attitude: tuple[Quaternion, tuple[float, float, float], float] | None = None
+        self._attitude: tuple[Quaternion, Vector, float] | None = None
+        self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # when each was reported last
+        self._checks: list[str] = []  # that fail, by PX4's last report
+        self._uptimes: dict[str, float] = {}
         self._clock = Measured()
 
     @property
@@ -103,42 +127,86 @@ class Telemetry:
 
     @property
     def ours(self) -> bool:
-        """Whether the vehicle is in the mode in which it obeys velocities."""
-        return self.autopilot is not None and self.mode == self.autopilot.ours
+        """Whether the vehicle is in the mode in which it follows setpoints."""
+        autopilot = self.autopilot
+        return autopilot is not None and self.mode == autopilot.ours
 
     @property
     def airborne(self) -> bool:
         """Whether it has left the ground."""
         return self.armed and self.landed > ON_GROUND
 
+    @property
+    def has_fix(self) -> bool:
+        """Whether the GNSS receiver has a 3D fix at present."""
+        return self.heard - self._fixed <= STALE_S
+
+    @property
+    def glitch(self) -> bool:
+        """Whether the estimator has rejected GNSS measurements recently."""
+        return self.heard - self._glitched <= STALE_S
+
+    @property
+    def position(self) -> Vector | None:
+        """The position without the estimator's resets in this flight: north, east, down, m."""
+        if self.motion is None:
+            return None
+        (north, east, down), offset = self.motion.position, self.resets.offset
+        return north - offset[0], east - offset[1], down - offset[2]
+
     def silent(self, now: float) -> bool:
-        """Tell whether nothing was heard for a while."""
+        """Tell whether contact is lost."""
         return now - self.heard > SILENT_S
 
     def unsure(self) -> str:
-        """Say what the estimator does not know yet, or ''."""
-        if self._flags is None:
-            return "it says nothing so far"
-        missing = [name for flag, name in _ESTIMATES.items() if not self._flags & flag]
-        if not self._flags & _HORIZONTAL or self._flags & _CONSTANT:
+        """Return what the estimator lacks, or ''."""
+        flags = self._flags
+        if flags is None:
+            return "no status"
+        missing = [name for flag, name in _ESTIMATES.items() if not flags & flag]
+        if not flags & _HORIZONTAL or flags & (_CONSTANT | _PREDICTED) == _CONSTANT or self.motion is None:
             missing.append("position")
-        if missing:
-            return f"no {', no '.join(missing)}"
-        return "" if self.motion is not None else "no position"
+        return f"no {', no '.join(missing)}" if missing else ""
 
     def update(self, message: Any, now: float) -> None:
-        """Take in a message of pymavlink that came at a time, s."""
+        """Take a message that arrived at a time, s."""
         name = message.get_type()
         self.heard = now
         self.names.add(name)
+        if now - self._located > STALE_S:  # ArduPilot stops sending positions when it has none
+            self.motion = None
         read = _READERS.get(name)
         if read is not None:
             read(self, message, now)
 
-    def _on_heartbeat(self, message: Any, _: float) -> None:
+    def _on_heartbeat(self, message: Any, now: float) -> None:
         self.kind, self.number = message.type, message.autopilot
         self.armed = bool(message.base_mode & ARMED)
-        self.mode = "" if self.autopilot is None else self.autopilot.mode(message.custom_mode)
+        if not self.armed:
+            self.resets.clear()
+        critical = message.system_status == CRITICAL
+        if critical and not self._critical:
+            self._alarmed = now
+        self._critical = critical
+        autopilot = self.autopilot
+        if autopilot is None or now - self._current_mode < CAUSE_S:
+            return
+        self._set_mode(autopilot.mode(message.custom_mode), now)
+        alarmed = abs(self._alarmed - self._changed) < CAUSE_S
+        if self.mode in autopilot.automatic and (alarmed or (critical and self.mode in autopilot.landing)):
+            self.failsafe = True  # until the mode changes: ArduPilot stays in it when the cause has gone
+
+    def _on_current_mode(self, message: Any, now: float) -> None:
+        if self.autopilot is PX4:
+            self._current_mode = now
+            self._set_mode(PX4.mode(message.custom_mode), now)
+            self.failsafe = message.custom_mode != message.intended_custom_mode and self.mode in PX4.automatic
+
+    def _set_mode(self, mode: str, now: float) -> None:
+        if mode != self.mode:
+            self.mode, self._changed, self.failsafe = mode, now, False
+            if now - self._alarmed > CAUSE_S:
+                self.cause = ""
 
     def _on_state(self, message: Any, _: float) -> None:
         self.landed = message.landed_state
@@ -147,38 +215,86 @@ class Telemetry:
         attitude = (message.q1, message.q2, message.q3, message.q4)
         rates = (message.rollspeed, message.pitchspeed, message.yawspeed)
         size = math.hypot(*attitude)
-        if _finite(*rates) and abs(size - 1.0) < 0.01:  # nor is a nan
+        if _finite(*rates) and abs(size - 1.0) < 0.01:  # false for nan
             w, x, y, z = (each / size for each in attitude)
             self._attitude = ((w, x, y, z), rates, now)
 
     def _on_position(self, message: Any, now: float) -> None:
-        place, velocity = (message.x, message.y, message.z), (message.vx, message.vy, message.vz)
+        position, velocity = (message.x, message.y, message.z), (message.vx, message.vy, message.vz)
         boot = message.time_boot_ms / 1000.0
-        if self._clock.restarted(boot):
-            self.restarts += 1
-            self.origin = self.home = self._flags = self._attitude = None
+        self._notice_reboot("position", boot)
         time = self._clock.at(boot, now)
-        self.motion = None
-        if _finite(*place, *velocity) and self._attitude is not None and now - self._attitude[2] < OLD_S:
-            self.motion = MotionReport(place, velocity, *self._attitude[:2], time)
+        self.motion, self._located = None, now
+        if _finite(*position, *velocity) and self._attitude is not None and now - self._attitude[2] < OLD_S:
+            self.motion = MotionReport(position, velocity, *self._attitude[:2], time)
+            if self.airborne:
+                self.resets.update(boot, position, velocity)
+
+    def _on_time(self, message: Any, now: float) -> None:
+        if message.tc1 > 0:  # otherwise it asks for our time
+            self._notice_reboot("timesync", message.tc1 * 1e-9)
+            self._clock.answered(message.tc1 * 1e-9, message.ts1 * 1e-9, now)
+
+    def _notice_reboot(self, source: str, uptime: float) -> None:
+        if uptime < self._uptimes.get(source, 0.0) - RESTART:
+            self.restarts += 1
+            self._forget()
+        self._uptimes[source] = uptime
+
+    def _on_gnss(self, message: Any, now: float) -> None:
+        self._fixed = -math.inf
+        if message.fix_type >= FIX_3D:
+            self._fixed = now
+            self.gnss = GnssReport(message.lat * 1e-7, message.lon * 1e-7, message.h_acc * 1e-3, message.v_acc * 1e-3)
 
     def _on_origin(self, message: Any, _: float) -> None:
-        self.origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
+        if self.origin is None or not self.airborne:  # in flight, `resets` takes up a change of the origin
+            self.origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
 
     def _on_home(self, message: Any, _: float) -> None:
         self.home = message.z if _finite(message.z) else None
 
-    def _on_estimator(self, message: Any, _: float) -> None:
+    def _on_ekf_status(self, message: Any, now: float) -> None:
         self._flags = message.flags
+        if message.flags & 1 << 15 or message.pos_horiz_variance > 1.0:  # a test ratio, a second ahead of the flag
+            self._glitched = now
+
+    def _on_estimator_status(self, message: Any, now: float) -> None:
+        self._flags = message.flags
+        if message.flags & 1 << 10:
+            self._glitched = now
+        deviation = (message.pos_horiz_accuracy, message.pos_vert_accuracy)
+        if _finite(*deviation):
+            self.deviation = deviation
 
     def _on_battery(self, message: Any, _: float) -> None:
         self.charge = message.battery_remaining / 100.0 if 0 <= message.battery_remaining <= 100 else math.nan
         self.voltage = message.voltage_battery / 1000.0 if message.voltage_battery != 0xFFFF else math.nan
         self.current = message.current_battery / 100.0 if message.current_battery >= 0 else math.nan
 
-    def _on_time(self, message: Any, now: float) -> None:
-        if message.tc1 > 0:  # else it asks for ours
-            self._clock.answered(message.tc1 * 1e-9, message.ts1 * 1e-9, now)
+    def _on_version(self, message: Any, _: float) -> None:
+        number = message.flight_sw_version
+        self.version = (number >> 24, number >> 16 & 0xFF, number >> 8 & 0xFF)
+
+    def _on_ack(self, message: Any, now: float) -> None:
+        if not message.result:
+            self.accepted[message.command] = now
+        if message.command not in (ARM, SET_MODE) or not message.result or self.armed:
+            return
+        if self._checks:
+            self.refusal = (", ".join(self._checks), now)
+        elif self.refusal[0] == UNEXPLAINED or now - self.refusal[1] > CAUSE_S:  # ArduPilot's reason follows as text
+            self.refusal = (UNEXPLAINED, now)
+
+    def _on_event(self, message: Any, now: float) -> None:
+        if message.id == events.REPORT:
+            self._checks = []
+        check = events.failed_check(message.id, message.log_levels)
+        if check and check not in self._checks:
+            self._checks.append(check)
+        cause = events.failsafe_cause(message.id, message.arguments)
+        if cause:
+            self.cause, self._alarmed = cause, now
 
     def _on_text(self, message: Any, now: float) -> None:
         text = message.text if isinstance(message.text, str) else bytes(message.text).decode("ascii", "replace")
@@ -187,19 +303,24 @@ class Telemetry:
         if low.startswith(REFUSALS):
             self.refusal = (text, now)
         elif any(word in low for word in ALARMS) and "cleared" not in low:
-            self.alarm = (low, now)
+            self.cause, self._alarmed = text, now
 
 
 _READERS: dict[str, Callable[[Telemetry, Any, float], None]] = {
     "HEARTBEAT": Telemetry._on_heartbeat,
+    "CURRENT_MODE": Telemetry._on_current_mode,
     "EXTENDED_SYS_STATE": Telemetry._on_state,
     "ATTITUDE_QUATERNION": Telemetry._on_attitude,
     "LOCAL_POSITION_NED": Telemetry._on_position,
+    "GPS_RAW_INT": Telemetry._on_gnss,
     "GPS_GLOBAL_ORIGIN": Telemetry._on_origin,
     "HOME_POSITION": Telemetry._on_home,
-    "EKF_STATUS_REPORT": Telemetry._on_estimator,
-    "ESTIMATOR_STATUS": Telemetry._on_estimator,
+    "EKF_STATUS_REPORT": Telemetry._on_ekf_status,
+    "ESTIMATOR_STATUS": Telemetry._on_estimator_status,
     "SYS_STATUS": Telemetry._on_battery,
+    "AUTOPILOT_VERSION": Telemetry._on_version,
+    "COMMAND_ACK": Telemetry._on_ack,
+    "EVENT": Telemetry._on_event,
     "STATUSTEXT": Telemetry._on_text,
     "TIMESYNC": Telemetry._on_time,
 }

@@ -1,4 +1,4 @@
-"""Reads an autopilot's parameters, and sets those that break a promise if it may."""
+"""Reads an autopilot's parameters, and corrects the wrong ones if that is allowed."""
 
 from __future__ import annotations
 
@@ -6,13 +6,16 @@ from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.parameters import ParameterFault, ParameterValue, Stated, check, names_of, untold
 from swarm_consensus.vehicles.mavlink.requests import ParameterRead, Request, Write, decode
 
-ROUND_S = 0.25  # between two handfuls of questions
-HANDFUL = 8  # as many as an autopilot surely keeps until it answers
-PATIENCE = 6  # times that each name is asked for, and each value set
+ROUND_S = 0.25  # between two batches of requests
+HANDFUL = 8  # requests in a batch; an autopilot queues at least so many
+PATIENCE = 6  # attempts to read an optional parameter, or to set a value
 
 
 class Tuning:
     """The parameters of one autopilot.
+
+    Required parameters are requested until they arrive, because a booting autopilot does not answer. Only then does
+    silence about an optional parameter mean that the firmware does not have it.
 
     Parameters
     ----------
@@ -21,7 +24,7 @@ class Tuning:
     stated
         What the world file says of the vehicle.
     configure
-        Whether to set what is wrong.
+        Whether to correct wrong values.
     """
 
     def __init__(self, autopilot: Autopilot, stated: Stated, configure: bool) -> None:
@@ -30,70 +33,70 @@ class Tuning:
         self._asked = dict.fromkeys(names_of(autopilot.rules), 0)
         self._set: dict[str, int] = {}
         self._due = 0.0
-        self.faults: tuple[ParameterFault, ...] = ()  # what breaks the promises of the world file
+        self._open = self._unread()
+        self.faults: tuple[ParameterFault, ...] = ()
 
     @property
     def read(self) -> bool:
-        """Whether every parameter was told, or asked for often enough."""
-        return not self._open()
+        """Whether every parameter that the firmware has is known."""
+        return not self._open
 
     @property
     def settled(self) -> bool:
-        """Whether nothing is left to read, nor to set."""
+        """Whether nothing is left to read or to set."""
         return self.read and not (self._configure and any(map(self._settable, self.faults)))
 
     def take_parameter(self, name: str, value: float, kind: int) -> None:
-        """Take in a parameter as a PARAM_VALUE has it."""
+        """Take the fields of a PARAM_VALUE."""
         if name in self._asked:
             self._found[name] = ParameterValue(decode(value, kind) if self._autopilot.bytewise else value, kind)
             self.faults = tuple(check(self._autopilot.rules, self._found, self._stated))
+            self._open = self._unread()
 
     def wrong(self) -> str:
-        """Say what stands in the way of a flight, or ''."""
-        if not self.read:
-            return f"reads {self._autopilot.name}'s parameters"
-        missing = untold(self._autopilot.rules, self._found)
-        if missing:
-            return f"{self._autopilot.name} does not tell its parameter {missing[0]}, on which a promise rests"
+        """Return why the parameters do not allow a flight, or ''."""
+        name = self._autopilot.name
+        if self._open:
+            overdue = self._open[0] if self._asked[self._open[0]] > PATIENCE else ""
+            return f"{name} does not report its parameter {overdue}" if overdue else f"reading {name}'s parameters"
         if not self.faults:
             return ""
         if not self.settled:
-            return f"sets {self._autopilot.name}'s parameters"
+            return f"setting {name}'s parameters"
         more = f" (and {len(self.faults) - 1} more)" if len(self.faults) > 1 else ""
-        mended = "" if self._configure else "; configure:=true sets what can be set"
-        return f"parameter {self.faults[0]}{more}{mended}"
+        settable = not self._configure and self.faults[0].repair is not None
+        return f"parameter {self.faults[0]}{more}{'; configure:=true sets it' if settable else ''}"
 
     def tick(self, now: float, write: bool) -> list[Request]:
-        """Return what to ask for at a time, s; to set something only if that is safe."""
+        """Return the requests that are due at a time, s; `write` says that setting parameters is safe."""
         if now < self._due:
             return []
         self._due = now + ROUND_S
-        names = sorted(self._open(), key=self._asked.__getitem__)[:HANDFUL]
-        for name in names:
-            self._asked[name] += 1
-        if names or not (self._configure and write):
+        if self._open:
+            names = sorted(self._open, key=self._asked.__getitem__)[:HANDFUL]
+            for name in names:
+                self._asked[name] += 1
+            self._open = self._unread()
             return [ParameterRead(name) for name in names]
-        faults = [fault for fault in self.faults if self._settable(fault)][:HANDFUL]
+        if not (self._configure and write):
+            return []
         self._due = now + 4 * ROUND_S
         requests: list[Request] = []
-        for fault in faults:
+        for fault in [fault for fault in self.faults if self._settable(fault)][:HANDFUL]:
             self._set[fault.name] = self._set.get(fault.name, 0) + 1
-            value = 0.0 if fault.repair is None else fault.repair
             requests += [
-                Write(fault.name, value, self._found[fault.name].kind, self._autopilot.bytewise),
-                ParameterRead(fault.name),  # what it says then is believed, not what it was told
+                Write(fault.name, fault.repair or 0.0, self._found[fault.name].kind, self._autopilot.bytewise),
+                ParameterRead(fault.name),  # only the value that is read back counts
             ]
         return requests
 
-    def _open(self) -> list[str]:
-        """Return the names that are still to be asked for."""
-        return [
-            name
-            for rule in self._autopilot.rules
-            if not self._found.keys() & rule.names.keys()
-            for name in rule.names
-            if self._asked[name] < PATIENCE
-        ]
+    def _unread(self) -> list[str]:
+        rules = self._autopilot.rules
+        missing = untold(rules, self._found)
+        if missing:
+            return [name for rule in rules if rule.names.keys() & missing for name in rule.names]
+        known = {name for rule in rules if self._found.keys() & rule.names.keys() for name in rule.names}
+        return [name for name, n in self._asked.items() if n < PATIENCE and name not in known | self._found.keys()]
 
     def _settable(self, fault: ParameterFault) -> bool:
         return fault.repair is not None and self._set.get(fault.name, 0) < PATIENCE
