@@ -6,6 +6,8 @@ from collections.abc import Sequence
 
 from swarm_consensus.evaluation.faults import FaultJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
+from swarm_consensus.evaluation.motors import MotorJudge
+from swarm_consensus.evaluation.sorties import SortieJudge
 from swarm_consensus.evaluation.strays import StrayJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -36,6 +38,10 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         judges.append(Exploration(scenario))
     if any(robot.model.trails for robot in robots):
         judges.append(StrayJudge(robots, scenario.altitude_m[0], tell))
+    if any(robot.model.dims == 3 for robot in robots):
+        judges.append(SortieJudge(scenario, robots, tell))
+    if scenario.sortie is not None:
+        judges.append(MotorJudge(scenario, robots, tell))
     for system in systems_of(scenario):
         judges += system.judges(scenario, robots, tell)
     return tuple(judges)

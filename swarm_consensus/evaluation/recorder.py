@@ -244,6 +244,8 @@ def _charge(share: float, now: int, name: str) -> Any:
 def _values(status: Status) -> dict[str, str]:
     return {
         "mode": status.mode,
+        "state": status.state.value,
+        "reason": status.reason.value,
         "held": " ".join(status.held),
         "lost": " ".join(status.lost),
         "active": ", ".join(status.active),

@@ -1,5 +1,7 @@
 """Whether bodies with inertia are where their robots say: within reach of the segment between tail and reference.
 
+The bound on the localisation error is allowed in addition.
+
 All distances rest on that. Who is told to be elsewhere is not asked: the dead, and who is disarmed and may be carried.
 """
 
@@ -12,6 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.motion.trail import beside_segment
 from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 
@@ -46,9 +49,11 @@ class StrayJudge(Judge):
         for robot, status, body in zip(self._robots, self._told, path[-1], strict=False):
             if status is None or status.tail is None or status.armed == "disarmed":
                 continue
+            if status.state is LifeState.BOOTING:  # it has no position yet
+                continue
             dims = 2 if body[2] < self._floor else robot.model.dims
             off = beside_segment(body[:dims], status.tail[:dims], status.reference[:dims])
-            beyond = off - robot.model.reach
+            beyond = off - robot.model.reach - robot.model.uncertainty
             if beyond > ROUND_OFF:
                 if robot.name not in self._most:
                     why = "" if status.mode == "moving" else f" ({status.mode})"

@@ -47,6 +47,9 @@ _LATER = frozenset(
         "flown_within_m_s",
         "mapped_within",
         "tours_done",
+        "landed",
+        "home_within_m",
+        "flights_at_least",
     }
 )
 _MOST_EVENTS = 200  # kept in the verdict; a swarm that rubs along a wall makes thousands of contacts

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-from diagnostic_msgs.msg import DiagnosticArray
+from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus
 from geometry_msgs.msg import TwistStamped
 from nav_msgs.msg import Odometry
 from rclpy.node import Node
@@ -16,14 +17,17 @@ from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 from swarm_consensus.network.bundle import bundle
 from swarm_consensus.network.frame import MTU
 from swarm_consensus.robot.state import STOP, Status, TickInput, VelocityCommand
+from swarm_consensus.robot.states import VehicleState
 from swarm_consensus.ros.conversions import (
     charge_to_ros,
     command_from_ros,
     odometry_to_ros,
     readings_to_ros,
     status_from_ros,
+    vehicle_state_to_ros,
 )
-from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.driver_node import vehicle_to_ros
+from swarm_consensus.ros.qos import LOCKSTEP, Qualities
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
 
@@ -65,6 +69,7 @@ class Port:
         self._senses: Any = None  # publisher of readings, once there are any
         self._battery = BatteryState()
         self._charges: Any = None  # publisher of the charge, likewise
+        self._vehicle: Any = None  # publisher of a simulated driver's report, likewise
         self._qualities = qualities
         self._rx = node.create_publisher(UInt8MultiArray, f"/{name}/rx", qualities.air)
         self._subscriptions = self._listen()
@@ -86,9 +91,13 @@ class Port:
         """Tell the robot what it senses and hears at a tick."""
         if stimulus.readings:
             self._sense(stimulus)
-        if stimulus.charge is not None:
-            self._tell_charge(stimulus.charge, stimulus.tick)
-        if self._wants(self._odom):
+        if stimulus.vehicle is not None:
+            self._tell_vehicle(stimulus, stimulus.vehicle)
+        # A driver publishes only what it knows, but in lockstep a robot waits for each topic.
+        silent = stimulus.vehicle is not None and self._qualities is not LOCKSTEP
+        if stimulus.charge is not None or (stimulus.vehicle is not None and not silent):
+            self._tell_charge(math.nan if stimulus.charge is None else stimulus.charge, stimulus.tick)
+        if self._wants(self._odom) and not (silent and stimulus.odometry is None):
             self._odom.publish(odometry_to_ros(stimulus.odometry, stimulus.tick, self._rate, self._coordinates))
         if self._wants(self._rx):
             self._rx.publish(frame_to_ros(bundle(stimulus.tick, stimulus.frames)))
@@ -100,6 +109,14 @@ class Port:
         if self._wants(self._senses):
             readings_to_ros(stimulus.readings, stimulus.tick, self._readings)
             self._senses.publish(self._readings)
+
+    def _tell_vehicle(self, stimulus: TickInput, vehicle: VehicleState) -> None:
+        if self._vehicle is None:
+            topic = f"/{self.name}/vehicle"
+            self._vehicle = self._node.create_publisher(DiagnosticStatus, topic, self._qualities.control)
+        if self._wants(self._vehicle):
+            values = {**vehicle_state_to_ros(vehicle), "tick": str(stimulus.tick)}  # the message has no stamp
+            self._vehicle.publish(vehicle_to_ros(self.name, stimulus.away, "simulation", values))
 
     def _tell_charge(self, charge: float, tick: int) -> None:
         if self._charges is None:
@@ -121,7 +138,7 @@ class Port:
             self._node.destroy_subscription(subscription)
         self._node.destroy_publisher(self._odom)
         self._node.destroy_publisher(self._rx)
-        for publisher in filter(None, (self._senses, self._charges)):
+        for publisher in filter(None, (self._senses, self._charges, self._vehicle)):
             self._node.destroy_publisher(publisher)
 
     def _on_command(self, data: bytes) -> None:

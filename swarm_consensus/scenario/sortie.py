@@ -32,7 +32,7 @@ class Sortie(Strict, frozen=True):
     autopilot: Literal["ardupilot", "px4"] = "ardupilot"
     boot_s: NotNegative = 3.0  # from power-on to a position estimate
     gnss_error_m: tuple[ErrorBound, ErrorBound] = (0.0, 0.0)  # the horizontal error wanders between these magnitudes
-    gnss_accuracy_m: ErrorBound | None = None  # standard deviation that the receiver reports; None: from the error
+    gnss_accuracy_m: ErrorBound | None = None  # RMS error that the receiver reports; None: from the error
     wander_s: Annotated[float, Meta(ge=5.0, le=100_000.0)] = 60.0  # time in which GNSS error and drift change fully
     barometer_drift_m: ErrorBound = 0.0  # largest change of the altitude error
     placement_error_m: ErrorBound = 0.0  # each drone stands within this radius of its position_m

@@ -86,7 +86,7 @@ class SimulatedDrone:
         return seen
 
     def _receive(self, now: float, state: Sequence[float]) -> Seen | None:
-        messages, pilot = self._endpoint.send(state), self.pilot
+        messages, pilot = self._endpoint.send(state) if self._boot_at == math.inf else [], self.pilot
         if pilot is None:
             return None
         moved = False
@@ -123,7 +123,7 @@ class SimulatedDrone:
                 firmware.charge = min(firmware.charge, LOW_CHARGE if fault.charge is None else fault.charge)
                 firmware.battery_critical |= fault.failsafe
             case "gnss_glitch":
-                firmware.estimator.offset = fault.offset_m or GLITCH
+                firmware.estimator.offset = complex(*fault.offset_m or GLITCH)
             case "gnss_loss":
                 firmware.estimator.jammed = True
             case "pilot_takeover":
@@ -141,7 +141,7 @@ class SimulatedDrone:
     def _end(self, fault: SortieFault, _: float) -> None:
         firmware = self.firmware
         if fault.kind == "gnss_glitch":
-            firmware.estimator.offset = (0.0, 0.0)
+            firmware.estimator.offset = 0j
         elif fault.kind == "gnss_loss":
             firmware.estimator.jammed = False
         elif fault.kind == "pilot_takeover":

@@ -20,6 +20,7 @@ _Part = TypeVar("_Part", bound=msgspec.Struct)
 
 # names that end in _m and don't grow: noise and what bodies keep apart come with the vehicle, energy is done below
 KEPT = {"position_std_m", "drift_std_m", "jump_m", "min_separation_m", "motion_j_m"}
+KEPT |= {"gnss_error_m", "gnss_accuracy_m", "barometer_drift_m", "placement_error_m", "offset_m"}  # of `sortie`
 UP = {"altitude_m", "height_m"}  # stay in a world where nobody flies
 TIMES = {
     "active_by_s",
@@ -32,6 +33,7 @@ TIMES = {
     "duration_s",
     "expires_s",
     "fenced_within_s",
+    "flight_time_s",
     "from_s",
     "joins_s",
     "lease_s",

@@ -1,17 +1,21 @@
-"""A stand-in for ArduCopter 4.7."""
+"""A stand-in for ArduCopter, with the timings and flags that version 4.7.0-dev (b1571a08d7) showed in SITL."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
 
-from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTimes
+from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTraits
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
+    ACTIVE,
+    BOOTING,
+    CRITICAL,
     FAILED,
     IN_AIR,
     LANDING,
     ON_GROUND,
+    STANDBY,
     TAKING_OFF,
     Firmware,
     FirmwareTraits,
@@ -23,14 +27,22 @@ from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 DEFAULTS = {
-    "GUID_TIMEOUT": 3.0, "GUID_OPTIONS": 0, "FS_THR_ENABLE": 1, "FS_GCS_ENABLE": 0, "FS_DR_ENABLE": 2,
-    "FS_EKF_ACTION": 1, "BATT_FS_LOW_ACT": 0, "BATT_FS_CRT_ACT": 0, "FENCE_ACTION": 1, "WP_SPD": 10.0,
-    "WP_SPD_UP": 2.5, "WP_SPD_DN": 1.5, "RTL_SPEED_MS": 0.0, "LAND_SPD_MS": 0.5, "LAND_SPD_HIGH_MS": 0.0,
-    "WP_ACC": 2.5, "PSC_NE_JERK": 5.0, "WP_ACC_Z": 1.0, "PSC_D_JERK": 5.0, "DISARM_DELAY": 10,
+    "GUID_TIMEOUT": 3.0, "GUID_OPTIONS": 0, "DISARM_DELAY": 10, "ARMING_SKIPCHK": 0, "FLTMODE_GCSBLOCK": 0,
+    "FS_THR_ENABLE": 1, "FS_GCS_ENABLE": 0, "FS_DR_ENABLE": 2, "FS_EKF_ACTION": 1, "FS_EKF_THRESH": 0.8,
+    "FS_OPTIONS": 16, "BATT_MONITOR": 4, "BATT_FS_LOW_ACT": 0, "BATT_FS_CRT_ACT": 0, "BATT_LOW_VOLT": 10.5,
+    "BATT_LOW_MAH": 0.0, "BATT_CRT_VOLT": 0.0, "BATT_CRT_MAH": 0.0, "FENCE_ENABLE": 0, "FENCE_AUTOENABLE": 0,
+    "FENCE_TYPE": 7, "FENCE_ACTION": 1, "FENCE_RADIUS": 150.0, "FENCE_ALT_MAX": 100.0, "FENCE_ALT_MIN": -10.0,
+    "FENCE_MARGIN": 2.0, "FENCE_TOTAL": 0, "AVOID_ENABLE": 3, "PRX1_TYPE": 0, "AVD_ENABLE": 0, "PLND_ENABLED": 0,
+    "WP_SPD": 10.0, "WP_SPD_UP": 2.5, "WP_SPD_DN": 1.5, "RTL_SPEED_MS": 0.0, "LAND_SPD_MS": 0.5,
+    "LAND_SPD_HIGH_MS": 0.0, "WP_ACC": 2.5, "PSC_NE_JERK": 5.0, "WP_ACC_Z": 1.0, "PSC_D_JERK": 5.0,
 }  # fmt: skip
 _NEEDS_POSITION = ("GUIDED", "LOITER", "RTL", "BRAKE", "POSHOLD", "AUTO")
-_FLAGS_GOOD, _FLAGS_NO_POSITION, _FLAG_GLITCH = 831, 167, 1 << 15  # EKF_STATUS_FLAGS
+_FLAGS_GOOD, _FLAGS_COASTING, _FLAGS_NO_POSITION, _FLAG_GLITCH = 831, 37, 167, 1 << 15  # EKF_STATUS_FLAGS
 _ARRIVED = 0.1  # of the take-off height: within it the take-off is complete
+_BOOT_S = 1.5  # for which it reports that it boots
+_EKF_FAILSAFE_S, _COASTS_S = 8.2, 15.2  # from the loss of GNSS until it lands, and until it sends no position
+_PAUSE_S = 4.0  # before the descent of an EKF failsafe, for the pilot to take over
+_DISARM_S = 0.5  # from the detection of the ground until it disarms in LAND
 
 
 class SimulatedArduPilot(Firmware):
@@ -38,20 +50,24 @@ class SimulatedArduPilot(Firmware):
 
     traits = FirmwareTraits(
         protocol=ARDUPILOT,
-        version=0x040700FF,
+        version=0x04070000,
         parameters=DEFAULTS,
         rates={0: 1.0},
-        estimator=EstimatorTimes(reset=9.0, dead_reckoning=8.0, recovery=1.0),
+        estimator=EstimatorTraits(
+            flag_delay=1.5, flag_hold=10.2, reset=10.05, fix_delay=0.5, dead_reckoning=7.3, recovery=1.0, bias=0.04
+        ),
         boot_mode="STABILIZE",
         pilot_mode="LOITER",
-        spool_up=2.0,
-        land_detection=1.0,
+        spool_up=2.3,
+        lift_off=2.3,
+        land_detection=1.6,
         critical_charge=0.1,
+        battery_delay=10.0,
     )
 
     _climb: tuple[float, float] | None = None  # m, altitudes of the estimate at the start and the end of a take-off
     _setpoint: Fly | Stay | None = None
-    _setpoint_at = -math.inf
+    _setpoint_at = _descends_at = -math.inf
     _glitch_reported = _battery_reported = False
 
     @property
@@ -62,6 +78,18 @@ class SimulatedArduPilot(Firmware):
         if self.mode == "LAND":
             return LANDING
         return IN_AIR if self._climb is None else TAKING_OFF
+
+    @property
+    def system_status(self) -> int:
+        """MAV_STATE."""
+        if self.now - self.booted < _BOOT_S:
+            return BOOTING
+        return CRITICAL if self.failsafe else ACTIVE if self.airborne else STANDBY
+
+    @property
+    def sends_position(self) -> bool:
+        """Whether it sends LOCAL_POSITION_NED."""
+        return self.estimator.valid or self.estimator.outage < _COASTS_S
 
     def select(self, mode: str) -> int:
         """Change the mode; while it is disarmed, any mode is accepted."""
@@ -97,8 +125,13 @@ class SimulatedArduPilot(Firmware):
     def estimator_status(self) -> MavlinkMessage:
         """Return EKF_STATUS_REPORT."""
         estimator = self.estimator
-        flags = _FLAGS_GOOD if estimator.valid else _FLAGS_NO_POSITION
-        return MavlinkMessage(mavpackettype="EKF_STATUS_REPORT", flags=flags | _FLAG_GLITCH * estimator.glitching)
+        coasts = self.frame is not None and self.sends_position
+        flags = _FLAGS_GOOD if estimator.valid else _FLAGS_COASTING if coasts else _FLAGS_NO_POSITION
+        return MavlinkMessage(
+            mavpackettype="EKF_STATUS_REPORT",
+            flags=flags | _FLAG_GLITCH * estimator.glitch,
+            pos_horiz_variance=estimator.test_ratio,
+        )
 
     def _enter(self, mode: str) -> None:
         super()._enter(mode)
@@ -106,8 +139,8 @@ class SimulatedArduPilot(Firmware):
 
     def _refusal(self) -> str:
         if self.battery_critical:
-            return "Battery 1 low voltage failsafe"
-        if self.estimator.glitching:
+            return "Battery failsafe"
+        if self.estimator.glitch:
             return "GPS glitching"
         if not self.estimator.valid or not self.estimator.has_fix:
             return "Need Position Estimate"
@@ -116,7 +149,7 @@ class SimulatedArduPilot(Firmware):
     def arm(self) -> int:
         """Start the motors if the mode and the pre-arm checks allow it."""
         if not self.armed and self.mode in ("LAND", "RTL"):
-            return self._refuse(f"{self.mode} mode not armable")
+            return self._refuse(f"{self.mode.title()} mode not armable")
         return super().arm()
 
     def _refuse(self, refusal: str) -> int:
@@ -125,15 +158,16 @@ class SimulatedArduPilot(Firmware):
 
     def _monitor(self) -> None:
         estimator = self.estimator
-        if estimator.glitching != self._glitch_reported:
-            self._glitch_reported = estimator.glitching
-            self._say("GPS Glitch or Compass error" if estimator.glitching else "Glitch cleared")
-        if self.armed and not estimator.valid and self.failsafe != "position":
+        if estimator.glitch != self._glitch_reported:
+            self._glitch_reported = estimator.glitch
+            self._say("GPS Glitch or Compass error" if estimator.glitch else "Glitch cleared")
+        if self.armed and estimator.outage >= _EKF_FAILSAFE_S and self.failsafe != "position":
             self.failsafe = "position"
             if self.mode in _NEEDS_POSITION:
                 self._say("EKF Failsafe: changed to Land Mode")
                 self._enter("LAND")
-        elif self.failsafe == "position" and estimator.valid:
+                self._descends_at = self.now + _PAUSE_S
+        elif self.failsafe == "position" and (estimator.valid or not self.armed):
             self.failsafe, self._hold = "battery" if self._battery_reported else "", None
             self._say("EKF Failsafe Cleared")
         if self.armed and self.battery_critical and not self._battery_reported:
@@ -147,14 +181,14 @@ class SimulatedArduPilot(Firmware):
     def _fly(self) -> tuple[Vector, float]:
         parameters = self.parameters
         if self.mode == "LAND":
-            return self._vertically(-parameters["LAND_SPD_MS"]), 0.0
+            return self._vertically(-parameters["LAND_SPD_MS"] * (self.now >= self._descends_at)), 0.0
         if self.mode == "LOITER":
             return self._piloted(), 0.0
         velocity, turn = self._guided() if self.mode == "GUIDED" else (self._hover(), 0.0)
         return limited(velocity, math.inf, parameters["WP_SPD_UP"], parameters["WP_SPD_DN"]), turn
 
     def _guided(self) -> tuple[Vector, float]:
-        setpoint = self._setpoint
+        setpoint = self._setpoint if self.airborne else None
         if isinstance(setpoint, Fly):
             if self.now - self._setpoint_at > self.parameters["GUID_TIMEOUT"]:
                 return self.guidance.follow(ZERO), 0.0
@@ -174,7 +208,8 @@ class SimulatedArduPilot(Firmware):
         return self._hover(), 0.0
 
     def _idle(self, seconds: float, flown: bool) -> None:
-        if self.mode == "LAND" or (flown and self.pilot_lands) or seconds >= self.parameters["DISARM_DELAY"]:
+        lands = self.mode == "LAND" or (flown and self.pilot_lands)
+        if seconds >= (_DISARM_S if lands else self.parameters["DISARM_DELAY"]):
             self.disarm()
 
     def _say(self, text: str) -> None:

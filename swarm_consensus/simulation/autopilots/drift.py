@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import cmath
 import math
 
 import numpy as np
@@ -18,6 +19,7 @@ class SensorDrift:
         self._barometer = 0.5 * sortie.barometer_drift_m
         self._rates: list[float] = (math.pi / sortie.wander_s * rng.uniform(0.5, 1.0, 3)).tolist()  # rad/s
         self._phases: list[float] = rng.uniform(0.0, math.tau, 4).tolist()
+        self.direction = cmath.rect(1.0, rng.uniform(0.0, math.tau))  # of the accelerometers' bias
 
     def at(self, now: float) -> tuple[float, float, float]:
         """Return the error east, north and up at a time, m."""

@@ -5,8 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 
-from swarm_consensus.simulation.autopilots.firmware import ACCEPTED, FAILED, UNSUPPORTED, Firmware
+from swarm_consensus.simulation.autopilots.firmware import ACCEPTED, DENIED, FAILED, REJECTED, UNSUPPORTED, Firmware
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
+from swarm_consensus.vehicles.mavlink.accuracy import HORIZONTAL_95
 from swarm_consensus.vehicles.mavlink.requests import (
     ARM,
     REQUEST_MESSAGE,
@@ -21,12 +22,12 @@ from swarm_consensus.vehicles.mavlink.requests import (
 )
 
 _QUADROTOR, _ARMED, _CUSTOM_MODE = 2, 128, 1
-_STANDBY, _ACTIVE, _CRITICAL = 3, 4, 5  # MAV_STATE
+_HEARTBEAT, _ORIGIN, _TIMESYNC, _CURRENT_MODE = 0, 49, 111, 436  # message numbers
 _INT32, _REAL32 = 6, 9  # MAV_PARAM_TYPE
-_PREARM_CHECK = 1 << 28  # of MAV_SYS_STATUS_SENSOR
 _HALF = math.sqrt(0.5)
+_STATUS_S = 0.5  # PX4 sends CURRENT_MODE only when its status is updated: this often, and on each change
 _EARLY = 1e-6  # s, so that rounding never delays a message by a tick
-LEAST_ACCURACY = 0.3  # m, what the simulated receivers of both programs report, at least
+LEAST_ACCURACY = 0.3  # m, what the receiver of ArduCopter's simulator reports
 
 
 class MavlinkEndpoint:
@@ -42,33 +43,37 @@ class MavlinkEndpoint:
             name: main << 16 | sub << 24 if protocol.sub_modes else main for (main, sub), name in protocol.modes.items()
         }
         self._makers: dict[int, Callable[[], MavlinkMessage | None]] = {
-            0: self._heartbeat,
+            _HEARTBEAT: self._heartbeat,
             1: self._system_status,
             24: self._gnss,
             31: self._attitude,
             32: self._position,
-            49: self._origin,
+            _ORIGIN: self._origin,
+            _TIMESYNC: self._time,
             148: self._version,
             242: self._home,
             245: self._landed_state,
             protocol.estimator: firmware.estimator_status,
         }
-        if protocol.sub_modes:
-            self._makers[436] = self._current_mode
+        self._is_px4 = protocol.sub_modes
+        if self._is_px4:
+            self._makers[_CURRENT_MODE] = self._current_mode
         self._mode = ("", "")
         self.reset()
 
     def reset(self) -> None:
         """Return to the default message rates, as after a boot."""
-        self._intervals = {number: 1.0 / rate for number, rate in self._firmware.traits.rates.items()}
+        rates = {**self._firmware.traits.rates, _TIMESYNC: 1.0}  # the driver's link asks for the time by itself
+        self._intervals = {number: 1.0 / rate for number, rate in rates.items()}
         self._due = dict.fromkeys(sorted(self._intervals), -math.inf)
 
     def send(self, state: Sequence[float]) -> list[MavlinkMessage]:
         """Return the messages that are due, given the body's 13 numbers in the order of `Truth`."""
         firmware, due = self._firmware, self._due
         messages, firmware.outbox, self._state = firmware.outbox, [], state
-        if 436 in due and self._mode != (firmware.mode, firmware.intended_mode):  # noqa: PLR2004 - sent on each change
-            self._mode, due[436] = (firmware.mode, firmware.intended_mode), -math.inf
+        if self._mode != (firmware.mode, firmware.intended_mode):
+            self._mode = (firmware.mode, firmware.intended_mode)
+            due[_CURRENT_MODE if self._is_px4 else _HEARTBEAT] = -math.inf
         now = firmware.now
         for number, time in due.items():
             if time <= now:
@@ -76,6 +81,8 @@ class MavlinkEndpoint:
                 message = self._makers[number]()
                 if message is not None:
                     messages.append(message)
+                    if number == _ORIGIN and self._is_px4:  # it is sent once
+                        due[number] = math.inf
         return messages
 
     def take(self, request: Request) -> None:
@@ -104,7 +111,7 @@ class MavlinkEndpoint:
 
     def _disarm(self) -> int:
         if self._firmware.airborne:
-            return FAILED
+            return REJECTED if self._is_px4 else FAILED
         self._firmware.disarm()
         return ACCEPTED
 
@@ -114,10 +121,16 @@ class MavlinkEndpoint:
             return FAILED
         if interval is None:
             message = self._makers[number]()
-            self._firmware.outbox += [] if message is None else [message]
+            if message is None:
+                return DENIED
+            self._firmware.outbox.append(message)
+        elif self._is_px4 and number == _HEARTBEAT:  # its rate is fixed
+            return FAILED
         else:
-            self._intervals[number] = interval if interval > 0.0 else math.inf
-            self._due = dict(sorted({**self._due, number: -math.inf}.items()))
+            least = _STATUS_S if number == _CURRENT_MODE else 0.0
+            self._intervals[number] = max(interval, least) if interval > 0.0 else math.inf
+            if not (self._is_px4 and number == _ORIGIN):
+                self._due = dict(sorted({**self._due, number: -math.inf}.items()))
         return ACCEPTED
 
     def _parameter(self, request: ParameterRead | Write) -> None:
@@ -141,7 +154,7 @@ class MavlinkEndpoint:
             autopilot=firmware.traits.protocol.number,
             base_mode=_CUSTOM_MODE | _ARMED * firmware.armed,
             custom_mode=self._modes[firmware.mode],
-            system_status=_CRITICAL if firmware.failsafe else _ACTIVE if firmware.armed else _STANDBY,
+            system_status=firmware.system_status,
         )
 
     def _current_mode(self) -> MavlinkMessage:
@@ -151,6 +164,10 @@ class MavlinkEndpoint:
     def _landed_state(self) -> MavlinkMessage:
         return MavlinkMessage(mavpackettype="EXTENDED_SYS_STATE", landed_state=self._firmware.landed_state)
 
+    def _time(self) -> MavlinkMessage:
+        now, booted = self._firmware.now, self._firmware.booted
+        return MavlinkMessage(mavpackettype="TIMESYNC", tc1=round(1e9 * (now - booted)), ts1=math.floor(1e9 * now))
+
     def _version(self) -> MavlinkMessage:
         return MavlinkMessage(mavpackettype="AUTOPILOT_VERSION", flight_sw_version=self._firmware.traits.version)
 
@@ -158,10 +175,8 @@ class MavlinkEndpoint:
         firmware = self._firmware
         return MavlinkMessage(
             mavpackettype="SYS_STATUS",
-            onboard_control_sensors_enabled=_PREARM_CHECK,
-            onboard_control_sensors_health=_PREARM_CHECK * (firmware.armed or firmware.ready_to_arm),
             battery_remaining=round(100.0 * firmware.charge),
-            voltage_battery=round(10300.0 + 2300.0 * firmware.charge),  # mV, three cells
+            voltage_battery=round(10267.0 + 2333.0 * firmware.charge),  # mV, three cells; 10.5 V at a tenth
             current_battery=1500 if firmware.armed else 0,  # cA
         )
 
@@ -170,7 +185,7 @@ class MavlinkEndpoint:
         sortie, estimator = firmware.sortie, firmware.estimator
         accuracy = sortie.gnss_accuracy_m
         if accuracy is None:
-            accuracy = max(0.5 * sortie.gnss_error_m[1], LEAST_ACCURACY)
+            accuracy = max(sortie.gnss_error_m[1] / HORIZONTAL_95, LEAST_ACCURACY)
         latitude, longitude = (0, 0) if firmware.frame is None else firmware.frame.to_global(estimator.measured)
         return MavlinkMessage(
             mavpackettype="GPS_RAW_INT",
@@ -197,7 +212,7 @@ class MavlinkEndpoint:
 
     def _position(self) -> MavlinkMessage | None:
         firmware = self._firmware
-        if firmware.frame is None or math.isnan(self._state[0]):
+        if firmware.frame is None or not firmware.sends_position or math.isnan(self._state[0]):
             return None
         north, east, down = firmware.frame.to_local(firmware.estimator.position)
         u, v, w = firmware.guidance.velocity

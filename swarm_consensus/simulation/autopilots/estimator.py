@@ -9,64 +9,104 @@ from swarm_consensus.simulation.autopilots.drift import SensorDrift
 from swarm_consensus.simulation.physics.multirotor import Vector
 
 ZERO: Vector = (0.0, 0.0, 0.0)
+GATE = 3.8  # m: ArduCopter's innovation test ratio was 1.34 for a GNSS step of 5 m, and 7.6 for one of 30 m
+ABSORBS = 0.6  # m/s, at which the estimate follows a step within the gate: ArduCopter took 4 s for 2 m
+FASTEST_DRIFT = 3.0  # m/s, of dead reckoning
 
 
 @dataclass(frozen=True, slots=True)
-class EstimatorTimes:
-    """How long an estimator takes to react, s."""
+class EstimatorTraits:
+    """How an estimator reacts to GNSS faults."""
 
-    reset: float  # from the start of a glitch until the estimate jumps to the new GNSS position
-    dead_reckoning: float  # from the loss of GNSS until the position is invalid
-    recovery: float  # from the return of GNSS until the position is valid again
+    flag_delay: float  # s, from the start of a glitch until it is flagged
+    flag_hold: float  # s, for which the flag stays after the last rejected measurement
+    reset: float  # s, from the start of a glitch until the estimate jumps to the receiver's position
+    fix_delay: float  # s, from the loss of GNSS until the receiver reports it
+    dead_reckoning: float  # s, from the loss of GNSS until the position is invalid
+    recovery: float  # s, from the return of GNSS until the position is valid again
+    bias: float  # m/s^2, with which the error of dead reckoning grows in flight
 
 
 class Estimator:
-    """The position estimate of one autopilot, in the world frame."""
+    """The position estimate of one autopilot, in the world frame. Horizontal vectors are complex: east + north * 1j."""
 
-    def __init__(self, drift: SensorDrift, times: EstimatorTimes) -> None:
-        self.offset = (0.0, 0.0)  # m east and north, of a glitch of the receiver; set by faults
-        self.jammed = False  # the receiver has no fix; set by faults
-        self.ready_at = math.inf  # s, when the estimator has converged after a boot
+    def __init__(self, drift: SensorDrift, traits: EstimatorTraits, period: float) -> None:
+        self.offset = 0j  # m, of a glitch of the receiver; set by faults
+        self.jammed = False  # the receiver has no signal; set by faults
         self.position = ZERO  # m
-        self.error = ZERO  # m, the slow part of the estimate's error
+        self.error = ZERO  # m, the part of the estimate's error that did not come in resets
+        self.velocity_error = 0j  # m/s
+        self.jump = 0j  # m, of a reset in the last update
+        self.outage = 0.0  # s, since the receiver last had a signal
         self.has_fix = False
         self.valid = False  # it has a horizontal position
-        self.glitching = False  # it rejects the receiver's positions
-        self.resets = 0
-        self.jump = (0.0, 0.0)  # m, of a reset in the last update
+        self.glitch = False  # as it reports
+        self.test_ratio = 0.0  # of the receiver's position; above 1 it is rejected
+        self._drift, self._traits, self._period = drift, traits, period
         self._body = ZERO
-        self._drift, self._times = drift, times
-        self._accepted = (0.0, 0.0)  # the offset that the estimate contains
-        self._agreed_at = self._fix_at = self._no_fix_at = -math.inf
+        self._absorbed = self._jumped = 0j  # m, the errors that faults have caused, gradually and in resets
+        self._ready_at = math.inf
+        self._agreed_at = self._flagged_at = self._signal_at = self._jammed_at = -math.inf
 
     @property
     def measured(self) -> Vector:
         """The position that the GNSS receiver reports, m."""
-        (x, y, z), (ex, ey, _) = self._body, self.error
-        return x + ex + self.offset[0], y + ey + self.offset[1], z
+        x, y, z = self.position
+        innovation = self.offset - self._absorbed - self._jumped
+        return x + innovation.real, y + innovation.imag, z
 
-    def update(self, now: float, position: Vector | None) -> None:
+    @property
+    def direction(self) -> complex:
+        """The unit vector along which dead reckoning errs."""
+        return self._drift.direction
+
+    def restart(self, ready_at: float) -> None:
+        """Have no position until a time, s."""
+        self._ready_at, self.valid = ready_at, False
+        self._signal_at = self._flagged_at = -math.inf
+
+    def update(self, now: float, position: Vector | None, flying: bool) -> None:
         """Advance to a time, s, at which the body is at a position, m; None: where it was last."""
-        times = self._times
-        self._body = position = position or self._body
-        self.jump = (0.0, 0.0)
-        self.has_fix = not self.jammed and now >= self.ready_at
-        if self.has_fix:
-            self._fix_at = now
-            if not self.valid and now - self._no_fix_at >= times.recovery:
-                self.valid, self._accepted = True, self.offset
-                self.resets += 1
-        elif now >= self.ready_at:
-            self._no_fix_at = now
-            self.valid = self.valid and now - self._fix_at < times.dead_reckoning
+        traits = self._traits
+        self._body = x, y, z = position or self._body
+        self.jump = 0j
+        if self.jammed or now < self._ready_at:
+            self._coast(now, flying)
         else:
-            self.valid = False
-        self.glitching = self.has_fix and self.valid and self.offset != self._accepted
-        if not self.glitching:
+            self._fuse(now)
+        self.outage = now - self._signal_at
+        self.has_fix = self.outage < traits.fix_delay
+        self.glitch = now - self._flagged_at <= traits.flag_hold
+        east, north, up = self._drift.at(now)
+        east, north = east + self._absorbed.real, north + self._absorbed.imag
+        self.error = (east, north, up)
+        self.position = (x + east + self._jumped.real, y + north + self._jumped.imag, z + up)
+
+    def _coast(self, now: float, flying: bool) -> None:
+        outage, self._agreed_at = now - self._signal_at, now
+        if self.jammed:
+            self._jammed_at = now
+        self.valid = self.valid and outage < self._traits.dead_reckoning
+        self.velocity_error = min(self._traits.bias * outage, FASTEST_DRIFT) * self.direction if flying else 0j
+        self._absorbed += self._period * self.velocity_error
+
+    def _fuse(self, now: float) -> None:
+        traits, innovation = self._traits, self.offset - self._absorbed - self._jumped
+        self._signal_at, self.velocity_error, size = now, 0j, abs(innovation)
+        self.test_ratio = size / GATE
+        if not self.valid:
+            if now - self._jammed_at >= traits.recovery:
+                self.valid = True
+                self._reset(innovation, now)
+        elif size <= GATE:
             self._agreed_at = now
-        elif now - self._agreed_at >= times.reset:
-            self.jump = (self.offset[0] - self._accepted[0], self.offset[1] - self._accepted[1])
-            self._accepted, self.glitching = self.offset, False
-            self.resets += 1
-        self.error = x, y, z = self._drift.at(now)
-        self.position = (position[0] + x + self._accepted[0], position[1] + y + self._accepted[1], position[2] + z)
+            self._absorbed += innovation * min(ABSORBS * self._period / size, 1.0) if size else 0j
+        elif now - self._agreed_at >= traits.reset:
+            self._reset(innovation, now)
+        elif now - self._agreed_at >= traits.flag_delay:
+            self._flagged_at = now
+
+    def _reset(self, innovation: complex, now: float) -> None:
+        self.jump, self._agreed_at = innovation, now
+        self._jumped += innovation
+        self.test_ratio = 0.0

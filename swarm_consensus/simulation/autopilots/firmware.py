@@ -13,7 +13,7 @@ from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
 from swarm_consensus.simulation.autopilots.drift import SensorDrift
-from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTimes
+from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, EstimatorTraits
 from swarm_consensus.simulation.autopilots.guidance import Guidance
 from swarm_consensus.simulation.autopilots.local_frame import LocalFrame
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
@@ -22,9 +22,11 @@ from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_heigh
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
+UNINITIALISED, BOOTING, STANDBY, ACTIVE, CRITICAL = 0, 1, 3, 4, 5  # MAV_STATE
 ON_GROUND, IN_AIR, TAKING_OFF, LANDING = 1, 2, 3, 4  # MAV_LANDED_STATE
-ACCEPTED, REJECTED, UNSUPPORTED, FAILED = 0, 1, 3, 4  # MAV_RESULT
+ACCEPTED, REJECTED, DENIED, UNSUPPORTED, FAILED = range(5)  # MAV_RESULT
 _CLEAR = 0.1  # m, above which a take-off has left the ground
+CALM_DRIFT = 0.3  # m/s, without a position and without wind: both programs touched down 4 to 8 m away
 PILOT_DESCENT = 0.5  # m/s, of a pilot who lands
 
 
@@ -46,12 +48,14 @@ class FirmwareTraits:
     version: int  # flight_sw_version
     parameters: Mapping[str, float]  # defaults; integers are INT32 parameters
     rates: Mapping[int, float]  # Hz by message number, of what is streamed without a request
-    estimator: EstimatorTimes
+    estimator: EstimatorTraits
     boot_mode: str
     pilot_mode: str  # in which a pilot takes over
-    spool_up: float  # s, from arming until it can leave the ground
+    spool_up: float  # s, from the start of a take-off until it reports that it has left the ground
+    lift_off: float  # s, from the start of a take-off until it does
     land_detection: float  # s, from touchdown until it reports that it is on the ground
     critical_charge: float  # at which the battery failsafe triggers
+    battery_delay: float  # s, for which the charge must have been that low
 
 
 class Firmware(ABC):
@@ -78,7 +82,7 @@ class Firmware(ABC):
     ) -> None:
         self.sortie = sortie
         self.parameters = dict(self.traits.parameters)
-        self.estimator = Estimator(SensorDrift(sortie, rng), self.traits.estimator)
+        self.estimator = Estimator(SensorDrift(sortie, rng), self.traits.estimator, period)
         self.guidance = Guidance(model, self.estimator, period)
         self.outbox: list[MavlinkMessage] = []  # what it sends once: texts and events
         self.now = 0.0  # s
@@ -97,7 +101,8 @@ class Firmware(ABC):
         self._ground = resting_height(model) + TOUCHING
         self._touches = True
         self._left_ground = False  # in this flight
-        self._armed_at = self._landed_at = self._flew_at = -math.inf
+        self._armed_at = self._landed_at = self._flew_at = self._charged_at = self._entered_at = -math.inf
+        self._climbs_from = math.inf  # s, start of the take-off
         self._hold: Vector | None = None  # m, the position that the present mode holds
 
     @property
@@ -108,31 +113,29 @@ class Firmware(ABC):
     @property
     def near_ground(self) -> bool:
         """Whether it is parked, takes off or lands."""
-        return self.landed_state != IN_AIR or self.pilot_lands or not self._left_ground
-
-    @property
-    def ready_to_arm(self) -> bool:
-        """Whether its pre-arm checks pass."""
-        return not self._refusal()
+        return not self._left_ground or self.landed_state != IN_AIR or self.mode == "LAND" or self.pilot_lands
 
     def boot(self, now: float) -> None:
         """Power on at a time, s; the parameters are kept."""
         self.booted = now
-        self.estimator.ready_at = now + self.sortie.boot_s
-        self.estimator.valid = False
+        self.estimator.restart(now + self.sortie.boot_s)
         self.frame = self.home = None
         self.failsafe = ""
         self.mode = self.intended_mode = self.traits.boot_mode
 
     def sense(self, now: float, position: Vector | None, velocity: Vector, heading: float, altitude: float) -> None:
         """Take the measured position, m, velocity, m/s, and heading, rad, and the true altitude, m, at a time, s."""
-        self.now, self.heading, self.guidance.velocity = now, heading, velocity
+        self.now, self.heading = now, heading
         self._touches = altitude <= self._ground
         self._left_ground = self.airborne and (self._left_ground or altitude > self._ground + _CLEAR)
         estimator = self.estimator
-        estimator.update(now, position)
-        if self._hold is not None and estimator.jump != (0.0, 0.0):  # a reset moves the target, not the body
-            self._hold = (self._hold[0] + estimator.jump[0], self._hold[1] + estimator.jump[1], self._hold[2])
+        estimator.update(now, position, self._left_ground and not self._touches)
+        error = estimator.velocity_error
+        self.guidance.velocity = (
+            (velocity[0] + error.real, velocity[1] + error.imag, velocity[2]) if error else velocity
+        )
+        if self._hold is not None and estimator.jump:  # a reset moves the target, not the body
+            self._hold = (self._hold[0] + estimator.jump.real, self._hold[1] + estimator.jump.imag, self._hold[2])
         if self.frame is None and estimator.valid:
             self.frame = LocalFrame(self._zero, self.traits.protocol.projection, estimator.position)
             self.home = estimator.position
@@ -140,7 +143,10 @@ class Firmware(ABC):
             self.charge = max(self.charge - self._period / self.sortie.flight_time_s, 0.0)
             if self.charge == 0.0:
                 self.disarm()
-        self.battery_critical = self.battery_critical or self.charge <= self.traits.critical_charge
+        if self.charge > self.traits.critical_charge:
+            self._charged_at = now
+        elif now - self._charged_at >= self.traits.battery_delay:
+            self.battery_critical = True
         self._monitor()
 
     def control(self) -> tuple[float, float, float, float]:
@@ -148,22 +154,31 @@ class Firmware(ABC):
         if not self.armed:
             return 0.0, 0.0, 0.0, 0.0
         (x, y, z), turn = self._fly()
-        if not self.airborne:
+        self._detect_ground(z)
+        if not self.airborne or self.now - self._climbs_from < self.traits.lift_off:
             self.guidance.release()
-            if z > 0.0 and self.now - self._armed_at >= self.traits.spool_up:
-                self.airborne, self._flew_at = True, self.now
-            else:
-                self._idle(self.now - max(self._armed_at, self._landed_at), self._landed_at > self._armed_at)
             return 0.0, 0.0, 0.0, 0.0
-        if not self._touches or z > 0.0:
-            self._flew_at = self.now
-        elif self.now - self._flew_at >= self.traits.land_detection:
-            self.airborne, self._landed_at = False, self.now
         if self._touches:
             return 0.0, 0.0, z, 0.0
         if not self.estimator.valid:
-            x, y = self.sortie.wind_m_s
+            (east, north), drift = self.sortie.wind_m_s, -CALM_DRIFT * self.estimator.direction
+            x, y = east + drift.real, north + drift.imag
         return x, y, z, turn
+
+    def _detect_ground(self, climb: float) -> None:
+        """Run the land detector, given the vertical velocity that the present mode asks for, m/s."""
+        now = self.now
+        if self.airborne:
+            if not self._touches or climb > 0.0:
+                self._flew_at = now
+            elif now - self._flew_at >= self.traits.land_detection:
+                self.airborne, self._landed_at, self._climbs_from = False, now, math.inf
+        elif climb > 0.0:
+            self._climbs_from, self._flew_at = min(self._climbs_from, now), now
+            self.airborne = now - self._climbs_from >= self.traits.spool_up
+        else:
+            self._climbs_from = math.inf
+            self._idle(now - max(self._armed_at, self._landed_at), self._landed_at > self._armed_at)
 
     def arm(self) -> int:
         """Start the motors if the pre-arm checks pass; return the MAV_RESULT."""
@@ -178,6 +193,7 @@ class Firmware(ABC):
     def disarm(self) -> None:
         """Stop the motors."""
         self.armed = self.airborne = self.pilot_lands = False
+        self._climbs_from = math.inf
 
     def take_over(self, sticks: Vector) -> None:
         """Let the pilot switch to a manual mode and fly at a velocity in the world frame, m/s."""
@@ -195,7 +211,7 @@ class Firmware(ABC):
             self.select(self.traits.protocol.ours)
 
     def _enter(self, mode: str) -> None:
-        self.mode, self._hold, self.pilot_lands = mode, None, False
+        self.mode, self._entered_at, self._hold, self.pilot_lands = mode, self.now, None, False
         self.guidance.release()
 
     def _hover(self) -> Vector:
@@ -238,6 +254,16 @@ class Firmware(ABC):
     @abstractmethod
     def estimator_status(self) -> MavlinkMessage:
         """Return the message with the estimator's flags."""
+
+    @property
+    @abstractmethod
+    def system_status(self) -> int:
+        """MAV_STATE."""
+
+    @property
+    @abstractmethod
+    def sends_position(self) -> bool:
+        """Whether it sends LOCAL_POSITION_NED, once it has an origin."""
 
     @abstractmethod
     def _refusal(self) -> str:

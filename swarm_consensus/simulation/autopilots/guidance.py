@@ -38,20 +38,21 @@ class Guidance:
         self._compensated = (cx + self._period * x, cy + self._period * y, cz + self._period * z)
         return velocity[0] - x, velocity[1] - y, velocity[2] - z
 
-    def approach(self, target: Vector, velocity: Vector = ZERO) -> Vector:
-        """Return the command towards a target, m, that moves at a velocity, m/s; a NaN coordinate is not controlled.
+    def approach(self, target: Vector, velocity: Vector = ZERO, acceleration: Vector = ZERO) -> Vector:
+        """Return the command towards a target, m, that has a velocity, m/s, and an acceleration, m/s^2.
 
         The loop acts on stopping points, because the body's lag contains the real autopilot's own position loop.
         """
         self.release()
         x, y, z = self.stopping_point()
-        u, v, w = velocity
-        ahead = self._model.lag + 0.5 * math.sqrt(u * u + v * v + w * w) / self._model.braking
-        x, y, z = target[0] + ahead * u - x, target[1] + ahead * v - y, target[2] + ahead * w - z
+        (u, v, w), (a, b, c) = velocity, acceleration
+        speed = math.sqrt(u * u + v * v + w * w)
+        ahead = self._model.lag + 0.5 * speed / self._model.braking  # s, from the target to its stopping point
+        scale = 1.0 + (0.5 * (u * a + v * b + w * c) / (speed * self._model.braking) if speed else 0.0)
         return (
-            u if math.isnan(x) else u + GAIN * x,
-            v if math.isnan(y) else v + GAIN * y,
-            w if math.isnan(z) else w + GAIN * z,
+            scale * u + ahead * a + GAIN * (target[0] + ahead * u - x),
+            scale * v + ahead * b + GAIN * (target[1] + ahead * v - y),
+            scale * w + ahead * c + GAIN * (target[2] + ahead * w - z),
         )
 
 

@@ -1,0 +1,112 @@
+"""Take-offs, landings and the life cycle of multirotors, judged by the ground truth."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.robot.states import LifeState
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
+from swarm_consensus.simulation.record import TickRecord
+
+ALOFT = 0.2  # m above its resting height, from which a drone has taken off
+_ROUTINE = (LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY, LifeState.IN_SWARM)  # of a start in the air
+
+
+@dataclass(slots=True)
+class _FlightLog:
+    """What is known of one multirotor."""
+
+    name: str
+    ground: float  # m, altitude below which it is on the ground
+    aloft: bool
+    flights: int = 0  # that ended with an intended touchdown
+    state: LifeState = LifeState.BOOTING
+
+
+class SortieJudge(Judge):
+    """Counts flights, tells changes of the life cycle, and judges where the multirotors are at the end."""
+
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
+        self._scenario, self._tell = scenario, tell
+        self._logs = {
+            row: _FlightLog(robot.name, resting_height(robot.model) + TOUCHING, aloft=scenario.sortie is None)
+            for row, robot in enumerate(robots)
+            if robot.model.dims == 3
+        }
+        self._relevant = scenario.sortie is not None  # or a drone has begun to land
+        self._first: TickRecord | None = None
+        self._last: TickRecord | None = None
+
+    def look(self, record: TickRecord) -> None:
+        """Take one tick."""
+        self._first, self._last = self._first or record, record
+        for row, log in self._logs.items():
+            status = record.status[row]
+            if status is not None and status.state is not log.state:
+                if self._scenario.sortie is not None or status.state not in _ROUTINE or log.state not in _ROUTINE:
+                    why = f" ({status.mode})" if status.reason.value else ""
+                    self._tell(record.time, f"{log.name} enters {status.state.value}{why}")
+                log.state = status.state
+        self._relevant = self._relevant or bool(record.may_land)
+        if self._relevant:
+            altitudes = record.truth.position[:, 2].tolist()
+            for row, log in self._logs.items():
+                if log.aloft and altitudes[row] <= log.ground:
+                    log.aloft = False
+                    log.flights += row in record.may_land
+                elif altitudes[row] > log.ground + ALOFT:
+                    log.aloft = True
+
+    def findings(self) -> Iterator[Expectation]:
+        """Judge `landed`, `home_within_m` and `flights_at_least`."""
+        expect = self._scenario.expect
+        if expect.landed is not None:
+            up = self._not_landed()
+            bound, value = "yes" if expect.landed else "no", "no" if up else "yes"
+            yield Expectation("landed", bound, value, bound == value, f"not landed: {', '.join(up)}" if up else "")
+        if expect.home_within_m is not None:
+            name, distance = max(self._from_home().items(), key=lambda item: item[1])
+            bound, held = f"at most {expect.home_within_m:g} m", distance <= expect.home_within_m
+            yield Expectation("home_within_m", bound, f"{distance:.3f} m", held, f"farthest: {name}")
+        if expect.flights_at_least is not None:
+            log = min(self._logs.values(), key=lambda log: log.flights)
+            bound, held = f"at least {expect.flights_at_least}", log.flights >= expect.flights_at_least
+            yield Expectation("flights_at_least", bound, str(log.flights), held, f"fewest: {log.name}")
+
+    def metrics(self) -> dict[str, Any]:
+        """Return for each multirotor its flights, whether it has landed, and its distance from its start."""
+        if not self._relevant:
+            return {}
+        up, away = self._not_landed(), self._from_home()
+        drones = {
+            log.name: {"flights": log.flights, "landed": log.name not in up, "from_home_m": round(away[log.name], 3)}
+            for log in self._logs.values()
+        }
+        return {"drones": drones}
+
+    def notes(self) -> Iterator[str]:
+        """Say why a drone of a sortie has never taken off."""
+        for row, log in self._logs.items():
+            status = None if self._last is None else self._last.status[row]
+            if self._scenario.sortie is not None and status is not None and not (log.aloft or log.flights):
+                yield f"{log.name} completed no flight: {status.mode}"
+
+    def _not_landed(self) -> list[str]:
+        last = self._last
+        if last is None:
+            return [log.name for log in self._logs.values() if log.aloft]
+        running = {row for row, autopilot in enumerate(last.autopilots) if autopilot is not None and autopilot.armed}
+        altitudes = last.truth.position[:, 2]
+        return [log.name for row, log in self._logs.items() if row in running or altitudes[row] > log.ground]
+
+    def _from_home(self) -> dict[str, float]:
+        if self._first is None or self._last is None:
+            return {log.name: 0.0 for log in self._logs.values()}
+        start, end = self._first.truth.position, self._last.truth.position
+        return {log.name: math.dist(start[row, :2], end[row, :2]) for row, log in self._logs.items()}
