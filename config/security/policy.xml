@@ -37,6 +37,10 @@ its odometry, and nobody but the robot itself its commands.
           <services reply="ALLOW">
             <service>halt</service>
             <service>resume</service>
+            <service>arm</service>
+            <service>disarm</service>
+            <service>land</service>
+            <service>home</service>
             <service>~/get_type_description</service>
           </services>
         </profile>
@@ -92,6 +96,10 @@ its odometry, and nobody but the robot itself its commands.
           <services request="ALLOW">
             <service>/scout/halt</service>
             <service>/scout/resume</service>
+            <service>/scout/arm</service>
+            <service>/scout/disarm</service>
+            <service>/scout/land</service>
+            <service>/scout/home</service>
           </services>
           <services reply="ALLOW">
             <service>~/get_type_description</service>

@@ -112,6 +112,17 @@ class Constraints:
         elif self.blocked is None or slope > self._steepest:  # also what is no number
             self.blocked, self._steepest = limit, slope
 
+    def add_wedge(self, x: float, y: float, rho: float, limit: Any) -> None:
+        """Allow only horizontal velocities that lead away from every point within rho of one at (-x, -y), m."""
+        size = math.sqrt(x * x + y * y)
+        if rho < size:
+            slope = rho / size
+            x, y = -x / size, -y / size
+            self._add_faces(x, y, 0.0, -y, x, 0.0, slope, math.sqrt(1.0 - slope * slope), limit)
+            return
+        for u, v in ((1.0, 0.0), (-1.0, 0.0), (0.0, 1.0), (0.0, -1.0)):
+            self.rows.append(HalfSpace(u, v, 0.0, 0.0, limit, len(self.rows)))
+
     def _add_cone(self, x: float, y: float, z: float, slope: float, limit: Any) -> None:
         height = math.sqrt(1.0 - slope * slope)
         if not self.flies:
@@ -139,6 +150,16 @@ class Constraints:
         p, q, r = aside * p, aside * q, aside * r
         self.rows.append(HalfSpace(x + p, y + q, z + r, 0.0, limit, len(self.rows)))
         self.rows.append(HalfSpace(x - p, y - q, z - r, 0.0, limit, len(self.rows)))
+
+    def along(self, x: float, y: float, z: float) -> Passed:
+        """Return the largest share of a velocity, m/s, that satisfies every row."""
+        share = 1.0
+        rows: list[HalfSpace] = []
+        for row in self.rows:
+            used = row.x * x + row.y * y + row.z * z
+            if used * share > row.bound + _BROKEN:
+                share, rows = row.bound / used, [row]
+        return Passed(share * x, share * y, share * z, rows, True)
 
     def nearest(self, x: float, y: float, z: float) -> Passed:
         """Return the velocity nearest to a wish, m/s, that satisfies every row to `TOLERANCE`."""

@@ -202,7 +202,8 @@ def agreed(config: AgentConfig) -> str:
     roster = [(peer.name, peer.radius, peer.reach, peer.speed, peer.home) for peer in config.roster]
     walls = [(prism.polygon.tolist(), prism.height) for prism in config.obstacles]
     numbers = config.rate, config.radio_range, config.margin, config.max_age, config.lost_after, config.altitude
-    return digest(repr((roster, walls, numbers, config.fence.tolist())).encode())
+    errors = [peer.localisation for peer in config.roster if any(peer.localisation)]  # none: the digest of 0.2.0
+    return digest(repr((roster, walls, numbers, config.fence.tolist(), *errors)).encode())
 
 
 def digest(data: bytes) -> str:

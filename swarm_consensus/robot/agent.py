@@ -7,6 +7,7 @@ vehicle beyond that bound, and noise of the odometry never enters them.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, TypeVar
 
@@ -22,15 +23,18 @@ from swarm_consensus.motion.limits import Kind, Limit
 from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.network.said import Said
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.airspace import Airspace
 from swarm_consensus.robot.arbiter import BehaviourArbiter
 from swarm_consensus.robot.body import Body
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
+from swarm_consensus.robot.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.robot.following import VehiclePose, lead
 from swarm_consensus.robot.frame_builder import build, note
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.link_security import LinkSecurity, refusals
+from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.mandate import Mandate
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
@@ -40,8 +44,10 @@ from swarm_consensus.robot.path_planner import PathPlanner
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
+from swarm_consensus.robot.sortie import Sortie
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.supervisor import reason_to_hold
+from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
+from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.yield_requests import TOPIC as COME
 
@@ -71,6 +77,8 @@ class TickDecision:
         The vehicle stands, and its reference goes to where that is.
     faulty
         The behaviour failed.
+    cause
+        Why the robot does not follow its mission; None: it does.
     """
 
     def __init__(
@@ -83,6 +91,7 @@ class TickDecision:
         note: bytes | None = None,
         regains: bool = False,
         faulty: bool = False,
+        cause: Hold | None = None,
     ) -> None:
         self.mode = mode
         self.desired = desired
@@ -92,10 +101,12 @@ class TickDecision:
         self.note = note
         self.regains = regains
         self.faulty = faulty
+        self.cause = cause
 
 
 _SOLID: frozenset[Kind] = frozenset({"obstacle", "fence", "floor", "ceiling"})  # limits that don't move
 _STRAYED: Final = Limit("strayed")
+_BLOCKED: Final = Hold(Reason.BLOCKED, "held")
 _Kind = TypeVar("_Kind", bound=Part)
 
 
@@ -146,6 +157,9 @@ class Agent:
         self._geofence = Geofence(config, self._safety.clearance)
         planner = PathPlanner(config, self._safety.clearance)
         self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts)
+        disk = disk or MemoryDisk()
+        self._sortie = Sortie(config, self._mandate, self._geofence, planner, disk)
+        self._airspace = Airspace(config)
         robot = Onboard(
             config=config,
             mandate=self._mandate,
@@ -153,7 +167,7 @@ class Agent:
             planner=planner,
             situation=self._arbiter.situation,
             clearance=self._safety.clearance,
-            disk=disk or MemoryDisk(),
+            disk=disk,
             storage=storage,
             secrets=secrets,
             parts=self._parts,
@@ -166,7 +180,11 @@ class Agent:
             oldest_ticks=config.lost_after,
         )
         self._now = -1  # tick
-        self._halted: int | None = None  # tick at which it was told to halt, by whoever has it in hand
+        self._misplaced: Hold | None = None  # why its odometry contradicts its start
+        self._started = False  # that check has passed
+        self._reserves = False  # the reference is below the hovering vehicle
+        self._cut_off: Hold | None = None
+        self._way_out: tuple[int, Vector] | None = None  # to whom it gives way, and how
         self._body = Body(config)
         self._charge: float | None = None
         self.sensed: Odometry | None = None  # where it is, by its own sensors; None: it does not know
@@ -181,12 +199,22 @@ class Agent:
         self.unready = ""  # why it must not move yet, for reasons of its computer and its vehicle; '': it may
 
     def halt(self) -> None:
-        """Stop, and stay so: obeyed always, from the next tick on."""
-        self._halted = self._now
+        """Stop, and stay so, also after a restart: obeyed always, from the next tick on."""
+        self.order("halt")
 
     def resume(self) -> None:
         """Move on after a `halt`; a later order of people that lets it move does the same."""
-        self._halted = None
+        self.order("resume")
+
+    def order(self, order: LocalOrder) -> None:
+        """Take an order that nobody has signed. Where there are operators, the caller passes on `halt` alone."""
+        self._sortie.orders.give(order, self._now)
+
+    @property
+    def motors(self) -> Motors:
+        """The order to the vehicle's driver."""
+        motors: Motors = self._sortie.life.motors
+        return motors
 
     def share_reading(self) -> None:
         """Read each frame once together with the other robots of this process; it does not pay for a robot alone."""
@@ -241,17 +269,18 @@ class Agent:
         self._blind = f"{UNUSED}: {stimulus.fault}" if stimulus.fault else "odometry stale"
         neighbours = self._wake(tick, pose)
         notes = self._hear(neighbours, stimulus.frames, tick)
-        self._parts.act(None if self._reference is None else self._reference.array)
+        self._parts.act(self._reference.array if self._started and self._reference is not None else None)
         if self._mandate.take_up():
             self._geofence.order(self._mandate.area)
             self._arbiter.take_up()
+        sortie = self._sortie
+        sortie.vehicle.observe(stimulus, pose)
         if self._reference is None:
-            lacks = TickDecision(self._blind if odometry is None else astray(odometry, self.config))
-            return TickOutput(STOP, b"", self._status(neighbours, lacks) if report else None)
-        self._watch(stimulus.away, pose, neighbours)
+            sortie.boot(tick)
+            return TickOutput(STOP, b"", self._status(neighbours, _holding(self._unlocated())) if report else None)
+        self._watch(pose, neighbours)
         here = self._reference
         self._geofence.look(here.numbers, self._body.tail)
-        self._safety.keep(self._geofence.wall, self._geofence.band)
         context = TickContext(
             tick=tick,
             here=here,
@@ -265,20 +294,23 @@ class Agent:
             readings=stimulus.readings,
         )
         self._roll_call.attend(neighbours, tick)
-        self._arbiter.attend(context)
-        self._parts.attend(context)
+        if self._started:
+            self._arbiter.attend(context)
+            self._parts.attend(context)
+        self._attend(context)
         held = self._hold(odometry, neighbours, tick)
         if held is None:
             decision = self._go(context)
         elif held.regains and self._time_slicing.until <= tick:
-            decision = self._regain(held.mode, neighbours)
+            decision = self._regain(held, neighbours)
         else:
             decision = held
         if not self._roll_call.out:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
         self._active = decision.active
-        self._reference = self._body.follow(self._reference)
+        if not self._reserves:
+            self._reference = self._body.follow(self._reference)
         frame = self._beacon(tick, neighbours, decision)
         return TickOutput(command, frame, self._status(neighbours, decision) if report else None)
 
@@ -297,6 +329,7 @@ class Agent:
                 self._roll_call.meet(said, tick)
             if said.claims:
                 neighbours.learn(said.tick, said.claims)
+            bounds: tuple[Raw, ...] = ()
             for remark in said.remarks:
                 words = remark.words
                 if words is None:
@@ -307,8 +340,12 @@ class Agent:
                     self._roll_call.hear(remark, tick)
                 elif remark.topic == COME:
                     calls.note_request(sender, words, tick)
+                elif remark.topic == BOUNDS:
+                    bounds = (*bounds, words)
                 else:
                     parts.hear(sender, said.tick, remark.message())
+            if bounds or neighbours.bounds.reports:
+                neighbours.hear_bounds(sender, said.tick, bounds)
         return tuple(notes)
 
     def _wake(self, tick: int, pose: VehiclePose | None) -> Neighbours:
@@ -316,44 +353,90 @@ class Agent:
         if self.neighbours is None:
             self.neighbours = Neighbours(self.config, boot=tick)
             self._sequence = tick  # one frame a tick: never below a number that was used before a restart
-        if self._reference is None and pose is not None and not astray(pose.odometry, self.config):
-            self._reference = self._body.begin(pose)
+        if not self._started and pose is not None:
+            fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
+            if not fault and self._misplaced is not None:
+                self.neighbours.wait_to_be_heard(tick)
+            self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
             self._began = None if self.config.start is None else self._reference
         return self.neighbours
 
-    def _watch(self, away: str, pose: VehiclePose | None, neighbours: Neighbours) -> None:
+    def _watch(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
         """Look whether the vehicle does what it is told, and is where it should be; the others count on it."""
         assert self._reference is not None
-        body = self._body
-        adrift, room = body.adrift, body.room
-        self._reference = body.look(away, pose, self._reference, self._geofence.band[0], self._mandate.unpowered)
+        body, sortie = self._body, self._sortie
+        adrift, room, vehicle, column = body.adrift, body.room, sortie.vehicle, sortie.column
+        away = "" if vehicle.hold is None else vehicle.hold.text
+        body.uncontrolled = sortie.uncontrolled or not self._started
+        if column is None:
+            self._reference = body.look(away, pose, self._reference, self._geofence.band[0], sortie.unpowered)
+        else:
+            top = 0.0 if vehicle.is_lost else sortie.top  # without a position it does not take off
+            self._reference = body.occupy(away, pose, self._reference, top, column)
+            if column is not LifeState.TAKING_OFF:
+                self._time_slicing.stay(self._now)
+        if vehicle.horizontal or vehicle.vertical or not self._started or neighbours.bounds.reports:
+            neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started)
         if body.adrift != adrift:
             neighbours.let_go(body.adrift)
         if body.room != room:
             neighbours.widen(body.room)
-        self._safety.widen(body.berth)
+        self._safety.widen(body.berth, vehicle.horizontal)
+
+    def _attend(self, context: TickContext) -> None:
+        """Advance the life cycle, and look whether a drone needs the space that this robot is in."""
+        assert self._reference is not None
+        sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
+        self._cut_off = cut_off(neighbours, self.names, context.tick)
+        unfit = self._misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
+        sortie.attend(context, unfit, self._cut_off, None if self._roll_call.out else self._unacknowledged())
+        if self._reserves and not sortie.reserves and not self._body.away:
+            self._reference = self._body.retract(self._reference)
+            neighbours.look(self._reference.numbers, context.tick, self._body.tail)
+        self._reserves = sortie.reserves
+        self._safety.keep(self._geofence.wall, (-math.inf, band[1]) if sortie.passes_floor else band)
+        gives_way = bool(neighbours.uncertain) and not self._reserves
+        self._way_out = self._airspace.give_way(neighbours, band) if gives_way else None
+
+    def _unlocated(self) -> Hold:
+        """Return why a robot without odometry stands: its driver may know more."""
+        vehicle = self._sortie.vehicle
+        if vehicle.hold is not None and vehicle.state is not None:
+            return vehicle.hold
+        return Hold(Reason.NO_ODOMETRY, self._blind)
 
     def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
         """Return that the robot must hold still, and why, or None."""
-        if self._halted is not None and self._mandate.released > self._halted:
-            self.resume()
-        halted = self._halted is not None
-        if halted or odometry is None or self._body.away:
-            return TickDecision("halted" if halted else self._blind if odometry is None else self._body.away)
-        if self.unready:
-            return TickDecision(self.unready)
-        descends, ordered = self._mandate.descends, self._parts.reason_to_hold(True)
-        cut_off, off = reason_to_hold(neighbours, self.names, tick), None if descends else self._body.off
-        if off is not None and not ordered:  # who is presumed dead has stopped: its reference, too
-            return TickDecision(off.words, regains=off.regains and not cut_off)
-        try:
-            waits = ordered or cut_off or (None if descends else self._parts.reason_to_hold(False))
-        except PluginError as fault:
-            return TickDecision(str(fault), faulty=True)
-        return TickDecision(waits) if waits else None
+        sortie, vehicle = self._sortie, self._sortie.vehicle.hold
+        if sortie.stops or odometry is None:
+            return _holding(sortie.halted if sortie.stops and sortie.halted else self._unlocated())
+        if vehicle is not None:
+            return _holding(sortie.life.hold or vehicle)
+        if self._misplaced is not None or self.unready:
+            return _holding(self._misplaced or Hold(Reason.PREFLIGHT, self.unready))
+        descends = self._mandate.descends
+        urgent = descends or self._way_out is not None  # the mission's reasons to wait do not count
+        ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._parts.reason_to_hold(True)))
+        off = None if descends and not sortie.has_goal else self._body.off
+        if off is not None and ordered is None:  # who is presumed dead has stopped: its reference, too
+            cause = Hold(Reason.TRACKING_ERROR, off.words)
+            return TickDecision(off.words, regains=off.regains and self._cut_off is None, cause=cause)
+        waits = ordered or (None if sortie.insists else self._cut_off)
+        if waits is None and not urgent:
+            try:
+                alone = is_alone(neighbours, len(self.names)) and not sortie.has_goal
+                waits = ALONE if alone else _of_system(self._parts.reason_to_hold(False))
+            except PluginError as fault:
+                return _failed(fault)
+        return None if waits is None else _holding(waits)
 
     def _wish(self, context: TickContext) -> PreferredVelocity:
         """Ask what the robot is to do; baselines of benchmarks ask for something else."""
+        if self._way_out is not None:
+            return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
+        sortie = self._sortie
+        if sortie.has_goal:
+            return self._arbiter.head_for(context, sortie.goal(context), sortie.is_vertical)
         return self._arbiter.wish(context)
 
     def _go(self, context: TickContext) -> TickDecision:
@@ -361,18 +444,28 @@ class Agent:
         try:
             wish = self._wish(context)
         except PluginError as fault:
-            return TickDecision(str(fault), faulty=True)
-        return self._steer(wish, context.neighbours, context.tick)
+            return _failed(fault)
+        decision = self._steer(wish, context.neighbours, context.tick)
+        if self._way_out is not None:
+            name = self.names[self._way_out[0]]
+            decision.cause = Hold(Reason.GIVING_WAY, f"gives way to {name}", name)
+        elif decision.mode != "moving":
+            decision.cause = _BLOCKED
+        else:
+            decision.cause = self._sortie.cause
+        return decision
 
-    def _regain(self, why: str, neighbours: Neighbours) -> TickDecision:
+    def _regain(self, held: TickDecision, neighbours: Neighbours) -> TickDecision:
         """Stand, and let the reference go to where the body is said to be, as far as the limits allow."""
         assert self._reference is not None
         limits = self._safety.limits(neighbours, self._parts.closed())
         if limits.blocked is not None:
-            return TickDecision(why, active=(limits.blocked,), regains=True)
-        x, y, z = self._body.towards(self._reference.numbers)
-        passed = limits.nearest(x, y, z)
-        return TickDecision(why, velocity=(passed.x, passed.y, passed.z), active=passed.limits, regains=True)
+            held.active = (limits.blocked,)
+        elif not self._reserves:
+            x, y, z = self._body.towards(self._reference.numbers)
+            passed = limits.nearest(x, y, z)
+            held.velocity, held.active = (passed.x, passed.y, passed.z), passed.limits
+        return held
 
     def _stay_near(self, decision: TickDecision) -> TickDecision:
         """Go no farther than a few steps from the start before all know of this robot, and don't take off."""
@@ -385,13 +478,13 @@ class Agent:
         x, y, z = x + ahead * u - began[0], y + ahead * v - began[1], z + ahead * w - began[2]
         if aloft and norm(x, y, z) <= FIRST_STEPS * self._speed:
             return decision
-        return TickDecision(self._unacknowledged(), desired=decision.desired)
+        cause = self._unacknowledged()
+        return TickDecision(cause.text, desired=decision.desired, cause=cause)
 
-    def _unacknowledged(self) -> str:
-        words = f"not heard by {self.names[self._roll_call.unaware]}"
-        if self._roll_call.is_ignored(self._now):
-            return f"{words}: no robot accepts its frames; the world files or the keys may differ (swarm preflight)"
-        return words
+    def _unacknowledged(self) -> Hold:
+        name, ignored = self.names[self._roll_call.unaware], self._roll_call.is_ignored(self._now)
+        why = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)" * ignored
+        return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{why}", name)
 
     def _steer(self, wish: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
         """Behaviour, then slip, then filter."""
@@ -405,6 +498,12 @@ class Agent:
             held = (limits.blocked,)
             self._time_slicing.learn(tick, wished, (0.0, 0.0, 0.0), held)
             return TickDecision("held", desired=desired, active=held, pushing=wish.pushing, note=wish.note)
+        if self._reserves:
+            down = limits.along(0.0, 0.0, -self._speed)
+            self._time_slicing.learn(tick, (0.0, 0.0, -self._speed), (0.0, 0.0, down.z), down.limits)
+            return TickDecision("moving", desired=desired, velocity=(0.0, 0.0, down.z), active=down.limits)
+        if neighbours.uncertain and wish.pushing and self._dims == 3 and self._way_out is None:
+            wished = self._airspace.overfly(neighbours, wished, self._geofence.band)
         asked = wished if wish.keeps_course else self._right_hand.turn(wished)
         if self._body.strayed:
             asked = self._body.towards(self._reference.numbers)
@@ -430,13 +529,19 @@ class Agent:
     def _move(self, pose: VehiclePose | None, decision: TickDecision) -> VelocityCommand:
         """Advance the reference as the vehicle can follow, and return the command."""
         self._velocity = (0.0, 0.0, 0.0)
-        if pose is None or self._halted is not None or self._mandate.uncertain or self._mandate.unpowered:
+        if pose is None or self._sortie.stops or self._mandate.uncertain or self._sortie.unpowered or not self._started:
             return STOP
         body, regains = self._body, decision.regains
         if body.away or (body.off and decision.mode != "moving" and not regains):
             return STOP
         assert self._reference is not None
         here, rests, moves = self._reference.numbers, body.rests, decision.velocity
+        if self._reserves and body.tail is not None:  # the reference alone goes down, and the vehicle hovers
+            z = max(here[2] + self._period * moves[2], min(self._sortie.ground, here[2]))
+            self._reference = Point(here[0], here[1], z)
+            return lead(
+                body.traits, spatial(body.tail), rests, (0.0, 0.0, 0.0), pose.heading, self._speed, self._period
+            )[1]
         if body.off is not None and not regains:  # it lands, or is to be disarmed: straight down where it is
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
         share, command = lead(body.traits, here, rests, moves, pose.heading, self._speed, self._period)
@@ -471,7 +576,13 @@ class Agent:
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
         for name, told in self._parts.status().items():
             setattr(status, name, told)
-        if self._geofence.outside:
+        life, cause = self._sortie.life, decision.cause
+        status.state, status.armed = life.state, life.motors
+        if cause is not None:
+            status.reason, status.detail = cause.reason, cause.detail
+        if cause is not None and decision.mode == "moving":
+            status.errand = cause.text
+        elif self._geofence.outside and (self._geofence.index or life.state is LifeState.TAKING_OFF):
             status.errand = self._geofence.errand
         return status
 
@@ -487,8 +598,22 @@ class Agent:
         beacon.stays = self._time_slicing.promised(tick, self._velocity)
         here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._arbiter.calls.words)
         own = (*self._body.told(beacon), *here, *come)
+        if neighbours.bounds.reports:
+            own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)
         return self._air.seal(build(beacon, own, behaviour, neighbours, self._parts, self._room))
+
+
+def _holding(cause: Hold) -> TickDecision:
+    return TickDecision(cause.text, cause=cause)
+
+
+def _failed(fault: PluginError) -> TickDecision:
+    return TickDecision(str(fault), faulty=True, cause=Hold(Reason.FAULT, str(fault)))
+
+
+def _of_system(words: str | None) -> Hold | None:
+    return Hold(Reason.SYSTEM, words) if words else None
 
 
 def _moves(velocity: Vector) -> bool:

@@ -58,7 +58,7 @@ class BehaviourArbiter:
         self._config = config
         self._mandate, self._geofence, self._planner, self._parts = mandate, geofence, planner, parts
         self._dims = config.vehicle.dims
-        self._link = config.radio_range - config.margin - 2.0 * config.vehicle.reach
+        self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
         self.take_up()
         self.calls = YieldRequests(config, planner.ahead)
@@ -68,7 +68,7 @@ class BehaviourArbiter:
         """Go on with the task and the fence that are in force."""
         task, ceiling = self._mandate.task, self._geofence.band[1]
         if self._dims == 3:  # it may have begun higher than people let it fly now
-            task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.reach))
+            task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
         self._planner.take_up(task, self._geofence.corners, ceiling)
         self._task, self._stays = task, task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
@@ -118,6 +118,15 @@ class BehaviourArbiter:
     def _shown(self, situation: Situation) -> Situation:
         """Return what the behaviour sees."""
         return situation if self._is_ours else whole(situation)
+
+    def head_for(self, context: TickContext, goal: Array, vertical: bool) -> PreferredVelocity:
+        """Return how to climb, to return or to land, whatever the behaviour says; the goal is (3,) m."""
+        if vertical:
+            x, y, z = (goal - context.reference).tolist()
+            velocity = np.array([x, y, max(z, -SINKING * self._speed)])
+            return PreferredVelocity(saturate(velocity, self._speed), arrived=False, keeps_course=True)
+        situation = replace(whole(self.situation(context)), waypoint=self._planner.ahead, beside=straight)
+        return go_to(situation, goal[: self._dims])
 
     def _descend(self) -> PreferredVelocity:
         """Sink straight to the lowest altitude that is allowed; a robot on the ground stays."""

@@ -16,9 +16,12 @@ from swarm_consensus.network.said import Said
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import Traits, VehiclePose, eased, followed_point, followed_velocity, rests_at
 from swarm_consensus.robot.odometry_checks import ASTRAY, Off, carried_off, farthest, first_reference
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.robot.stray import Stray
+from swarm_consensus.robot.vehicle import LIFT
 
 _STILL: Final = np.zeros(3)
+_KEPT: Final = 0.5  # of the tracking bound: a column follows a body that is farther from it
 
 
 class Body:
@@ -39,6 +42,8 @@ class Body:
         self._obeyed = 0  # ticks in which the vehicle did what it was told
         self.away = ""  # why it does not
         self._drift = _STILL  # (3,) m, by which it then goes on in a period
+        self.uncontrolled = False  # it has moved without the safety filter, or is misplaced
+        self._column: tuple[float, float] | None = None  # m, the vertical line in which it takes off or lands
         self.off: Off | None = None  # that it is far from its reference
         self.rests: Vector = (math.nan, math.nan, math.nan)  # m, where its followed point would come to rest
         self.tail: Array | None = None  # (3,) m, where it trails; None: it has no inertia, or is nowhere so far
@@ -46,7 +51,7 @@ class Body:
     @property
     def adrift(self) -> bool:
         """Whether it had joined the swarm, and does no more what it is told."""
-        return bool(self.away) and self._obeyed >= self._rate
+        return self.uncontrolled or (bool(self.away) and self._obeyed >= self._rate and self._column is None)
 
     @property
     def strayed(self) -> bool:
@@ -70,6 +75,38 @@ class Body:
             return _point(first_reference(pose.odometry.position, config))
         self.tail = first_reference(followed_point(vehicle, pose.odometry.position, pose.heading), config)
         return _point(first_reference(np.array(rests_at(self.traits, pose)), config))
+
+    def occupy(self, away: str, pose: VehiclePose | None, reference: Point, top: float, state: LifeState) -> Point:
+        """Let the segment be the column in which the autopilot takes off or lands, and return the reference.
+
+        Parameters
+        ----------
+        away, pose, reference
+            As for `look`.
+        top
+            Lowest altitude of the column's upper end, m.
+        state
+            READY, TAKING_OFF or LANDING. The reference is the end at which the vehicle comes to rest.
+        """
+        model = self._config.vehicle
+        self.away, self.off, self._drift = away, None, _STILL
+        column = self._column or (reference.numbers[0], reference.numbers[1])
+        z: float = model.height
+        if pose is not None:
+            x, y, z = pose.position
+            self.rests = rests_at(self.traits, pose)
+            if math.hypot(x - column[0], y - column[1]) > _KEPT * model.tracking:
+                column = (x, y)
+        self._column = column
+        (x, y), ground = column, z if state is LifeState.READY else min(z, model.height)
+        ground, top = model.height if abs(ground - model.height) < LIFT else ground, max(top, z)
+        rises = state is LifeState.TAKING_OFF
+        self.tail = np.array((x, y, ground if rises else top))
+        return Point(x, y, top if rises else ground)
+
+    def retract(self, reference: Point) -> Point:
+        """Give up a column that was reserved for a landing, and return the reference."""
+        return reference if self.tail is None else _point(self.tail)
 
     def look(self, away: str, pose: VehiclePose | None, reference: Point, floor: float, carried: bool) -> Point:
         """Look whether the vehicle does what it is told, and is where it should be.
@@ -96,6 +133,11 @@ class Body:
         if pose is None:
             return reference
         self.rests = rests_at(self.traits, pose)
+        column, self._column = self._column, None
+        if column is not None and not away:  # it has taken off: the segment shrinks within the column
+            top = max(reference.numbers[2], pose.position[2])
+            self.tail = np.array((column[0], column[1], pose.position[2]))
+            reference = Point(column[0], column[1], top)
         if away:
             self.off, self._drift = None, followed_velocity(self.traits, pose) * self._period
             return self.begin(pose)
@@ -129,6 +171,8 @@ class Body:
 
         One that goes by itself goes on as it does, and takes its reference along.
         """
+        if self._column is not None:
+            return reference
         if self.away:
             self.tail = None if self.tail is None else self.tail + self._drift
             return _point(reference.array + self._drift)

@@ -26,6 +26,8 @@ class Peer:
     silence: float = 0.0  # s, for which it goes on as told last when its node is dead
     home: tuple[float, float, float] | None = None  # m, where the centre of its body starts; None: anywhere
     flies: bool = False  # as long as it is off it may lie on the ground below that
+    height: float = 0.0  # m, of its centre when it rests on the ground
+    localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +67,10 @@ class AgentConfig:
     systems: tuple[Equipment, ...] = ()  # that the mission switches on; some rest on those before them
     room: int = ROOM  # bytes of a frame that it says
     absent_after: int = 2**62  # ticks after which it sets out without those that were never heard of
+    armed: bool = True  # False: it does not move before it is ordered to arm
+    battery_reserve: float | None = None  # charge with which a drone is to land; None: a system sees to its battery
+    land_after: int = 2**62  # ticks for which a drone is cut off before it lands
+    drift: float = 5.0  # m/s, fastest drift of a drone without a position
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -92,8 +92,8 @@ class Geofence:
 
     @property
     def _levels(self) -> tuple[float, float]:
-        reach = self._config.vehicle.reach
-        return self.band[0] + reach, self.band[1] - reach
+        room = self._config.vehicle.headroom
+        return self.band[0] + room, self.band[1] - room
 
     def _level(self, z: float) -> bool:
         low, high = self._levels

@@ -1,6 +1,6 @@
-"""What one robot is to do now: its task, and what whoever may command it has ordered beside that.
+"""The orders in force for one robot.
 
-A robot's tick goes by it and does not ask who wrote it. Only a system that knows who may command writes it.
+The tick reads them without asking who wrote them: the operators' system, or the robot's local services.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.robot.states import Descent, Hold, Motors
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +22,7 @@ class Area:
 
 
 class Mandate:
-    """One robot's.
+    """The orders in force.
 
     Parameters
     ----------
@@ -32,10 +33,17 @@ class Mandate:
     def __init__(self, task: Task) -> None:
         self.task = task
         self.area: Area | None = None  # None: nobody ordered one
-        self.descends = False  # it comes down, or stays on the ground, whatever its behaviour says
-        self.unpowered = False  # it is told to move no more, neither to keep its place, and people may carry it
-        self.uncertain = False  # it started again, and does not know what was ordered before: it is told to stop
-        self.released = -1  # tick at which people said last that it may move
+        self.halted: Hold | None = None  # by an operator
+        self.halt_yields = False  # a `disarm` is newer than that halt, and is carried out
+        self.uncertain = False  # it has restarted, and does not know the orders yet
+        self.released = -1  # tick of the last order that lifted a halt
+        self.disarmed: Hold | None = None
+        self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says
+        self.descent: Descent = Descent.NONE  # by `land` or `home`
+        self.rearmed = False  # an `arm` is newer than that order
+        # written by the life cycle, for systems:
+        self.descends = False  # the robot comes down, or stays down, whatever its behaviour says
+        self.motors: Motors = "disarmed"
         self._is_new = False
 
     def change(self, task: Task, area: Area | None) -> None:

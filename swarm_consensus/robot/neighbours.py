@@ -18,6 +18,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Numbers, Truths, Vector, spatial
 from swarm_consensus.motion.constraints import Constraints
+from swarm_consensus.motion.cylinder import Gap, keep_outside
 from swarm_consensus.motion.link_obstruction import Anchor, LinkObstruction, sight_margin
 from swarm_consensus.motion.links import keep_linked
 from swarm_consensus.motion.potential import Repulsion
@@ -27,9 +28,12 @@ from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.network.said import Claimed, Said, Sighted
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.robot.known_places import FOR_EVER, NEVER, KnownPlaces, View
 from swarm_consensus.robot.link_state import LinkState
+from swarm_consensus.robot.odometry_checks import start_tolerance
 from swarm_consensus.robot.stray import most_room
+from swarm_consensus.robot.vehicle import LIFT
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.obstacles import Prism
@@ -37,6 +41,7 @@ if TYPE_CHECKING:
 
 FIRST_STEPS: Final = 0.5  # s: nobody goes farther than in that time from its start before all know of it (`RollCall`)
 RELAYED: Final = 3  # second-hand news in each frame; the table goes round in n / 3 ticks
+_NOISE: Final = 0.05  # m
 _PEEK: Final = 0.1  # m, beyond what is kept: a link nearer to a wall isn't taken up, and is let go even if it is short
 
 
@@ -69,7 +74,14 @@ class Neighbours:
         self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # in which it did
         self._rooms = [0.0] * count  # m, by which bodies stray farther than they should
         self.holds: vec[bool] = vec[bool]([False] * count)  # whether this robot holds a link to another
-        self.apart: vec[float] = vec[float]([0.0] * count)  # m, smallest distances allowed
+        self.apart: vec[float] = vec[float]([0.0] * count)  # m, smallest distances allowed at one altitude:
+        self.contact: vec[float] = vec[float]([0.0] * count)  # m, those without position errors, plus
+        self.wide: vec[float] = vec[float]([0.0] * count)  # m, the horizontal error bounds of both robots
+        self.high: vec[float] = vec[float]([0.0] * count)  # m, their vertical ones
+        self.bounds = ErrorBounds(config.index, count)
+        self.misplaced: tuple[int, ...] = ()  # whose odometry contradicts their start
+        self.uncertain: tuple[int, ...] = ()  # that have position errors, or may descend at any time
+        self.is_uncertain: vec[bool] = vec[bool]([False] * count)
         self.reach: vec[float] = vec[float]([0.0] * count)  # m, within which links are kept
         self._loose = False  # the own vehicle does not do what it is told
         self.adrift: tuple[int, ...] = ()  # whose vehicles don't do what they are told
@@ -135,6 +147,17 @@ class Neighbours:
             self.adrift = tuple(sorted({*self.adrift} ^ {robot}))
             self._holding.drop(self.adrift)
             self._note_links()
+            self._is_noted = False
+
+    def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
+        """Take in the error bounds in a frame, or that it has none."""
+        if self.bounds.hear(sender, tick, notes):
+            self._measure()
+
+    def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool) -> None:
+        """Count with own position errors beyond those of the world file, m, and tell the others."""
+        if self.bounds.put(ErrorBound(self._own, tick, horizontal, vertical, misplaced)):
+            self._measure()
 
     def let_go(self, adrift: bool) -> None:
         """Hold no links, or form new ones again, since the own vehicle does not do what it is told, or does again."""
@@ -157,13 +180,51 @@ class Neighbours:
         me = config.roster[self._own]
         self._separations, self._widest_kept = None, -1.0
         mine, longest = me.reach + self._rooms[self._own], float(config.radio_range) - float(config.margin)
-        sight = []
+        sight, error, (wide, high) = [], math.hypot(*me.localisation), self._errors(self._own)
         for robot, (peer, room) in enumerate(zip(config.roster, self._rooms, strict=True)):
-            theirs = peer.reach + room
-            self.apart[robot] = me.radius + mine + peer.radius + theirs
-            self.reach[robot] = longest - mine - theirs
-            sight.append(sight_margin(mine, theirs))
+            theirs, (horizontal, vertical) = peer.reach + room, self._errors(robot)
+            self.contact[robot] = me.radius + mine + peer.radius + theirs
+            self.wide[robot], self.high[robot] = wide + horizontal, high + vertical
+            self.apart[robot] = self.contact[robot] + self.wide[robot]
+            theirs += math.hypot(*peer.localisation)
+            self.reach[robot] = longest - (mine + error) - theirs
+            sight.append(sight_margin(mine + error, theirs))
         self.sight = np.array(sight)  # m, kept clear of walls by links
+        reports = self.bounds.reports
+        self.misplaced = tuple([robot for robot in reports if reports[robot].misplaced and robot != self._own])
+        self._is_noted = False
+
+    def _errors(self, robot: int) -> tuple[float, float]:
+        """Return a robot's horizontal and vertical error bounds, m; a false report cannot close the whole world."""
+        config, report = self._config, self.bounds.reports.get(robot)
+        horizontal, vertical = config.roster[robot].localisation
+        if report is not None:
+            horizontal += min(report.horizontal, config.radio_range)
+            vertical += min(report.vertical, config.altitude[1])
+        return horizontal, vertical
+
+    def least(self, robot: int) -> float:
+        """Return the horizontal distance to keep from a robot by the error bounds of the world file, m."""
+        roster = self._config.roster
+        return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
+
+    def descends(self, robot: int) -> bool:
+        """Tell whether a drone may descend without notice: its autopilot is in control, or nothing is heard of it."""
+        peer = self._config.roster[robot]
+        return bool(peer.flies and peer.trails) and (robot in self.adrift or self.places.walks[robot] != FOR_EVER)
+
+    def gap(self, robot: int) -> Gap:
+        """Return the distances to a robot; they hold until the next ones are asked for."""
+        other = self.places.span(robot).other
+        return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
+
+    def velocity(self, robot: int) -> Vector:
+        """Return the velocity of a robot's reference in its last frame, m/s."""
+        return self._said[robot].velocity
+
+    def pushes(self, robot: int) -> bool:
+        """Tell whether a robot has reported that it is blocked far from its goal."""
+        return self._said[robot].pushing
 
     def learn(self, tick: int, claims: list[Claimed]) -> None:
         """Take in what others said that they hold, as the sender of a frame of a tick passes it on.
@@ -325,6 +386,15 @@ class Neighbours:
         if 2 * count + i64(self._since[0] >= newest) <= len(self._since):
             self._still_until = tick + self._lost_after
 
+    def has_majority(self, tick: int) -> bool:
+        """Tell whether there are news of a majority that are newer than a tick."""
+        newer = [last > tick for last in self._since]
+        return 2 * newer.count(True) + int(newer[0]) > len(newer)
+
+    def wait_to_be_heard(self, tick: int) -> None:
+        """Stand still until the others have had time to learn this robot's new position."""
+        self._still_until = tick + self._lost_after
+
     def quorate(self, tick: int) -> bool:
         """Tell whether a majority was heard of, and has been for long enough to know of this robot."""
         return tick >= self._still_until
@@ -362,6 +432,10 @@ class Neighbours:
             elif robot not in self.absent:
                 unheard.append(robot)
         self.unknown = tuple(unheard)  # dead or alive they may be anywhere
+        self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
+        for robot in self.placed:
+            self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
+        self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
         self._separations, self._widest_kept, self._living = None, -1.0, None
 
     def _walk_of(self, robot: int) -> int:
@@ -372,7 +446,11 @@ class Neighbours:
         """
         config, peer = self._config, self._config.roster[robot]
         if robot in self.absent:  # it may start as far off as its body strays, and turned
-            return math.ceil(FIRST_STEPS * config.rate + 2.0 * peer.reach / (peer.speed * config.period))
+            off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
+            return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
+        places = self.places
+        if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
+            return 0  # on the ground, or landing: it leaves its column only after it has heard a majority (`Sortie`)
         soon, last = 2 * self._max_age + 2, self._since[robot]  # it lived until then, wherever it was
         # by what it held when it was last heard of: a link that it had let go before that does not stop it
         held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._said)]
@@ -535,7 +613,7 @@ class Neighbours:
                 tail = (places.u[robot], places.v[robot], places.w[robot])
                 message.trail(robot, places.ticks[robot], here, tail, self._rooms[robot], robot in self.adrift)
             said.append(Raw(message.written()))
-        return tuple(said)
+        return (*said, *self.bounds.note(chosen)) if self.bounds.reports else tuple(said)
 
 
 def keep_others(
@@ -567,7 +645,11 @@ def keep_others(
     places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.holds
     gap, far, rho = places.gap, places.far, places.rho
     for robot in range(len(near)):
-        if gap[robot] - rho[robot] - apart[robot] < horizon:
+        if neighbours.is_uncertain[robot]:
+            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in neighbours.adrift
+            least = neighbours.contact[robot]
+            keep_outside(into, neighbours.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
+        elif gap[robot] - rho[robot] - apart[robot] < horizon:
             is_lost = places.walks[robot] != FOR_EVER
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
         if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:

@@ -31,13 +31,22 @@ def usable(odometry: Odometry | None) -> VehiclePose | None:
     return pose if pose is not None and pose.is_known else None
 
 
+def start_tolerance(reach: float, error: float) -> float:
+    """Return how far from its start a robot's odometry may have it, m, given its reach and horizontal error bound.
+
+    The error counts twice: the place was marked with a receiver like the robot's.
+    """
+    return reach + 2.0 * error
+
+
 def astray(odometry: Odometry, config: AgentConfig) -> str:
     """Say that a robot is not where its links were counted from, or that its odometry is in another frame; or ''.
 
     A multirotor may be on the ground below its start. One that joins again may be anywhere up to its ceiling.
     """
     (x, y, z), start = odometry.position.tolist(), config.start
-    if start is not None and math.dist((x, y), start[:2]) > config.vehicle.reach:
+    tolerance = start_tolerance(config.vehicle.reach, config.vehicle.localisation[0])
+    if start is not None and math.dist((x, y), start[:2]) > tolerance:
         return f"odom says {x:.1f}, {y:.1f}, the scenario {start[0]:.1f}, {start[1]:.1f}"
     if start is not None and config.heading is not None:
         faces = heading_of(odometry.orientation)

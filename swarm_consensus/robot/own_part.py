@@ -62,7 +62,7 @@ class OwnPart(Part):
         PluginError
             If something failed since this was asked last.
         """
-        reason = self._try(self.own.reason_to_hold, None)
+        reason = self._try(lambda: _text(self.own.reason_to_hold()), None)
         self._raise()
         return reason
 
@@ -102,6 +102,11 @@ class OwnPart(Part):
         except Exception as error:
             self._fault = f"system {self._name} failed: {where(error)}"
             return otherwise
+
+
+def _text(reason: object) -> str | None:
+    """Convert a user's reason: the compiled tick takes nothing but text."""
+    return str(reason) if reason else None
 
 
 def _packed(words: Any) -> bytes:

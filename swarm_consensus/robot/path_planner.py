@@ -122,7 +122,7 @@ class PathPlanner:
         config, altitude = self._config, _altitude(self._config, task)
         fence, closed = self._changes(fence)
         self.guidance = self._guidance(task, fence, closed)
-        highest = ceiling - config.vehicle.reach if self._dims == 3 else 0.0
+        highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         walled = config.obstacles or not self.guidance.open  # inward corners of a fence are walls, too
         self._among_dead = partial(WaysAmongDead, altitude, highest, config.obstacles, fence, self.clearance, closed)
         self._ways = self._among_dead() if walled else None

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+import numpy as np
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array
@@ -48,16 +49,17 @@ class Safety:
         self._config = config
         self._speed: float = me.speed
         self._dims: int = vehicle.dims
-        self.clearance: float = me.radius + me.reach + CLEARANCE
+        self.clearance: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
         self._space = FreeSpace(config.obstacles, config.fence)
         self._ordered: FreeSpace | None = None
         self._altitude: tuple[float, float] = config.altitude
-        self._reach: float = vehicle.reach
+        self._headroom: float = vehicle.headroom
         silence = vehicle.silence  # a robot whose node dies goes on as it was told for so long, s
         self._ahead = config.period + silence  # s, for which each velocity has to be safe
         self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
         self._horizon = self._speed / self._gain  # m, slack beyond which a limit can't bind
         self._room = 0.0  # m, by which the own body strays farther than it should
+        self._error = 0.0  # m, of position error beyond the world file's bound
         robots = range(len(config.roster))
         self._near = [Limit("near", robot) for robot in robots]
         self._link = [Limit("link", robot) for robot in robots]
@@ -67,11 +69,11 @@ class Safety:
         """Keep to a further fence, if there is one, and to an altitude band, m, from now on; the own fence stays."""
         self._ordered, self._altitude = wall, altitude
 
-    def widen(self, room: float) -> None:
-        """Keep so much more room about the own body, m, from now on."""
-        if room != self._room:
-            self.clearance += room - self._room
-            self._room = room
+    def widen(self, room: float, error: float = 0.0) -> None:
+        """Allow for more tracking error from now on, and beside walls for more position error, m."""
+        if room != self._room or error != self._error:
+            self.clearance += room - self._room + (error - self._error)
+            self._room, self._error = room, error
 
     def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
         """Collect what can bind at this tick.
@@ -95,6 +97,10 @@ class Safety:
             self._keep_band(into, own.z)
         for disc in closed:
             self._keep_out(into, own, disc)
+        for robot in neighbours.misplaced:  # it is at its start if its odometry is what is wrong
+            home = self._config.roster[robot].home
+            if home is not None:
+                self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), neighbours.least(robot)))
         return into
 
     def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
@@ -134,7 +140,7 @@ class Safety:
 
     def _keep_band(self, into: Constraints, z: float) -> None:
         """Keep to the altitude band of a multirotor, where it is near its ends."""
-        reach = self._reach + self._room
+        reach = self._headroom + self._room
         low, high = z - self._altitude[0] - reach, self._altitude[1] - reach - z
         if low < self._horizon:
             into.add(0.0, 0.0, -1.0, 0.0, self._gain * max(low, 0.0), _LOWEST)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from enum import Enum
+from enum import Enum, IntEnum
 from typing import Literal, TypeAlias
 
 import msgspec
@@ -60,6 +60,17 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
     reason: Reason
     text: str  # for people
     detail: str = ""  # name of the robot or the operator concerned
+
+
+NOT_ARMED = Hold(Reason.DISARMED, "not armed so far")
+
+
+class Descent(IntEnum):
+    """Where a robot is to land; of two demands the higher one counts."""
+
+    NONE = 0
+    HOME = 1  # at its take-off point
+    HERE = 2
 
 
 class Fix(str, Enum):

@@ -1,14 +1,18 @@
-"""When a robot holds still, and the sentence that says why. The first reason that applies is the one shown."""
+"""When what a robot knows of the others does not allow it to move."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Final
 
 from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.states import Hold, Reason
+
+ALONE: Final = Hold(Reason.ALONE, "alone")
 
 
-def reason_to_hold(neighbours: Neighbours, names: Sequence[str], tick: int) -> str | None:
-    """Say why a robot with fresh odometry must not move on what it knows of the others, or None.
+def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | None:
+    """Return why the other robots count on this one to stand still, or None.
 
     Parameters
     ----------
@@ -18,22 +22,20 @@ def reason_to_hold(neighbours: Neighbours, names: Sequence[str], tick: int) -> s
         The roster's names.
     tick
         The present tick.
-
-    Returns
-    -------
-    str or None
-        ``waiting for x``: nothing was heard of x yet, so it may be anywhere, dead or alive; ``x not heard``: the news
-        of a held neighbour is too old; ``cut off with 2 of 5``: no majority of the roster is heard of, or not for
-        long enough to know of this robot; ``alone``: no link is left, nor a wall to leave so as to get one; None: move.
     """
     if len(names) == 1:
         return None
     if neighbours.unknown:
-        return f"waiting for {names[neighbours.unknown[0]]}"
+        name = names[neighbours.unknown[0]]
+        return Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
     stale = neighbours.stale(tick)
     if stale is not None:
-        return f"{names[stale]} not heard"
+        return Hold(Reason.STALE_NEIGHBOUR, f"{names[stale]} not heard", names[stale])
     if not neighbours.quorate(tick):
-        return f"cut off with {neighbours.count} of {len(names)}"
-    moves = neighbours.held or neighbours.aside is not None or not neighbours.keeps_links
-    return None if moves else "alone"
+        return Hold(Reason.NO_QUORUM, f"cut off with {neighbours.count} of {len(names)}")
+    return None
+
+
+def is_alone(neighbours: Neighbours, count: int) -> bool:
+    """Tell whether one of so many robots holds no link, so that its mission could lead it out of range."""
+    return count > 1 and not neighbours.held and neighbours.aside is None and neighbours.keeps_links

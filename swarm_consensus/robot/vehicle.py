@@ -52,7 +52,12 @@ class VehicleModel:
     @property
     def uncertainty(self) -> float:
         """Greatest distance from the estimated position to the true one, m."""
-        return math.hypot(*self.localisation)
+        return math.hypot(*self.localisation) if self.dims == 3 else self.localisation[0]
+
+    @property
+    def headroom(self) -> float:
+        """Distance that the reference keeps from either end of the altitude band, m."""
+        return self.reach + self.localisation[1]
 
     @property
     def dims(self) -> int:
@@ -85,7 +90,7 @@ def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:
     floor, start
         Lower end of the altitude band, and altitude of the robot's start in the world file, m.
     """
-    return min(start, max(floor + model.reach + model.localisation[1], model.height + LIFT))
+    return min(start, max(floor + model.headroom, model.height + LIFT))
 
 
 def __getattr__(name: str) -> Any:

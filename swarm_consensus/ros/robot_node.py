@@ -21,6 +21,7 @@ out                  diagnostic_msgs/DiagnosticArray    the same as ``status``, 
 ``/diagnostics``
 service ``halt``     std_srvs/Trigger                   stop, and stay so
 service ``resume``   std_srvs/Trigger                   move on after that; where people have roles their order does it
+service ``arm``      std_srvs/Trigger                   likewise ``disarm``, ``land`` and ``home``
 service ``lock/*``   std_srvs/SetBool                   take a lock of ``agreement.locks``, or give it back
 ===================  =================================  ====================================================
 
@@ -33,6 +34,7 @@ import gc
 import math
 import sys
 import time
+from functools import partial
 from typing import Any
 
 from diagnostic_msgs.msg import DiagnosticArray
@@ -47,6 +49,7 @@ from swarm_consensus import __version__
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.ros.commands import CommandPublisher
@@ -69,6 +72,13 @@ SHOWN_S = 30  # messages a second by which all robots together show themselves, 
 UNHEARD = 10  # looks, 5 s: so long it takes at most until listeners are known
 DISBELIEVED = {"forged", "stranger", "kind", "expired"}  # causes of refusals for which keys are to blame
 SLOW = 2.0  # periods: a tick that takes longer is told of
+_ANSWERS: dict[LocalOrder, str] = {  # to the orders that only an operator may give where there are operators
+    "resume": "moves on",
+    "arm": "arms as soon as its checks pass",
+    "disarm": "comes down and disarms",
+    "land": "lands",
+    "home": "returns to its take-off point and lands",
+}
 
 
 class RobotNode(Node):
@@ -115,7 +125,8 @@ class RobotNode(Node):
         self._all_markers = self.create_publisher(MarkerArray, "/swarm/markers", CLOCK.report)
         self._diagnostics = self.create_publisher(DiagnosticArray, "/diagnostics", CLOCK.report)
         self.create_service(Trigger, "halt", self._halt)
-        self.create_service(Trigger, "resume", self._resume)
+        for order in _ANSWERS:
+            self.create_service(Trigger, order, partial(self._order, order))
         for name, switch in agent.switches().items():
             offer_switch(self, name, switch)
         if agent.answers:
@@ -136,6 +147,7 @@ class RobotNode(Node):
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
         if not self._real:
             return FromWorld(self, self._rate, qualities, self._tick, **needs)
+        needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns before it is empty
         return FromClock(self, self._rate, qualities, self._tick, drivers=self._drivers, **needs)
 
     def _wants(self, publisher: Any) -> bool:
@@ -164,6 +176,7 @@ class RobotNode(Node):
         began = time.monotonic()
         if stimulus.odometry is not None:
             self._heading = heading_of(stimulus.odometry.orientation)
+        motors = self._agent.motors
         response = self._agent.tick(stimulus, report=stimulus.tick >= self._due)
         took = time.monotonic() - began
         if self._real and took * self._rate > SLOW:  # the vehicle goes on as it was told last meanwhile
@@ -171,6 +184,8 @@ class RobotNode(Node):
             self.get_logger().warning(words, throttle_duration_sec=5.0)
         if response.status is not None:
             self._report(response.status, stimulus.tick)
+        elif self._real and self._agent.motors != motors:  # the driver waits for that
+            self._due = stimulus.tick
         self._send(response, stimulus.tick)
 
     def _send(self, response: TickOutput, tick: int) -> None:
@@ -236,21 +251,21 @@ class RobotNode(Node):
             self._told.publish(frame_to_ros(page))
 
     def _halt(self, _: Any, answer: Any) -> Any:
-        self._agent.halt()
-        if self._real:  # at once, whenever the next tick comes
+        if self._real:  # at once, before the halt is written to the disk
             self.stop()
+        self._agent.halt()
         answer.success = True
         answer.message = f"{self._name} stops and stays so"
         return answer
 
-    def _resume(self, _: Any, answer: Any) -> Any:
+    def _order(self, order: LocalOrder, _: Any, answer: Any) -> Any:
         trust = self._agent.config.trust
         if trust is not None and trust.people:  # who calls a service is not known
             answer.success = False
-            answer.message = f"an operator has to order it: swarm command resume --to {self._name}"
+            answer.message = f"an operator has to order it: swarm command {order} --to {self._name}"
             return answer
-        self._agent.resume()
-        answer.success, answer.message = True, f"{self._name} moves on"
+        self._agent.order(order)
+        answer.success, answer.message = True, f"{self._name} {_ANSWERS[order]}"
         return answer
 
 

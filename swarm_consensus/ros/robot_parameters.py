@@ -20,6 +20,7 @@ from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk, open_disk
 from swarm_consensus.robot.identity import Secrets, Trust
+from swarm_consensus.robot.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
@@ -149,13 +150,16 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
     SwarmError
         If the scenario is bad or has no such robot, or its disk can't be used.
     """
+    folder = orders.storage or orders.scenario.parent / FOLDER
+    disk = FolderDisk(folder / orders.robot)
+    is_real = orders.pace == "clock" and orders.scenario.is_file()
+    rejoin = may_rejoin(disk, orders.rejoin) if is_real else orders.rejoin  # first: what follows may end the node
     scenario = scenario or read_scenario(orders)
     robots = place(scenario, np.random.default_rng(0))
     names = [robot.name for robot in robots]
     if orders.robot not in names:
         raise SwarmError(f"{orders.scenario}: no robot is named '{orders.robot}'{nearest(orders.robot, names)}")
-    folder = orders.storage or orders.scenario.parent / FOLDER
-    config = agent_configs(scenario, robots, rejoin=orders.rejoin)[names.index(orders.robot)]
+    config = agent_configs(scenario, robots, rejoin=rejoin)[names.index(orders.robot)]
     trust, secrets = _trusted(orders, scenario, names, config.trust, folder)
     config = replace(config, trust=trust, room=room_in(orders.mtu))
     storage = None
@@ -164,7 +168,7 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
 
         number = NUMBERED + config.index if orders.pace == "lockstep" else None  # a simulation is the same each time
         storage = open_disk(folder, orders.robot, config.founders, number)
-    return Agent(config, storage, secrets, FolderDisk(folder / orders.robot))
+    return Agent(config, storage, secrets, disk)
 
 
 def warning(orders: RobotParameters) -> str:

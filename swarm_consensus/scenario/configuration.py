@@ -53,6 +53,10 @@ def agent_configs(
             max_age=round(control.max_age_s * control.rate_hz),
             lost_after=round(control.lost_after_s * control.rate_hz),
             absent_after=round(control.absent_after_s * control.rate_hz),
+            armed=scenario.armed,
+            battery_reserve=None if scenario.docks else control.battery_reserve,
+            land_after=round(control.land_after_s * control.rate_hz),
+            drift=control.drift_m_s,
             redundancy=control.redundancy,
             start=None if rejoin else np.array(robot.position),
             heading=None if rejoin else robot.heading or None,  # 0 is what a file says that does not care
@@ -98,6 +102,8 @@ def _peer(robot: PlacedRobot) -> Peer:
         silence=vehicle.silence,
         home=tuple(robot.position.tolist()),
         flies=vehicle.dims == 3,
+        height=vehicle.height,
+        localisation=vehicle.localisation if vehicle.dims == 3 else (vehicle.localisation[0], 0.0),
     )
 
 

@@ -86,4 +86,4 @@ def speed_of_rest(model: VehicleModel, way: float) -> float:
 
 def widest(scenario: Scenario) -> float:
     """Return the smallest distance that any two robots of a scenario keep, m."""
-    return max(2.0 * (model.radius + model.reach) for model in models_of(scenario))
+    return max(2.0 * (model.radius + model.reach + model.localisation[0]) for model in models_of(scenario))

@@ -167,13 +167,13 @@ def blocking(scenario: Scenario) -> list[Prism]:
 
 def link_lengths(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Array:
     """Return the greatest distance at which each pair keeps a link, range - margin - reach_i - reach_j, (n, n) m."""
-    reach = np.array([robot.model.reach for robot in robots])
+    reach = np.array([robot.model.reach + robot.model.uncertainty for robot in robots])
     return np.asarray(scenario.radio.range_m - scenario.control.margin_m - reach[:, None] - reach[None])
 
 
 def link_length(scenario: Scenario, first: VehicleModel, second: VehicleModel) -> float:
     """Greatest distance at which a link between two kinds of vehicle is kept, m."""
-    return scenario.radio.range_m - scenario.control.margin_m - first.reach - second.reach
+    return scenario.radio.range_m - scenario.control.margin_m - _off(first) - _off(second)
 
 
 def distances(position: Array) -> Array:
@@ -184,17 +184,17 @@ def distances(position: Array) -> Array:
 
 def separation(first: VehicleModel, second: VehicleModel) -> float:
     """Smallest distance of two robots' starts: the one that the barrier filter keeps between their references, m."""
-    return sum(model.radius + model.reach for model in (first, second))
+    return sum(model.radius + model.reach + model.localisation[0] for model in (first, second))
 
 
 def sight_room(first: VehicleModel, second: VehicleModel) -> float:
     """Smallest distance of a link to a wall that blocks the radio, at the start, m."""
-    return sight_margin(first.reach, second.reach) + NOISE
+    return sight_margin(_off(first), _off(second)) + NOISE
 
 
 def room(model: VehicleModel) -> float:
     """Smallest distance of a robot's start to a wall or the fence, m."""
-    return model.radius + model.reach + CLEARANCE
+    return model.radius + _off(model) + CLEARANCE
 
 
 def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
@@ -214,6 +214,11 @@ def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
             for robot in robots
         ],
     )
+
+
+def _off(model: VehicleModel) -> float:
+    """Greatest distance from a reference to the true centre of its body, m."""
+    return model.reach + model.uncertainty
 
 
 def _draw(scenario: Scenario, ground: Ground, rng: np.random.Generator) -> tuple[PlacedRobot, ...] | str:

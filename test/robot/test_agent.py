@@ -290,7 +290,7 @@ def test_a_robot_that_is_not_where_the_scenario_has_it_says_so_and_stands(
         response = robot.tick(at(tick))  # odometry that counts from where it was switched on
         assert response.status is not None
         assert response.status.mode == "odom says 0.0, 0.0, the scenario 3.0, 0.0"
-        assert not response.frame
+        assert decode(response.frame).position == (0.0, 0.0, 1.0)  # where it is, so that the others avoid it
         assert not response.command.linear.any()
     assert robot.tick(at(3, (2.9, 0.1, 1.0))).command.linear.any()
 
@@ -311,7 +311,7 @@ def test_a_robot_that_was_steered_away_by_hand_does_not_drive_back_by_itself(
 def test_a_drone_that_is_off_its_reference_lands_where_it_is(orders: Orders, at: At) -> None:
     robot = Agent(orders(count=1))
     robot.tick(at(0))
-    robot._mandate.descends = True
+    robot.order("land")
     for tick in range(1, 9):
         down = robot.tick(at(tick, (0.0, 3.0, 1.0))).command.linear
     assert down.tolist()[:2] == [0.0, 0.0]

@@ -10,10 +10,10 @@ import pytest
 from robot.desks import CONFIG
 
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.arming import DOWN, Arming
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry, TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
-from swarm_consensus.systems.operators.arming import DOWN, Arming
 
 DRONE = replace(CONFIG, vehicle=VEHICLES["multirotor"])
 LOW = 0.3
@@ -114,7 +114,3 @@ def test_a_robot_that_was_never_armed_stands(
     assert not response.command.linear.any()
     if kind == "multirotor":
         assert place[2] == pytest.approx(lowest, abs=0.05)
-
-
-def test_motors_are_off_until_the_first_tick_with_a_position() -> None:
-    assert Arming(DRONE).stage == "disarmed"

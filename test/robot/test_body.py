@@ -185,7 +185,7 @@ def test_a_vehicle_that_waits_on_the_ground_keeps_the_links_of_its_start(orders:
     for tick in range(40):
         response = robot.tick(stimulus(tick, (0, 0, 0.1), away="on the ground, disarmed: waits for an order"))
     assert response.status is not None
-    assert response.status.mode == "on the ground, disarmed: waits for an order"
+    assert (response.status.mode, response.status.armed) == ("waiting for r1", "disarmed")
     assert response.status.held == ("r1",)
     assert not trail_of(response).adrift
 

@@ -14,6 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.arming import Arming
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry, Status
 from swarm_consensus.run.disks import Disks
@@ -24,9 +25,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.operators.arming import Arming
 from swarm_consensus.systems.operators.device import StationReply
-from swarm_consensus.systems.operators.part import OperatorsPart
 
 TEXT = (Path(__file__).parents[2] / "worlds" / "commanded.yaml").read_text(encoding="utf-8")
 NOTCHED = shapely.Polygon([(0, -5), (8, -5), (8, 5), (4, 5), (4, 1), (0, 1)])
@@ -137,7 +136,7 @@ class Hasty(Arming):
 
 def hasty(config: AgentConfig, **parts: object) -> Agent:
     agent = Agent(config, **parts)  # type: ignore[arg-type]
-    agent.part(OperatorsPart).arming = Hasty(config)  # type: ignore[union-attr]
+    agent._sortie._arming = Hasty(config)
     return agent
 
 

@@ -61,6 +61,10 @@ class TimeSlicing:
         """
         return 0 if self._silent and velocity != (0.0, 0.0, 0.0) else max(0, self.until - tick - 1)
 
+    def stay(self, tick: int) -> None:
+        """Promise to stand for another turn: a drone on the ground does, so that others can come close."""
+        self.until = tick + self._turn
+
     def learn(self, tick: int, asked: Vector, velocity: Vector, active: Sequence[Limit]) -> None:
         """Decide whether the robot stands from the next tick on.
 

@@ -145,7 +145,7 @@ def _nearness(
 def _altitude_problems(
     scenario: Scenario, path: str, slots: Sequence[Point], kind: _Kind, levels: _Levels
 ) -> Iterator[str]:
-    low, high = scenario.altitude_m[0] + kind.model.reach, scenario.altitude_m[1] - kind.model.reach
+    low, high = scenario.altitude_m[0] + kind.model.headroom, scenario.altitude_m[1] - kind.model.headroom
     for index, slot in enumerate(slots):
         rise = [*slot, 0.0][2]
         for altitude in sorted({levels.lowest + rise, levels.highest + rise}):

@@ -73,7 +73,7 @@ def _radio_problems(scenario: Scenario) -> Iterator[str]:
             )
     for first, second in pairs:
         one, other = model_of(scenario, first), model_of(scenario, second)
-        reach = one.reach + other.reach
+        reach = one.reach + other.reach + one.uncertainty + other.uncertainty
         longest = link_length(scenario, one, other)
         least = separation(one, other)
         if least >= longest:

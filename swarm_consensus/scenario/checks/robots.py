@@ -102,7 +102,8 @@ def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[s
     sensors, speed = entry.sensors, entry.speed_m_s or model.speed
     if sensors.delay_s >= DEADMAN_S:
         yield f"{path}.sensors.delay_s is {sensors.delay_s:g}, must be below {DEADMAN_S:g}: older odometry is not used"
-    wrong = LIKELY * sensors.drift_std_m + 0.5 * sensors.jump_m + speed * sensors.delay_s
+    covered = min(model.localisation) if model.dims == 3 else model.localisation[0]  # the drift is the same in all axes
+    wrong = max(LIKELY * sensors.drift_std_m - covered, 0.0) + 0.5 * sensors.jump_m + speed * sensors.delay_s
     if wrong > SPARE * model.tracking:
         yield (
             f"{path}.sensors: {LIKELY:g} drift_std_m, half a jump_m and the way in delay_s are {wrong:.3g} m, must be "

@@ -71,9 +71,10 @@ def _altitude_problems(scenario: Scenario) -> Iterator[str]:
     names = sorted({entry.vehicle for entry in scenario.robots if model_of(scenario, entry.vehicle).dims == 3})
     for name in names or ["multirotor"]:
         model = model_of(scenario, name)
-        if round(high - low, 9) < 2 * model.reach:
-            least = f"must be at least {2 * model.reach:g} m"
-            yield f"altitude_m is {high - low:g} m high, a {name} strays by up to {model.reach:g} m either way: {least}"
+        if round(high - low, 9) < 2 * model.headroom:
+            least = f"must be at least {2 * model.headroom:g} m"
+            strays = f"a {name} strays by up to {model.headroom:g} m either way"
+            yield f"altitude_m is {high - low:g} m high, {strays}: {least}"
         if low < model.radius:
             yield f"altitude_m begins at {low:g}, must be at least {model.radius:g}, the radius of a {name}"
 

@@ -85,7 +85,7 @@ def _altitude_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[
     model = model_of(scenario, entry.vehicle)
     if model.dims == 2:
         return
-    reach = model.reach
+    reach = model.headroom
     low, high = scenario.altitude_m[0] + reach, scenario.altitude_m[1] - reach
     if entry.spawn is not None:
         field, altitude = "spawn.altitude_m", entry.spawn.altitude_m

@@ -17,7 +17,7 @@ POCKET = 1e-3  # of a spawn area: what is cut off there and smaller is a corner 
 def free_ways(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
     """Return where a vehicle can be, in parts between which no way leads; what can be flown over is no wall."""
     needed = room(model)
-    ceiling = scenario.altitude_m[1] - model.reach if model.dims == 3 else 0.0
+    ceiling = scenario.altitude_m[1] - model.headroom if model.dims == 3 else 0.0
     walls = [wall.polygon for wall in prisms(scenario) if wall.height + needed > ceiling]
     return free_parts(walls, fence_corners(scenario.bounds_m), needed)
 

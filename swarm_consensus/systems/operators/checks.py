@@ -40,8 +40,6 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
     for field in ("dismissed_obeyed_s", "orders_agree", "fenced_within_s", "disarmed_within_s"):
         if getattr(scenario.expect, field) is not None and not scenario.operators:
             yield f"expect.{field} is given, but operators, whose orders it judges, is missing"
-    if not scenario.armed and not scenario.operators:
-        yield "armed is false, but operators is missing: nobody could ever arm a robot"
     for index, command in enumerate(scenario.commands):
         path = f"commands[{index}]"
         for field, name in (("operator", command.operator), ("who", command.who)):

@@ -102,8 +102,9 @@ class OrderValidator:
         self._count, self._base = len(config.roster), config.task.base
         # not what else is installed, which may differ from robot to robot
         self._behaviours = sorted({*SHIPPED, config.task.behaviour})
-        self._clearance = max(peer.radius + peer.reach for peer in config.roster) + CLEARANCE
-        self._room = sum((2.0 * (peer.radius + peer.reach)) ** 2 for peer in config.roster)
+        sizes = [peer.radius + peer.reach + peer.localisation[0] for peer in config.roster]
+        self._clearance = max(sizes) + CLEARANCE
+        self._room = sum((2.0 * size) ** 2 for size in sizes)
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
         """Return why not, or ''.

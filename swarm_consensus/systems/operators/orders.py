@@ -30,7 +30,9 @@ from swarm_consensus.network.kinds import ORDER
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
+from swarm_consensus.robot.mandate import Mandate
 from swarm_consensus.robot.state import Obeyed, OrdersStatus
+from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
 from swarm_consensus.systems.operators.order_words import (
     WITH_GOAL,
     Behave,
@@ -52,6 +54,7 @@ AROUND = 64  # bytes of an entry around a request: whose it is, who brought it a
 LONGEST = 160  # letters of a reason, on the air
 AGAIN_S = 3  # s, after which a request that is repeated and has no ruling is brought into the log once more
 _TASK = {"goal", "behaviour", "fence"}  # what orders are about that change what a robot is to do
+_DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 Heard: TypeAlias = tuple[int, bytes]  # when a request came first, tick, and its bytes
 _encoder = msgspec.msgpack.Encoder()
 
@@ -169,6 +172,7 @@ class OrderDesk:
         self._halt: tuple[Heard, Request] | None = _read_halt(self._disk.load(HALTED))
         self._halt_kept = True  # whether the disk knows of it
         self.released = -1  # tick at which a robot heard of the order that let this one move last
+        self._arming_at = -1  # likewise of the `arm` or `disarm` in force; -1: before this robot started
         self._denied = ""
         self._checks = 0
 
@@ -368,6 +372,8 @@ class OrderDesk:
         if len(self._told) > WAITING:
             del self._told[min(self._told)]
         self._denied = ""
+        if about == "arming":
+            self._arming_at = self.machine.brought(standing.index)
         lifts = about == "motion" and action != ALWAYS
         if lifts:
             self.released = self.machine.brought(standing.index)
@@ -420,7 +426,7 @@ class OrderDesk:
         """Why the robot must not move under its own power, or ''."""
         given = self._obeyed.get("arming")
         if given is None:
-            return "" if self._armed else "not armed so far"
+            return "" if self._armed else NOT_ARMED.text
         return f"disarmed by {given[1].author}" if given[1].action == "disarm" else ""
 
     @property
@@ -428,16 +434,39 @@ class OrderDesk:
         """Why the robot is to hold still, or ''."""
         if self.behind:
             return "what was ordered is not known since the start: the log has not answered"
+        return f"halted by {self._halted_by}" if self._halted_by else ""
+
+    @property
+    def _halted_by(self) -> str:
         if self._halt is not None:
-            return f"halted by {self._called(self._halt[1].author)}"
+            return self._called(self._halt[1].author)
         given = self._obeyed.get("motion")
-        return f"halted by {given[1].author}" if given is not None and given[1].action == ALWAYS else ""
+        return given[1].author if given is not None and given[1].action == ALWAYS else ""
 
     @property
     def lands(self) -> bool:
         """Whether the robot is to land."""
         given = self._obeyed.get("motion")
-        return given is not None and given[1].action == "land"
+        return given is not None and given[1].action in _DESCENTS
+
+    def restrain(self, mandate: Mandate) -> None:
+        """Write the orders on motion and arming into the robot's mandate."""
+        motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
+        mandate.uncertain, mandate.released = self.behind, self.released
+        mandate.arming_at = None if arming is None else self._arming_at
+        mandate.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
+        is_newer = arming is not None and (motion is None or arming.index > motion.index)
+        disarmed, halted = self.disarmed, self.halted
+        mandate.rearmed = is_newer and not disarmed
+        mandate.disarmed = mandate.halted = None
+        if disarmed:
+            mandate.disarmed = NOT_ARMED if arming is None else Hold(Reason.DISARMED, disarmed, arming.author)
+        if self.behind:
+            mandate.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
+        elif halted:
+            mandate.halted = Hold(Reason.HALTED, halted, self._halted_by)
+        heard_before = self._halt is None or self._halt[0][0] < self._arming_at
+        mandate.halt_yields = bool(disarmed) and is_newer and heard_before and not self.behind
 
     # what is told
 

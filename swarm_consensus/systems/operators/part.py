@@ -12,8 +12,6 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.network.kinds import ORDER, Taker
 from swarm_consensus.robot.mandate import Area
 from swarm_consensus.robot.part import Onboard, Part
-from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.operators.arming import Arming
 from swarm_consensus.systems.operators.audit_log import AuditLog
 from swarm_consensus.systems.operators.order_words import NOWHERE, OrderValidator
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
@@ -42,8 +40,6 @@ class OperatorsPart(Part):
         Which; it shares a log, and trusts somebody.
     """
 
-    binding = True
-
     def __init__(self, orders: OperatorConfig, robot: Onboard) -> None:
         log, config, trust = robot.parts.find(LogPart), robot.config, robot.config.trust
         assert log is not None
@@ -59,7 +55,6 @@ class OperatorsPart(Part):
         self.minutes = None if robot.secrets is None else AuditLog(log.storage, robot.secrets.key, trust.swarm)
         if self.minutes is not None:
             log.journal = lambda: self.minutes.lines if self.minutes else ()
-        self.arming = Arming(config)
         self._robot = robot
         self._tick = 0
 
@@ -78,21 +73,12 @@ class OperatorsPart(Part):
             self.minutes.keep(desk.machine.lines)
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
+            if position is None or altitude < config.altitude[0]:  # on the ground: as high as its start
+                altitude = config.task.altitude or altitude
             fence = desk.fence
             area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
             mandate.change(desk.task(config.task, altitude), area)
-        mandate.uncertain, mandate.released = desk.behind, desk.released
-
-    def attend(self, context: TickContext) -> None:
-        """See whether the robot may move, and whether it is to come down."""
-        mandate, arming, low = self._robot.mandate, self.arming, self._robot.geofence.band[0]
-        arming.look(self.desk.disarmed, context.reference, context.odometry, low)
-        mandate.unpowered = arming.stage == "disarmed"
-        mandate.descends = self.desk.lands or arming.sinks
-
-    def reason_to_hold(self) -> str | None:
-        """Say who ordered it."""
-        return self.arming.reason_to_hold or self.desk.halted or None
+        desk.restrain(mandate)
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Answer a ground station, which asks again if nothing came."""
@@ -100,8 +86,7 @@ class OperatorsPart(Part):
 
     def status(self) -> Mapping[str, Any]:
         """Tell how orders stand, and what became of arming."""
-        stage = self.arming.stage
-        return {"orders": self.desk.status(stage, self._robot.geofence.told), "armed": stage}
+        return {"orders": self.desk.status(self._robot.mandate.motors, self._robot.geofence.told)}
 
     def refused(self) -> Mapping[str, int]:
         """Count requests."""

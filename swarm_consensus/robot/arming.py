@@ -1,27 +1,24 @@
-"""Whether a robot may move under its own power.
+"""How a vehicle without a driver carries out `disarm`.
 
-A robot that is disarmed comes to rest first: a rover where it is, a multirotor at the lowest altitude that it may have,
-to which it sinks as if it landed. Only there does it count as disarmed; then it is told to move no more, neither to
-keep its place. Nothing here lets a robot drop.
+A rover stops where it is; a multirotor sinks to the lowest altitude of the band. It counts as disarmed only when it is
+at rest there. From then on it is told zero velocity, not even to keep its place. Nothing here lets a robot drop.
 """
 
 from __future__ import annotations
-
-from typing import Literal, TypeAlias
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.states import Motors
 
-Stage: TypeAlias = Literal["armed", "disarming", "disarmed"]
 DOWN = 0.02  # m, above the lowest altitude of a reference: it nears it ever more slowly
 REST = 0.1  # m/s, slower than this a body is at rest
 
 
 class Arming:
-    """One robot's state.
+    """The progress of a `disarm`.
 
     Parameters
     ----------
@@ -31,8 +28,7 @@ class Arming:
 
     def __init__(self, config: AgentConfig) -> None:
         self._vehicle = config.vehicle
-        self.stage: Stage = "disarmed"  # until a tick has shown that the robot may move
-        self._began = False
+        self.stage: Motors = "armed"
         self.reason_to_hold: str | None = None
         self._down = False
 
@@ -50,8 +46,6 @@ class Arming:
         low
             Lowest altitude of the body's centre, m; only for a robot that flies.
         """
-        if not self._began:
-            self._began, self.stage = True, "armed"
         if not disarmed:
             self.reason_to_hold = self._carried_off(reference, odometry)
             if self.reason_to_hold is None:
@@ -60,7 +54,7 @@ class Arming:
         if self.stage == "armed":
             self.stage = "disarming"
         flies = self._vehicle.dims == 3
-        self._down = self._down or not flies or float(reference[2]) <= low + self._vehicle.reach + DOWN
+        self._down = self._down or not flies or float(reference[2]) <= low + self._vehicle.headroom + DOWN
         if self._down and odometry is not None and float(np.linalg.norm(odometry.velocity)) <= REST:
             self.stage = "disarmed"
         self.reason_to_hold = disarmed if self._down else None

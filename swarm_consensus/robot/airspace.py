@@ -1,0 +1,112 @@
+"""Preferred velocities that use the third dimension: giving way to a drone, and passing at different altitudes.
+
+Neither is a guarantee. The safety filter comes after them.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from swarm_consensus.arrays import Vector
+from swarm_consensus.motion.cylinder import Gap
+from swarm_consensus.motion.potential import shortened
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.neighbours import Neighbours
+
+_NOISE: Final = 0.05  # m, by which estimates of robots that stand may seem too close
+_AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can come down on another robot
+_CLIMB: Final = 0.6  # share of the speed limit
+_AHEAD_S: Final = 5.0  # for which conflicts are predicted
+_SPARE: Final = 0.4  # m, beyond the vertical distance that the filter demands
+_EAST: Final = (0.92, 0.39)  # courses on this side pass above; not an axis, since many courses follow one
+
+
+class Airspace:
+    """The manoeuvres of one robot.
+
+    Parameters
+    ----------
+    config
+        The robot's configuration.
+    """
+
+    def __init__(self, config: AgentConfig) -> None:
+        self._config = config
+        self._flies: bool = config.vehicle.dims == 3
+        self._speed: float = config.roster[config.index].speed
+        self._headroom: float = config.vehicle.headroom
+        self._turn = 2.4 * config.index  # rad, the way out from exactly below a drone: another one for each robot
+
+    def give_way(self, neighbours: Neighbours, band: tuple[float, float]) -> tuple[int, Vector] | None:
+        """Return the robot whose space this one has to leave most urgently, and the velocity for that, m/s; or None."""
+        found: tuple[int, Vector] | None = None
+        deepest = 0.0
+        for robot in neighbours.uncertain:
+            gap = neighbours.gap(robot)
+            depth = self._wanted(neighbours, robot, gap) - gap.distance
+            if depth > deepest:
+                found, deepest = (robot, self._way_out(neighbours, robot, gap, band[1])), depth
+        return found
+
+    def _wanted(self, neighbours: Neighbours, robot: int, gap: Gap) -> float:
+        """Return the distance from a robot's cylinder below which this robot gives way, m."""
+        apart, rho = neighbours.contact[robot], neighbours.places.rho[robot]
+        airborne = neighbours.places.z[robot] > self._config.roster[robot].height + _AIRBORNE
+        if not neighbours.descends(robot):
+            return 0.0 if robot in neighbours.lost else apart - _NOISE
+        if robot in neighbours.lost:  # it kept its distance until it stopped, so it endangers only lower robots
+            return apart + rho - _NOISE if airborne and gap.own.z < gap.top - _AIRBORNE else 0.0
+        if airborne:
+            return apart + 0.5 * rho
+        return apart - _NOISE if self._flies else 0.0
+
+    def _way_out(self, neighbours: Neighbours, robot: int, gap: Gap, ceiling: float) -> Vector:
+        """Move away horizontally, and climb as well if the space is so wide that the way over it is the shorter one."""
+        x, y = (gap.nx, gap.ny) if gap.across > _NOISE else (math.cos(self._turn), math.sin(self._turn))
+        apart, z = neighbours.contact[robot], gap.own.z
+        rise = gap.top + gap.height + apart + neighbours.places.rho[robot] - z
+        beside = gap.across > neighbours.least(robot)  # a climb below a drone would meet it
+        climbs = self._flies and z < ceiling - self._headroom and beside and rise < gap.radius + apart - gap.across
+        if climbs or (self._flies and gap.up > 0.0 < gap.side):
+            return shortened(0.5 * self._speed * x, 0.5 * self._speed * y, self._speed, self._speed)
+        return self._speed * x, self._speed * y, 0.0
+
+    def overfly(self, neighbours: Neighbours, wish: Vector, band: tuple[float, float]) -> Vector:
+        """Change a preferred velocity, m/s, so that the drone passes above or below those that it is about to meet.
+
+        This pays where positions are less certain horizontally than vertically. As in aviation the course decides
+        which drone climbs, so that no message is needed.
+        """
+        z, climb = neighbours.here.z, _CLIMB * self._speed
+        own = 1.0 if wish[0] * _EAST[0] + wish[1] * _EAST[1] > 0.0 else -1.0
+        side, lack = 0.0, -math.inf  # of the robot to which the vertical distance falls short most; m
+        for robot in neighbours.uncertain:
+            if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, wish):
+                continue
+            level = neighbours.places.z[robot]
+            needed = neighbours.contact[robot] + neighbours.high[robot] + neighbours.places.rho[robot] + _SPARE
+            u, v, _ = neighbours.velocity(robot)
+            if neighbours.descends(robot) or abs(z - level) > 0.5 * needed:
+                way = 1.0 if neighbours.descends(robot) or z > level else -1.0
+            elif math.hypot(u, v) < 0.1 * self._speed and not neighbours.pushes(robot):
+                way = 1.0 if band[1] - level >= level - band[0] else -1.0
+            elif own * (u * _EAST[0] + v * _EAST[1]) <= 0.0:
+                way = own
+            else:
+                continue  # in the same layer: they pass side by side
+            if needed - way * (z - level) > lack:
+                side, lack = way, needed - way * (z - level)
+        if not side:
+            return wish
+        up = max(side * wish[2], min(max(lack, -climb), climb))
+        return shortened(wish[0], wish[1], side * up, self._speed)
+
+    def _meets(self, neighbours: Neighbours, robot: int, wish: Vector) -> bool:
+        """Tell whether the horizontal distance to a robot is about to become too small, at the present velocities."""
+        here, places = neighbours.here, neighbours.places
+        x, y = places.x[robot] - here.x, places.y[robot] - here.y
+        u, v, _ = neighbours.velocity(robot)
+        u, v = wish[0] - u, wish[1] - v
+        time = min(max((x * u + y * v) / max(u * u + v * v, 1e-9), 0.0), _AHEAD_S)
+        return math.hypot(x - time * u, y - time * v) < neighbours.apart[robot] + places.rho[robot]

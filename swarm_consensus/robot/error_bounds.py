@@ -1,0 +1,81 @@
+"""What robots report about their position errors at run time, beyond the bounds of the world file.
+
+A robot adds a note to its frames only while it has something to report. Neighbours relay the reports together with the
+positions, and the newest report counts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Annotated, Final
+
+import msgspec
+from msgspec import Meta, Raw
+
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.network.frame import FARTHEST, Count, Index, Note, packed
+
+TOPIC: Final = "bounds"
+_Metres = Annotated[float, Meta(ge=0.0, le=FARTHEST)]
+
+
+class ErrorBound(msgspec.Struct, array_like=True, frozen=True, gc=False):
+    """One robot's report."""
+
+    robot: Index
+    tick: Count
+    horizontal: _Metres = 0.0  # m, to be added to its localisation_m
+    vertical: _Metres = 0.0
+    misplaced: bool = False  # its odometry contradicts its start: it may be at either place
+
+    @property
+    def content(self) -> tuple[float, float, bool]:
+        """The report without its sender and time."""
+        return self.horizontal, self.vertical, self.misplaced
+
+
+NOTHING: Final = ErrorBound(0, 0).content
+_decoder: Final = msgspec.msgpack.Decoder(list[ErrorBound])
+
+
+class ErrorBounds:
+    """The newest report of each robot that has ever made one.
+
+    Parameters
+    ----------
+    own
+        This robot's index.
+    count
+        Number of robots.
+    """
+
+    def __init__(self, own: int, count: int) -> None:
+        self._own, self._count = own, count
+        self.reports: dict[int, ErrorBound] = {}
+
+    def put(self, report: ErrorBound) -> bool:
+        """Keep a report unless a newer one is known; return whether that changes anything."""
+        known = self.reports.get(report.robot)
+        if known is None and report.content == NOTHING:
+            return False
+        if known is not None and known.tick >= report.tick:
+            return False
+        self.reports[report.robot] = report
+        return known is None or known.content != report.content
+
+    def hear(self, sender: int, tick: int, notes: Sequence[Raw]) -> bool:
+        """Take in the notes of a frame, which may be none; return whether that changes anything."""
+        try:
+            reports = [report for words in notes for report in _decoder.decode(words)]
+        except UNREADABLE:
+            return False
+        changed = False
+        for report in (*reports, ErrorBound(sender, tick)):  # a sender that is silent on itself has nothing to report
+            if report.robot < self._count and report.robot != self._own and report.tick <= tick:
+                changed |= self.put(report)
+        return changed
+
+    def note(self, robots: Sequence[int]) -> tuple[Raw, ...]:
+        """Return the reports of some robots as a message, or nothing if there are none."""
+        reports = [self.reports[robot] for robot in robots if robot in self.reports]
+        return (packed(Note(TOPIC, Raw(msgspec.msgpack.encode(reports)))),) if reports else ()

@@ -1,0 +1,167 @@
+"""The life cycle of a robot, from power-on to landing, as a state machine without geometry.
+
+::
+
+    booting -> preflight -> ready -> armed -> taking_off -> in_swarm -> returning -> landing -> landed -> armed ...
+                                                  any state in the air <-> pilot, failsafe
+
+It keeps three rules:
+
+- The motors start only on an `arm` that is newer than the robot's start and than its last landing. ``armed: true`` in
+  the world file counts as one such order.
+- `land`, `home` and `disarm` are carried out in every state, except that a pilot keeps control until giving it back.
+- The autopilot gets the order to land only when the robot releases the vehicle to it, and that is never taken back.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.robot.states import Descent, Hold, LifeState, Motors, Reason
+
+ARM_VALID_S: Final = 120.0  # an `arm` that could not be carried out for so long lapses, so that nobody is surprised
+ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # of a driver's states
+_NEEDS_ORDER: Final = Hold(Reason.DISARMED, "on the ground, disarmed: waits for an order to arm")
+
+
+class Facts:
+    """What the life cycle knows in one tick."""
+
+    def __init__(self) -> None:
+        self.vehicle: LifeState | None = None  # as its driver reports; None: it has none, and follows every command
+        self.located = False  # the robot has had a position
+        self.unfit: Hold | None = None  # a start check that fails
+        self.blocked: Hold | None = None  # why it may not take off now
+        self.halted = False
+        self.forced: Descent = Descent.NONE  # by the battery, or by being cut off
+        self.low = False  # without a driver: it is below the altitude band
+        self.climbed = False  # it has reached the altitude of its start
+        self.arrived = False  # it is above its landing spot
+        self.released = False  # the rest of the descent is the autopilot's; without a driver: it is on the ground
+        self.resting: Motors = "disarmed"  # without a driver: how far a `disarm` has come
+
+
+class LifeCycle:
+    """The state of one robot.
+
+    Parameters
+    ----------
+    mandate
+        The orders in force.
+    rate
+        Ticks per second.
+    flies
+        Whether the robot is a drone.
+    rejoins
+        Whether it has restarted, so that it may be in the air.
+    flown
+        Whether it has flown before that restart.
+    """
+
+    def __init__(self, mandate: Mandate, rate: int, flies: bool, rejoins: bool = False, flown: bool = False) -> None:
+        self._mandate, self._flies, self._rejoins, self._flown = mandate, flies, rejoins, flown
+        self._valid = round(ARM_VALID_S * rate)
+        self._spent: int | None = None  # tick before which an `arm` does not count
+        self._parked = False  # without a driver: it has landed
+        self.climbs = False  # it has taken off, and has not reached the altitude of its start yet
+        self._arrived = False
+        self.active = False  # the driver has reported running motors, and no landing since
+        self.released = False
+        self.state: LifeState = LifeState.BOOTING
+        self.motors: Motors = "disarmed"
+        self.descent: Descent = Descent.NONE  # that the robot carries out
+        self.hold: Hold | None = None  # why it stays on the ground
+
+    def step(self, tick: int, facts: Facts) -> None:
+        """Advance by one tick."""
+        if self._spent is None:
+            self._spent = tick
+        vehicle, before = facts.vehicle, self.descent
+        self.descent, self.hold = max(self._ordered(vehicle is not None), facts.forced), None
+        self._arrived = self.descent is before and (self._arrived or facts.arrived)
+        if vehicle is None:
+            self._without_driver(tick, facts)
+        elif vehicle is LifeState.BOOTING and (self.active or self._rejoins):
+            self.state = LifeState.FAILSAFE if self.active else vehicle
+            self.motors = "disarmed" if self.released else "disarming"
+        elif vehicle in ON_GROUND:
+            self._on_ground(tick, facts, vehicle)
+        else:
+            self._in_flight(facts, vehicle)
+
+    def _ordered(self, has_driver: bool) -> Descent:
+        mandate = self._mandate
+        if mandate.disarmed is not None:
+            return Descent.HERE
+        lifted = mandate.rearmed and (has_driver or mandate.descent is Descent.HOME or self._parked)
+        return Descent.NONE if lifted else mandate.descent
+
+    def _on_ground(self, tick: int, facts: Facts, vehicle: LifeState) -> None:
+        if self.active or self.released:
+            self._spent, self._flown = tick, True
+        self.active = self.released = self._rejoins = False
+        if facts.unfit is not None and facts.unfit.reason is Reason.MISPLACED:
+            self._spent = tick + 1  # whoever carries the drone to its place must not start its motors
+        elif self.descent is not Descent.NONE and self._mandate.arming_at is not None:
+            self._spent = max(self._spent or 0, self._mandate.arming_at + 1)
+        self.motors, self.hold = "disarmed", facts.unfit or facts.blocked
+        if not facts.located or vehicle is LifeState.BOOTING:
+            self.state = LifeState.BOOTING
+        elif facts.unfit is not None or vehicle is LifeState.PREFLIGHT:
+            self.state, self.hold = LifeState.PREFLIGHT, facts.unfit
+        else:
+            self.state = LifeState.LANDED if self._flown else LifeState.READY
+            if not self._may_arm(tick):
+                self.hold = _NEEDS_ORDER if facts.blocked is None or self.descent else facts.blocked
+            elif facts.blocked is None and not facts.halted:
+                self.motors, self.climbs, self._parked = "armed", True, False
+
+    def _may_arm(self, tick: int) -> bool:
+        given = self._mandate.arming_at
+        if self.descent is not Descent.NONE or self._spent is None:
+            return False
+        return not self._flown if given is None else self._spent <= given >= tick - self._valid
+
+    def _in_flight(self, facts: Facts, vehicle: LifeState) -> None:
+        self.active, descends = True, self.descent is not Descent.NONE
+        if vehicle is LifeState.PILOT:
+            self.released = self.climbs = False
+        elif vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):  # its column is reserved: the way back is down
+            self.released = self.released or descends or facts.halted or facts.unfit is not None
+        else:
+            self.released = self.released or vehicle is LifeState.LANDING or (descends and facts.released)
+        self.motors = "disarmed" if self.released else "disarming" if descends else "armed"
+        if vehicle is not LifeState.IN_SWARM:
+            self.state = vehicle
+        elif self.released:
+            self.state = LifeState.LANDING
+        else:
+            self.state = self._in_control(facts)
+
+    def _in_control(self, facts: Facts) -> LifeState:
+        self.climbs = self.climbs and not facts.climbed and self.descent is Descent.NONE
+        if self.descent is Descent.NONE:
+            return LifeState.TAKING_OFF if self.climbs or facts.low else LifeState.IN_SWARM
+        return LifeState.RETURNING if self.descent is Descent.HOME and not self._arrived else LifeState.LANDING
+
+    def _without_driver(self, tick: int, facts: Facts) -> None:
+        """Step a vehicle that has no take-off or landing of its own: `disarm` and `land` bring it to rest."""
+        if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and facts.released:
+            self._parked = self.released = True
+        if self._parked:
+            self._on_ground(tick, facts, LifeState.READY)
+        elif not facts.located or facts.unfit is not None:
+            self.state = LifeState.PREFLIGHT if facts.located else LifeState.BOOTING
+            self.motors, self.hold = self._before_start(), facts.unfit
+        else:
+            self.motors, self.state = facts.resting, self._in_control(facts)
+            self._flown = self._flown or facts.resting == "armed"
+            if self.descent is not Descent.NONE and facts.released:
+                self.state = LifeState.LANDED if self._flown else LifeState.READY
+
+    def _before_start(self) -> Motors:
+        """Return the order for a driver that may not have reported yet; "disarming" starts no take-off or landing."""
+        if self._mandate.disarmed is not None and not self._rejoins:
+            return "disarmed"
+        return "disarming" if self._flies or self._mandate.disarmed is not None else "armed"

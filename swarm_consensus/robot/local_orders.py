@@ -1,0 +1,125 @@
+"""Orders that reach one robot through its node's services, and what the robot must remember across a restart."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Final, Literal, TypeAlias
+
+import msgspec
+
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
+
+LocalOrder: TypeAlias = Literal["halt", "resume", "land", "home", "arm", "disarm"]
+FILE: Final = "local.json"
+UNCHECKED: Final = "unchecked"  # a file that has content from a robot's start until it has passed its start checks
+_DISARMED: Final = Hold(Reason.DISARMED, "disarmed")
+
+
+class LocalRecord(msgspec.Struct, omit_defaults=True):
+    """The content of `FILE`. Only the halt outlasts a start without ``rejoin``."""
+
+    halted_at: int | None = None  # tick
+    armed: bool | None = None  # None: as the world file says
+    descent: Descent = Descent.NONE
+    flown: bool = False  # the take-off that ``armed: true`` allows has happened
+
+
+def may_rejoin(disk: Disk, asked: bool) -> bool:
+    """Tell whether a node that starts may skip the start checks: only if it is asked to and has passed them before."""
+    with suppress(StorageError):  # preflight reports a disk that fails
+        if asked:
+            return not disk.load(UNCHECKED)
+        disk.save(UNCHECKED, b"the start checks have not passed\n")
+    return False
+
+
+class LocalOrders:
+    """Applies local orders to a robot's mandate, and keeps them on its disk.
+
+    Parameters
+    ----------
+    config
+        The robot's configuration.
+    mandate
+        Where the orders take effect.
+    disk
+        The robot's disk.
+    """
+
+    def __init__(self, config: AgentConfig, mandate: Mandate, disk: Disk) -> None:
+        self._mandate, self._disk = mandate, disk
+        stored = self._load()
+        self._record = stored if config.start is None else LocalRecord(stored.halted_at)
+        if self._record != stored:
+            self._save()
+        armed = self._record.armed
+        if armed is None:
+            mandate.disarmed = None if config.armed else NOT_ARMED
+        else:
+            mandate.disarmed, mandate.arming_at = None if armed else _DISARMED, -1
+        mandate.descent = self._record.descent
+        self._unchecked = bool(disk.load(UNCHECKED))
+
+    @property
+    def flown(self) -> bool:
+        """Whether the robot has taken off since its last start without ``rejoin``."""
+        return self._record.flown
+
+    def give(self, order: LocalOrder, tick: int) -> None:
+        """Take an order."""
+        mandate, record = self._mandate, self._record
+        if order in ("arm", "disarm"):
+            record.armed, mandate.arming_at = order == "arm", tick
+            mandate.disarmed = None if record.armed else _DISARMED
+            if record.armed:
+                record.descent = mandate.descent = Descent.NONE
+        elif order == "halt":
+            record.halted_at = tick
+            if mandate.arming_at is not None and mandate.arming_at >= tick:
+                mandate.arming_at = tick - 1 if mandate.disarmed else tick  # within one tick the later order counts
+        else:
+            record.halted_at = None
+            record.descent = mandate.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(order, Descent.NONE)
+        self._save()
+
+    def halts(self, tick: int) -> bool:
+        """Tell whether a halt is in force. A later order of an operator lifts it; a later `disarm` goes before it."""
+        mandate, since = self._mandate, self._record.halted_at
+        if since is None:
+            return False
+        if since > tick:  # from before a restart, by a clock that has been set back since
+            since = self._record.halted_at = tick
+        if mandate.released > since:
+            self._record.halted_at = None
+            self._save()
+            return False
+        return mandate.disarmed is None or mandate.arming_at is None or mandate.arming_at < since
+
+    def note_flight(self) -> None:
+        """Remember that the motors have run."""
+        if not self._record.flown:
+            self._record.flown = True
+            self._save()
+
+    def note_checked(self) -> None:
+        """Remember that the start checks have passed, so that the robot may rejoin from anywhere."""
+        if self._unchecked:
+            self._unchecked = False
+            with suppress(StorageError):
+                self._disk.save(UNCHECKED, b"")
+
+    def _load(self) -> LocalRecord:
+        data = self._disk.load(FILE)
+        try:
+            return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
+        except UNREADABLE:
+            return LocalRecord(halted_at=2**53, flown=True)  # it may have held a halt
+
+    def _save(self) -> None:
+        with suppress(StorageError):  # the order is obeyed all the same; preflight reports a disk that fails
+            self._disk.save(FILE, msgspec.json.encode(self._record))
