@@ -9,13 +9,13 @@ import math
 import sys
 import time
 from collections.abc import Callable, Mapping
-from itertools import product
 from typing import Any
 
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.motion.obstacles import fence_corners
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.driver_node import DriverNode, own_multirotor, vehicle_to_ros
@@ -125,8 +125,7 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
     if not 0 <= system <= 255:
         raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first that is heard")
     origin = scenario.origin
-    corners = scenario.bounds_m if len(scenario.bounds_m) > 2 else list(product(*zip(*scenario.bounds_m, strict=True)))
-    farthest = max(math.dist(corner[:2], own.position[:2]) for corner in corners)
+    farthest = max(math.dist(corner, own.position[:2]) for corner in fence_corners(scenario.bounds_m))
     task = FlightTask(
         model=own.model,
         speed=own.speed,

@@ -28,6 +28,9 @@ SHARES = (1.0 / 3.0, 2.0 / 3.0, 1.0)  # of the top speed, from which it stops
 TRACKING = 0.2  # of the way to rest from top speed: less makes robots slow, more keeps them far apart
 TURNING = 0.55  # likewise of a rover, of that way and its lookahead: it has to turn before it goes elsewhere
 LEAST_TRACKING = 0.05  # m
+RUN_UP = 1.3  # of the run ahead: the run back may take longer to become steady, and there is little room behind
+LEAST_SILENCE = 0.3  # s, and
+HARDEST_BRAKING = 8.0  # m/s^2, written for a multirotor: its driver can guarantee no better
 TRIES = 3  # zigzags, each with a wider bound
 
 
@@ -118,6 +121,8 @@ class Flight:
             stops.append((yield from self._stop_twice(share * speed)))
         lag, braking = fit_stops(stops)
         silence = yield from self._fall_silent(stops)
+        if pilot.kind == "multirotor":
+            silence, braking = max(silence, LEAST_SILENCE), min(braking, HARDEST_BRAKING)
         measured = Data(speed, lag, braking, silence, 0.0, speed / yaw_rate if yaw_rate else 0.0, yaw_rate)
         yield from self._go_home()
         return (yield from self._follow(measured))
@@ -131,7 +136,7 @@ class Flight:
         ahead = yield from pilot.run(pilot.room.along * speed)
         pilot.lasting = (1.2 * ahead.way / speed, speed)
         far = float((pilot.track.last.position - pilot.room.start) @ pilot.room.along)
-        yield from pilot.go_to(pilot.room.at(min(1.05 * far + 0.3, pilot.room.ahead - 0.5)), self._gentle)
+        yield from pilot.go_to(pilot.room.at(min(RUN_UP * far + 0.3, pilot.room.ahead - 0.5)), self._gentle)
         back = yield from pilot.run(-pilot.room.along * speed)
         pilot.lasting = (max(ahead.way, back.way) / speed, speed)
         return [ahead, back]

@@ -31,6 +31,7 @@ REACHED = 0.9  # of the speed that it was told, at least,
 WOBBLE = 0.05  # m/s, less this
 TURNS = (0.5, 1.0, 2.0, 3.0)  # rad/s, at which a rover turns on the spot
 FLYING = {"multirotor": " and in the air", "rover": ""}
+_CORRECTIONS = {"multirotor": 0.4, "rover": 0.0}  # m/s, at which GNSS may pull an estimate apart from its velocity
 _GLANCE_S = 0.4  # s, over which its speed is taken to see where it would come to rest
 _ALTITUDE = 1.5  # m, by which a multirotor may leave its altitude
 _CLIMB = 0.5  # m/s, most, to keep it
@@ -260,7 +261,7 @@ class CalibrationPilot:
         """Compare the velocities that odometry tells with its places."""
         told = self.track.told(self.time - CRUISE_S)
         off = float(np.linalg.norm((told - course)[:2]))
-        if off > 0.3 * float(np.linalg.norm(course)) + 5.0 * self.track.noise:
+        if off > 0.3 * float(np.linalg.norm(course)) + 5.0 * self.track.noise + _CORRECTIONS[self.kind]:
             raise CalibrationError(
                 f"odometry contradicts itself: its places move by {_pair(course)} m/s, its twist says {_pair(told)} in "
                 "the same frame; twist must be in the body's frame, pose in the world's"

@@ -25,6 +25,7 @@ from swarm_consensus.vehicles.calibration.room import Room
 LASTS_S = 20.0  # s, at least
 CORNERS = 12  # at least: each of these on one leg or more
 JOGS = (0.7, 0.5, 0.9)  # of the way to rest, that it goes back at the end of a leg before it goes on
+_SWING = 0.8  # of the stopping distance, by which a body may swing out beyond a corner
 _MARGIN = 0.65  # of the room, for the point of rest
 
 
@@ -86,9 +87,13 @@ def _strayed(model: VehicleModel, point: Array, tail: Array, rest: Array) -> flo
 
 def _corners(room: Room, way: float) -> Iterator[Array]:
     """Return the corners of a zigzag, there and back again, for ever; its legs are as long as is of use and fits."""
-    deep = min(_MARGIN * room.beside, way + 0.5)  # half of its width; legs are 2 sqrt(2) times as long
-    count = max(1, int((_MARGIN * room.ahead / deep - 1.0) // 2.0))
-    places = [room.at(0.0), *(room.at(deep * (2 * k + 1), deep * (-1) ** k) for k in range(min(count, 4) + 1))]
+    swing = _SWING * way
+    widest = min(_MARGIN * room.beside, max(room.beside - swing, 0.5 * _MARGIN * room.beside))
+    deep = min(widest, way + 0.5)  # half of its width; legs are 2 sqrt(2) times as long
+    first = max(swing - 0.5 * room.behind, 0.0)
+    count = max(1, int(((_MARGIN * room.ahead - first) / deep - 1.0) // 2.0))
+    turns = (room.at(first + deep * (2 * k + 1), deep * (-1) ** k) for k in range(min(count, 4) + 1))
+    places = [room.at(first), *turns]
     order = [*places, *places[-2:0:-1]]
     return _jogged(order, way)
 

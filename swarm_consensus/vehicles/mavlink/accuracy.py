@@ -57,7 +57,7 @@ class Accuracy:
 
         The estimator's own accuracy is only a lower limit: it treats GNSS errors as independent, and they are not.
         """
-        horizontal, vertical = heard.deviation if heard.motion is not None else (0.0, 0.0)
+        horizontal, vertical = (0.0, 0.0) if heard.unsure() else heard.deviation
         if self._outdoors and heard.gnss is not None:
             horizontal = max(horizontal, heard.gnss.horizontal)
             vertical = vertical if self._level else max(vertical, heard.gnss.vertical)

@@ -140,9 +140,9 @@ class Pilot:
         return self._setpoint(now, autopilot)
 
     def see(self) -> Seen | None:
-        """Return the odometry in the world frame, in flight also while dead reckoning; None if there is none."""
+        """Return the odometry in the world frame, also while dead reckoning; None once the estimator calls it invalid."""
         heard, autopilot = self.heard, self.heard.autopilot
-        return None if autopilot is None or (not heard.armed and heard.unsure()) else self._where.see(heard, autopilot)
+        return None if autopilot is None or heard.unsure() else self._where.see(heard, autopilot)
 
     def report(self, now: float) -> FlightReport:
         """Return the state at a time, s."""
@@ -337,12 +337,13 @@ class Pilot:
         self._sent = now
         if not autopilot.streamed:
             return [Fly(*velocity, turn)]
-        position = heard.position
+        position, motion = heard.position, heard.motion
+        measured = None if position is None or motion is None else (position, motion.velocity)
         if self._trajectory is None:
-            if heard.motion is None or position is None:
+            if measured is None:
                 return []
-            self._trajectory = Trajectory(self._task.model, position, heard.motion.velocity, now)
-        return [self._trajectory.follow(velocity, turn, position, heard.resets.offset, now)]
+            self._trajectory = Trajectory(self._task.model, *measured, now)
+        return [self._trajectory.follow(velocity, turn, measured, heard.resets.offset, now)]
 
     def _standby(self, autopilot: Autopilot) -> list[Request]:
         """Keep setpoints flowing while PX4 is in another mode, where they have no effect.

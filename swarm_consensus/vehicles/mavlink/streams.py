@@ -42,7 +42,8 @@ def telemetry_requests(heard: Telemetry, throttle: Throttle, now: float) -> list
     if throttle.due("messages", now):  # PX4 sends its origin only once by itself
         wanted = [number for number, known in ((VERSION, heard.version), (ORIGIN, heard.origin)) if known is None]
         requests += [FlightOrder(REQUEST_MESSAGE, (float(number),)) for number in wanted]
-    if autopilot.streamed and "CURRENT_MODE" not in heard.names and throttle.due("heartbeat", now, POLL_S):
+    late = not heard.airborne or "CURRENT_MODE" not in heard.names  # only a heartbeat shows arming, or the mode
+    if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
     if autopilot.streamed and now - heard.refusal[1] < AGAIN_S and throttle.due("checks", now, REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request

@@ -113,6 +113,7 @@ class Telemetry:
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
         self.resets = Resets()
         self.names: set[str] = set()  # of the messages that have arrived
+        self._latest_origin: GeoPlace | None = None
         self._flags: int | None = None  # of the estimator
         self._attitude: tuple[Quaternion, Vector, float] | None = None
         self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # when each was reported last
@@ -184,6 +185,7 @@ class Telemetry:
         self.armed = bool(message.base_mode & ARMED)
         if not self.armed:
             self.resets.clear()
+            self.origin = self._latest_origin
         critical = message.system_status == CRITICAL
         if critical and not self._critical:
             self._alarmed = now
@@ -248,8 +250,9 @@ class Telemetry:
             self.gnss = GnssReport(message.lat * 1e-7, message.lon * 1e-7, message.h_acc * 1e-3, message.v_acc * 1e-3)
 
     def _on_origin(self, message: Any, _: float) -> None:
+        self._latest_origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
         if self.origin is None or not self.airborne:  # in flight, `resets` takes up a change of the origin
-            self.origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
+            self.origin = self._latest_origin
 
     def _on_home(self, message: Any, _: float) -> None:
         self.home = message.z if _finite(message.z) else None
