@@ -151,10 +151,12 @@ class Autopilots:
     def _take_off(self, speed: float) -> None:
         end = self.vehicles[0].now + PATIENCE_S
         still = VelocityCommand(np.zeros(3), 0.0)
+        armed = [False] * len(self.vehicles)
         while any(vehicle.pilot.report(vehicle.now).why for vehicle in self.vehicles):
-            for vehicle in self.vehicles:
+            for index, vehicle in enumerate(self.vehicles):
                 vehicle.hear()
-                vehicle.tell(still, "disarmed" if "then to arm" in vehicle.pilot.report(vehicle.now).why else "armed")
+                was_armed, armed[index] = armed[index], vehicle.pilot.heard.armed
+                vehicle.tell(still, "disarmed" if was_armed and not armed[index] else "armed")  # renews the order
             time.sleep(0.02 / self.vehicles[0].speed)
             if self.vehicles[0].now > end:
                 whys = [vehicle.pilot.report(vehicle.now).why for vehicle in self.vehicles]

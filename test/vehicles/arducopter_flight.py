@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from mavlink_vehicle import MODEL
+from mavlink_crew import MODEL
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.state import VelocityCommand
@@ -133,6 +133,7 @@ def obeys(flight: Flight) -> None:
     print(f"silent at 1 m/s: rests after {way:.2f} m", flush=True)
     assert way < MODEL.silence + MODEL.stopping(1.0) + MODEL.tracking
     flight.speaks, flight.velocity = True, (0.0, 0.0, 0.0)
+    flight.set("SIM_WIND_T_ALT", 1.0)  # otherwise the wind is weaker below 60 m
     flight.set("SIM_WIND_SPD", 8.0)
     flight.wait(3.0)
     before = flight.place
@@ -142,7 +143,7 @@ def obeys(flight: Flight) -> None:
     flight.velocity = (0.0, 0.0, -0.5)
     flight.wait(2.0)
     flight.order = "disarmed"
-    flight.says("lands, as ordered")
+    flight.says("landing")
     flight.says("on the ground, disarmed: waits for an order")
     assert not flight.report.armed
 
@@ -150,14 +151,14 @@ def obeys(flight: Flight) -> None:
 def fails(flight: Flight) -> None:
     """A pilot's switch, a return to launch, and a battery failsafe that lands."""
     flight.says("", 120.0)
-    for mode, words in ((LOITER, "flown by its pilot in LOITER"), (RTL, "returns to launch")):
+    for mode, words in ((LOITER, "the pilot has control in LOITER"), (RTL, "the pilot has control in RTL")):
         flight.choose(mode)  # for a moment: nobody holds the stick up
         flight.says(words, 5.0)
         flight.choose(GUIDED)
         flight.says("", 5.0)
     flight.set("BATT_FS_LOW_ACT", 1.0)  # land
     flight.set("BATT_LOW_VOLT", 20.0)  # above what the battery has
-    flight.says("lands by itself: battery", 40.0)
+    flight.says("autopilot failsafe in LAND: Battery", 40.0)
     flight.set("BATT_LOW_VOLT", 0.0)
     flight.says("on the ground, disarmed: to fly again")
     flight.order = "disarmed"

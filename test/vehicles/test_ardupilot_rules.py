@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from mavlink_vehicle import MODEL
+from mavlink_crew import MODEL
 
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.parameters import ParameterValue, Stated, check, untold

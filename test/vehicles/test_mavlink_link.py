@@ -9,11 +9,10 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from mavlink_vehicle import Air, Vehicle
 
 from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.vehicles.mavlink.link import Link
-from swarm_consensus.vehicles.mavlink.requests import FlightOrder, ParameterRead
+from swarm_consensus.vehicles.mavlink.link import Link, dialect
+from swarm_consensus.vehicles.mavlink.requests import FlightOrder, Track
 from swarm_consensus.vehicles.mavlink.transport import Datagrams, connect
 
 
@@ -21,46 +20,57 @@ def names(messages: list[Any]) -> set[str]:
     return {message.get_type() for message in messages}
 
 
-def said(vehicle: Vehicle, steps: int = 40) -> list[bytes]:
-    for _ in range(steps):
-        vehicle.step()
-    words, vehicle.said = vehicle.said, []
-    return words
+def heartbeat(system: int = 1, component: int = 1, autopilot: int = 3) -> bytes:
+    sender = dialect().MAVLink(None, srcSystem=system, srcComponent=component)
+    return bytes(sender.heartbeat_encode(2, autopilot, 0, 0, 4).pack(sender))
+
+
+class Wire:
+    """A transport that delivers given packets, and decodes what it is sent."""
+
+    def __init__(self, *packets: bytes) -> None:
+        self.packets, self.sent = list(packets), list[Any]()
+
+    def read(self) -> bytes:
+        return self.packets.pop(0) if self.packets else b""
+
+    def write(self, data: bytes) -> None:
+        self.sent.append(dialect().MAVLink(None).parse_char(data))
+
+    def keep(self) -> None:
+        pass
+
+    def close(self) -> None:
+        pass
 
 
 @settings(deadline=None)
 @given(st.lists(st.binary(min_size=1, max_size=300), max_size=20))
 def test_garbage_between_messages_harms_nothing(garbage: list[bytes]) -> None:
-    vehicle = Vehicle()
-    link = Link(Air(vehicle))
-    link.poll(0.0)
-    vehicle.said = [*garbage, bytes(600), *said(vehicle)]  # zeros end whatever looked like the head of a message
+    link = Link(Wire(*garbage, bytes(600), *[heartbeat()] * 200))  # zeros end whatever looked like a header
     assert "HEARTBEAT" in names(link.poll(0.1))
     assert link.system == 1
 
 
-def test_a_damaged_message_is_none() -> None:
-    vehicle = Vehicle()
-    link = Link(Air(vehicle))
-    vehicle.said = [data[:-1] + bytes([data[-1] ^ 1]) for data in said(vehicle)]
-    assert link.poll(0.0) == []
+def test_damaged_message_is_dropped() -> None:
+    data = heartbeat()
+    assert Link(Wire(data[:-1] + bytes([data[-1] ^ 1]))).poll(0.0) == []
 
 
 def test_only_the_chosen_vehicle_is_heard() -> None:
-    own, other = Vehicle(system=7), Vehicle(system=3)
-    link = Link(Air(own), system=7)
-    words = [*said(other), *said(own)]
-    own.said = words
-    assert {message.get_srcSystem() for message in link.poll(0.0)} == {7}
+    link = Link(Wire(heartbeat(3), heartbeat(7)), system=7)
+    assert [message.get_srcSystem() for message in link.poll(0.0)] == [7]
     assert not link.others
 
 
-def test_a_ground_station_and_a_camera_are_no_vehicles() -> None:
-    vehicle = Vehicle()
-    link = Link(Air(vehicle))
-    for system, component, autopilot in ((255, 190, 8), (1, 100, 8)):
-        vehicle.mav.srcSystem, vehicle.mav.srcComponent = system, component
-        vehicle.say(vehicle.mav.heartbeat_encode(6, autopilot, 0, 0, 4))
+def test_second_vehicle_is_noticed_if_none_was_chosen() -> None:
+    link = Link(Wire(heartbeat(3), heartbeat(7)))
+    link.poll(0.0)
+    assert link.others == {3, 7}
+
+
+def test_ground_station_and_camera_are_not_vehicles() -> None:
+    link = Link(Wire(heartbeat(255, 190, 8), heartbeat(1, 100, 8)))
     assert link.poll(0.0) == []
     assert link.system == 0
 
@@ -88,21 +98,20 @@ def test_over_udp_who_listens_answers_the_vehicle_and_nobody_else() -> None:
 
 
 def test_over_udp_a_vehicle_is_heard_and_asked() -> None:
-    vehicle = Vehicle()
     with local() as end:
         transport = Datagrams(end.getsockname(), listens=False)
         link = Link(transport)
         link.poll(0.0)  # speaks first
         _, driver = end.recvfrom(300)
-        for data in said(vehicle, 8):
-            end.sendto(data, driver)
+        end.sendto(heartbeat(), driver)
         heard: set[str] = set()
         while "HEARTBEAT" not in heard:  # loopback loses nothing
             heard |= names(link.poll(0.0))
         link.send(FlightOrder(400, (1.0,)))
-        while not vehicle.orders:
-            vehicle.hear(end.recv(300))
-        assert vehicle.orders == [400]
+        wire = Wire()
+        while "COMMAND_LONG" not in names(wire.sent):
+            wire.write(end.recv(300))
+        assert wire.sent[-1].command == 400
         link.close()
 
 
@@ -154,13 +163,14 @@ def test_without_pymavlink_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(builtins, "__import__", without)
     with pytest.raises(SwarmError, match=r"pip install 'swarm_consensus\[mavlink\]'"):
-        Link(Air(Vehicle()))
+        Link(Wire())
 
 
-def test_it_asks_the_vehicle_by_its_system() -> None:
-    vehicle = Vehicle(system=9)
-    link = Link(Air(vehicle))
-    vehicle.said = said(vehicle)
+def test_trajectory_setpoint_goes_to_the_vehicles_system_with_all_but_the_yaw() -> None:
+    wire = Wire(heartbeat(9))
+    link = Link(wire)
     link.poll(0.0)
-    link.send(ParameterRead("GUID_TIMEOUT"))
-    assert "PARAM_VALUE" in names(link.poll(0.1))
+    link.send(Track((1.0, 2.0, 3.0), (4.0, 5.0, 6.0), (7.0, 8.0, 9.0), 0.5))
+    sent = wire.sent[-1]
+    assert (sent.target_system, sent.type_mask, sent.yaw_rate) == (9, 0x400, 0.5)
+    assert [getattr(sent, kind + axis) for kind in ("", "v", "af") for axis in "xyz"] == list(range(1, 10))

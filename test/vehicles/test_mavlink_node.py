@@ -7,21 +7,21 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
 pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]'")
 
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
-from mavlink_vehicle import HERE, MODEL, STEP, Air, Vehicle
+from mavlink_crew import HERE, MODEL, STEP, Vehicle
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.mavlink_node import MavlinkNode, load_task
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, pack_texts, read_numbers, write_numbers
 from swarm_consensus.run.environment import local_domain
-from swarm_consensus.vehicles.mavlink.frames import GeoPlace
+from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
 
@@ -43,9 +43,9 @@ class Topics(MavlinkNode):
     """The node with a vehicle that the test steps; what it published is in lists."""
 
     def __init__(self, vehicle: Vehicle) -> None:
-        pilot = Pilot(FlightTask(MODEL, 1.0, 2.0, GeoPlace(*HERE)))
+        pilot = Pilot(FlightTask(MODEL, 1.0, 2.0, HERE, configure=True))
         self.vehicle = vehicle
-        super().__init__(pilot, Link(Air(vehicle)), "drone_1", lambda: vehicle.time, namespace="drone_1")
+        super().__init__(pilot, cast("Link", vehicle), "drone_1", lambda: vehicle.time, namespace="drone_1")
         self.sent: dict[str, list[Any]] = {name: [] for name in ("_odometry", "_battery", "_vehicle")}
         for name, sent in self.sent.items():
             setattr(self, name, type("Notes", (), {"publish": staticmethod(sent.append)}))
@@ -72,13 +72,13 @@ class Topics(MavlinkNode):
 def node(monkeypatch: pytest.MonkeyPatch) -> Iterator[Topics]:
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
     with local_domain(), session():
-        made = Topics(Vehicle())
+        made = Topics(Vehicle(SimulatedArduPilot))
         yield made
         made.destroy_node()
 
 
 def test_the_vehicles_state_is_ok_exactly_while_it_obeys(node: Topics) -> None:
-    waiting = node.until("takes off")
+    waiting = node.until("taking off")
     assert waiting.level == DiagnosticStatus.WARN
     flying = node.until("")
     assert flying.level == DiagnosticStatus.OK
@@ -88,9 +88,12 @@ def test_the_vehicles_state_is_ok_exactly_while_it_obeys(node: Topics) -> None:
         "landed": "in the air",
         "autopilot": "ArduPilot",
         "parameters": "",
+        "state": "in_swarm",
+        "fix": "good",
+        "localisation_m": "0.5 0.0",  # 1.62 times the receiver's 0.3 m
     }
-    node.vehicle.choose("LOITER")
-    node.until("flown by its pilot in LOITER")
+    node.vehicle.firmware.select("LOITER")
+    node.until("the pilot has control in LOITER")
     assert all((each.level == DiagnosticStatus.OK) == (each.message == "") for each in node.sent["_vehicle"])
 
 
@@ -108,11 +111,11 @@ def test_odometry_and_battery(node: Topics) -> None:
     node.vehicle.position[:2] = [3.0, 4.0]
     node.until("")
     stamp, numbers = read_numbers(node.sent["_odometry"][-1], ODOMETRY)
-    # ArduPilot's degree of the parallel is 0.2 % shorter than the ground's, its degree of the meridian 0.05 % longer
-    assert numbers[:3] == pytest.approx((4.0, 3.0, 2.0), abs=0.1)
+    assert numbers[:3] == pytest.approx(node.vehicle.position, abs=0.1)
     assert 0 <= node.get_clock().now().nanoseconds - stamp < 5e9
-    assert node.sent["_battery"][-1].percentage == pytest.approx(0.8)
-    node.vehicle.charge = -1
+    assert node.sent["_battery"][-1].percentage == pytest.approx(node.vehicle.firmware.charge, abs=0.01)
+    node.vehicle.firmware.disarm()
+    node.vehicle.firmware.charge = -0.01  # sent as -1: unknown
     for _ in range(20):
         node.vehicle.step()
         node._look()
@@ -121,11 +124,11 @@ def test_odometry_and_battery(node: Topics) -> None:
 
 def test_a_command_that_was_long_on_its_way_is_not_passed_on(node: Topics) -> None:
     node.until("")
-    before = len(node.vehicle.velocities)
+    before = len(node.vehicle.requests)
     node.command(1.0, age=0.3)
-    assert len(node.vehicle.velocities) == before
+    assert len(node.vehicle.requests) == before
     node.command(1.0, age=0.1)
-    assert len(node.vehicle.velocities) == before + 1
+    assert len(node.vehicle.requests) == before + 1
 
 
 @pytest.fixture
@@ -137,7 +140,8 @@ def world(tmp_path: Path) -> Path:
 
 def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
     robot, task = load_task({"scenario": str(world), "connection": "tcp:127.0.0.1:5760"}, "/drone_1")
-    assert (robot, task.altitude, task.origin) == ("drone_1", 2.0, GeoPlace(*HERE))
+    assert (robot, task.altitude, task.origin) == ("drone_1", 0.52, HERE)  # resting height and 0.5 m
+    assert task.extent == pytest.approx((9.0 * math.sqrt(2.0), 3.0))
     assert task.level
     assert not task.configure
 

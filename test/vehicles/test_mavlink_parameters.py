@@ -1,64 +1,89 @@
-"""What an autopilot is set to must not break what the world file says of it."""
+"""An autopilot's parameters must agree with the vehicle data in the world file."""
 
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from mavlink_vehicle import GOOD, GOOD_PX4, MODEL
+from mavlink_crew import MODEL
 
+from swarm_consensus.robot.presets import presets
+from swarm_consensus.simulation.autopilots.ardupilot import DEFAULTS as COPTER_DEFAULTS
+from swarm_consensus.simulation.autopilots.px4 import DEFAULTS as PX4_DEFAULTS
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
-from swarm_consensus.vehicles.mavlink.parameters import ParameterValue, Stated, check, names_of, untold
+from swarm_consensus.vehicles.mavlink.parameters import ParameterValue, Stated, check, untold
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import decode, encode
 
-STATED = Stated(1.0, MODEL)
-BOTH = pytest.mark.parametrize(("autopilot", "good"), [(ARDUPILOT, GOOD), (PX4, GOOD_PX4)])
+STATED = Stated(1.0, MODEL, extent=(50.0, 10.0))
+BOTH = pytest.mark.parametrize(("autopilot", "defaults"), [(ARDUPILOT, COPTER_DEFAULTS), (PX4, PX4_DEFAULTS)])
 
 
-def faults(autopilot: Autopilot, given: dict[str, float], stated: Stated = STATED) -> dict[str, float | None]:
-    found = {name: ParameterValue(float(value), 9) for name, value in given.items()}
-    return {fault.name: fault.repair for fault in check(autopilot.rules, found, stated)}
+def found(values: Mapping[str, Any]) -> dict[str, ParameterValue]:
+    return {name: ParameterValue(float(value), 9) for name, value in values.items()}
+
+
+def faults(autopilot: Autopilot, values: Mapping[str, Any], stated: Stated = STATED) -> dict[str, float | None]:
+    return {fault.name: fault.repair for fault in check(autopilot.rules, found(values), stated)}
 
 
 @BOTH
-def test_good_ones_pass_and_all_are_asked_for(autopilot: Autopilot, good: dict[str, float]) -> None:
-    assert faults(autopilot, good) == {}
-    assert set(good) <= set(names_of(autopilot.rules))
-    assert untold(autopilot.rules, {name: ParameterValue(0.0, 9) for name in good}) == []
+def test_defaults_pass_after_their_repairs(autopilot: Autopilot, defaults: dict[str, float]) -> None:
+    repairs = faults(autopilot, defaults)
+    assert repairs
+    assert faults(autopilot, defaults | repairs) == {}
+    assert untold(autopilot.rules, found(defaults)) == []
     assert untold(autopilot.rules, {})
 
 
-def test_what_arducopter_ships_with() -> None:
-    """Defaults of ArduCopter 4.6, in cm where they are so."""
-    shipped = GOOD | {
-        "GUID_TIMEOUT": 3.0, "FS_THR_ENABLE": 1, "FS_DR_ENABLE": 2, "BATT_FS_LOW_ACT": 0, "BATT_FS_CRT_ACT": 0,
-        "FENCE_ACTION": 1, "WPNAV_SPEED": 1000, "WPNAV_SPEED_UP": 250, "WPNAV_SPEED_DN": 150, "WPNAV_ACCEL_Z": 100,
-        "PSC_JERK_Z": 5,
-    }  # fmt: skip
-    repairs = faults(ARDUPILOT, shipped)
-    assert repairs == {
-        "GUID_TIMEOUT": 0.4, "FS_THR_ENABLE": 3, "FS_DR_ENABLE": 1, "FENCE_ACTION": 2, "WPNAV_SPEED": 100,
-        "WPNAV_SPEED_UP": 100, "WPNAV_SPEED_DN": 100, "WPNAV_ACCEL_Z": 114, "PSC_JERK_Z": 5.13,
-    }  # fmt: skip
-    assert faults(ARDUPILOT, shipped | repairs) == {}  # type: ignore[arg-type]
-
-
-def test_new_names_are_in_metres() -> None:
-    assert faults(ARDUPILOT, {"WP_SPD": 1.0, "WP_ACC": 2.5, "PSC_NE_JERK": 5.0}) == {}
+def test_old_arducopter_names_are_in_centimetres() -> None:
+    assert faults(ARDUPILOT, {"WPNAV_SPEED": 1000}) == {"WPNAV_SPEED": 100}
     assert faults(ARDUPILOT, {"WP_SPD": 10.0}) == {"WP_SPD": 1.0}
 
 
-def test_what_no_value_can_keep_is_to_be_mended_in_the_world_file() -> None:
+def test_arducopters_fence_must_contain_the_world_and_is_never_changed() -> None:
+    fence = {"FENCE_RADIUS": 30, "FENCE_ALT_MAX": 100, "AVOID_ENABLE": 3}
+    assert faults(ARDUPILOT, fence | {"FENCE_ENABLE": 0}) == {}
+    assert faults(ARDUPILOT, fence | {"FENCE_ENABLE": 1}) == {"FENCE_RADIUS": None, "AVOID_ENABLE": None}
+
+
+@pytest.mark.parametrize(
+    ("values", "repairs"),
+    [
+        ({"COM_FLT_TIME_MAX": 600}, {"COM_FLT_TIME_MAX": -1}),
+        ({"COM_WIND_MAX_ACT": 3}, {"COM_WIND_MAX_ACT": 5}),
+        ({"COM_POS_LOW_ACT": 3, "COM_POS_LOW_EPH": -1}, {}),
+        ({"COM_POS_LOW_ACT": 3, "COM_POS_LOW_EPH": 5}, {"COM_POS_LOW_ACT": 5}),
+        ({"COM_IMB_PROP_ACT": 1}, {"COM_IMB_PROP_ACT": 2}),
+        ({"COM_ACT_FAIL_ACT": 3}, {"COM_ACT_FAIL_ACT": 2}),
+        ({"NAV_TRAFF_AVOID": 2}, {"NAV_TRAFF_AVOID": 3}),
+        ({"COM_RC_OVERRIDE": 1}, {"COM_RC_OVERRIDE": 3}),
+        ({"MPC_XY_VEL_ALL": 5}, {"MPC_XY_VEL_ALL": -1}),
+        ({"GF_MAX_HOR_DIST": 30, "GF_MAX_VER_DIST": 0}, {"GF_MAX_HOR_DIST": None}),
+    ],
+)
+def test_px4_settings_that_conflict_with_the_swarm_are_found(values: dict[str, float], repairs: dict[str, Any]) -> None:
+    assert faults(PX4, values) == repairs
+
+
+def test_px4_keeps_the_data_of_px4_quad_but_not_those_of_copter_450() -> None:
+    assert faults(PX4, PX4_DEFAULTS, Stated(3.0, presets()["px4_quad"]))["COM_OF_LOSS_T"] == 0.4
+    fault = check(PX4.rules, found(PX4_DEFAULTS), Stated(3.0, presets()["copter_450"]))[0]
+    assert fault.repair is None
+    assert "use the vehicle px4_quad" in str(fault)
+
+
+def test_data_that_no_value_can_keep_are_repaired_in_the_world_file() -> None:
     eager = Stated(1.0, replace(MODEL, silence=0.0, lag=0.0, braking=math.inf))
-    found = {name: ParameterValue(float(value), 9) for name, value in GOOD.items()}
-    told = {fault.name: str(fault) for fault in check(ARDUPILOT.rules, found, eager)}
+    told = {fault.name: str(fault) for fault in check(ARDUPILOT.rules, found(COPTER_DEFAULTS), eager)}
     assert "state silence_s of 0.3 or more in the world file" in told["GUID_TIMEOUT"]
-    assert "state lag_s and braking_m_s2 in the world file as they are" in told["WPNAV_ACCEL"]
+    assert "state the measured lag_s and braking_m_s2 in the world file" in told["WP_ACC"]
 
 
 @settings(deadline=None)

@@ -140,7 +140,7 @@ class Pilot:
         return self._setpoint(now, autopilot)
 
     def see(self) -> Seen | None:
-        """Return the odometry in the world frame, also while dead reckoning; None once the estimator calls it invalid."""
+        """Return the odometry in the world frame, also while dead reckoning; None if the estimate is invalid."""
         heard, autopilot = self.heard, self.heard.autopilot
         return None if autopilot is None or heard.unsure() else self._where.see(heard, autopilot)
 

@@ -1,0 +1,106 @@
+"""The driver against recordings of the real ArduCopter and PX4, see test/data/mavlink/README.md."""
+
+from __future__ import annotations
+
+import gzip
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import groupby
+from pathlib import Path
+
+import pytest
+
+from swarm_consensus.robot.presets import presets
+from swarm_consensus.robot.state import STOP
+from swarm_consensus.robot.states import Fix, LifeState
+from swarm_consensus.vehicles.mavlink.frames import GeoPlace
+from swarm_consensus.vehicles.mavlink.link import dialect
+from swarm_consensus.vehicles.mavlink.newer_messages import decoded
+from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.place import Seen
+from swarm_consensus.vehicles.mavlink.requests import SET_MODE, FlightOrder, Request
+
+DATA = Path(__file__).parents[1] / "data" / "mavlink"
+BOOTING, PREFLIGHT, READY, ARMED, TAKING_OFF, IN_SWARM, _, _, _, _, FAILSAFE = LifeState
+START = [BOOTING, PREFLIGHT, READY, ARMED, TAKING_OFF, IN_SWARM]
+
+
+@dataclass
+class Step:
+    time: float
+    report: FlightReport
+    seen: Seen | None
+    requests: list[Request]
+
+
+def frames(name: str) -> Iterator[tuple[float, bytes]]:
+    data, at = gzip.decompress((DATA / f"{name}.tlog.gz").read_bytes()), 0
+    while at < len(data):
+        end = at + 8 + data[at + 9] + (12 if data[at + 8] == 0xFD else 8)  # MAVLink 2 or 1
+        yield int.from_bytes(data[at : at + 8], "big") * 1e-6, data[at + 8 : end]
+        at = end
+
+
+def replay(name: str) -> list[Step]:
+    """Feed a trace to a driver whose node orders ``armed`` throughout."""
+    model = presets()["px4_quad" if name.startswith("px4") else "copter_450"]
+    pilot = Pilot(FlightTask(model, 3.0, 5.0 if name.endswith("gnss") else 3.0, GeoPlace(52.0, 4.0, 0.0)))
+    parser, pending, steps, now = dialect().MAVLink(None), list(frames(name))[::-1], [], 0.0
+    while pending:
+        now += 0.05
+        while pending and pending[-1][0] <= now + 1e-6:
+            pilot.take_message(decoded(parser.parse_char(pending.pop()[1])), now)
+        pilot.told("armed", now)
+        requests = pilot.steer(STOP, now) + pilot.tick(now)
+        steps.append(Step(now, pilot.report(now), pilot.see(), requests))
+    return steps
+
+
+def states(steps: list[Step]) -> list[LifeState]:
+    return [state for state, _ in groupby(step.report.vehicle.state for step in steps)]
+
+
+@pytest.mark.parametrize(
+    ("name", "refusal", "failsafe"),
+    [
+        ("arducopter_battery", "Arm: Radio failsafe on", "in LAND: Battery Failsafe"),
+        ("px4_battery", "COM_ARMABLE is 0", "in HOLD: critical battery"),
+    ],
+)
+def test_refusal_take_off_and_battery_failsafe(name: str, refusal: str, failsafe: str) -> None:
+    steps = replay(name)
+    assert states(steps) == [*START, FAILSAFE, READY]
+    assert {f"arming refused: {refusal}", f"autopilot failsafe {failsafe}"} <= {step.report.why for step in steps}
+    armed = next(index for index, step in enumerate(steps) if step.report.armed)
+    later = [request for step in steps[armed:] for request in step.requests if isinstance(request, FlightOrder)]
+    assert SET_MODE not in {order.number for order in later}
+
+
+def test_arducopter_glitch_widens_the_bound_and_does_not_move_the_odometry() -> None:
+    steps = replay("arducopter_gnss")
+    assert states(steps) == [*START, FAILSAFE, IN_SWARM, FAILSAFE, IN_SWARM, FAILSAFE, PREFLIGHT]
+    before, during, after = (steps[round(time / 0.05)] for time in (53.0, 54.0, 77.0))  # the step came at 53.15 s
+    assert [step.report.vehicle.fix for step in (before, during, after)] == [Fix.GOOD, Fix.GLITCH, Fix.GOOD]
+    assert before.report.vehicle.horizontal == 0.5  # 1.62 times 0.3 m
+    assert min(during.report.vehicle.horizontal, after.report.vehicle.horizontal) >= 5.5
+    assert before.seen is not None
+    assert after.seen is not None
+    assert math.dist(before.seen.position, after.seen.position) < 0.1
+
+
+@pytest.mark.parametrize(("name", "lost"), [("arducopter_gnss", 78.15), ("px4_gnss", 17.5)])
+def test_gnss_loss_is_reported_within_a_second(name: str, lost: float) -> None:
+    steps = replay(name)
+    before, after, back = (steps[round((lost + time) / 0.05)] for time in (-0.1, 1.0, 5.0))
+    assert [step.report.vehicle.state for step in (before, after, back)] == [IN_SWARM, FAILSAFE, IN_SWARM]
+    assert after.report.vehicle.fix is Fix.LOST
+    assert after.seen is not None
+    assert steps[-1].seen is None  # PX4 still sends a position, which is 70 m wrong
+
+
+def test_event_with_a_wrong_checksum_is_not_decoded() -> None:
+    frame = next(frame for _, frame in frames("px4_battery") if int.from_bytes(frame[7:10], "little") == 410)
+    damaged = frame[:10] + bytes([frame[10] ^ 1]) + frame[11:]
+    names = [decoded(dialect().MAVLink(None).parse_char(each)).get_type() for each in (frame, damaged)]
+    assert names == ["EVENT", "UNKNOWN_410"]
