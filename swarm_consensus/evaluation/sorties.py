@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import LifeState, Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
@@ -50,8 +51,7 @@ class SortieJudge(Judge):
             status = record.status[row]
             if status is not None and status.state is not log.state:
                 if self._scenario.sortie is not None or status.state not in _ROUTINE or log.state not in _ROUTINE:
-                    why = f" ({status.mode})" if status.reason.value else ""
-                    self._tell(record.time, f"{log.name} enters {status.state.value}{why}")
+                    self._tell(record.time, f"{log.name} enters {status.state.value}{_cause(status)}")
                 log.state = status.state
         self._relevant = self._relevant or bool(record.may_land)
         if self._relevant:
@@ -110,3 +110,11 @@ class SortieJudge(Judge):
             return {log.name: 0.0 for log in self._logs.values()}
         start, end = self._first.truth.position, self._last.truth.position
         return {log.name: math.dist(start[row, :2], end[row, :2]) for row, log in self._logs.items()}
+
+
+def _cause(status: Status) -> str:
+    """Return why a robot has entered its state, as the end of a sentence; '' for a routine change."""
+    if status.state in (LifeState.PREFLIGHT, LifeState.PILOT, LifeState.FAILSAFE):
+        return f": {status.mode}"
+    descends = status.state in (LifeState.RETURNING, LifeState.LANDING)
+    return f": {status.reason.value}" if descends and status.reason is not Reason.NONE else ""

@@ -98,13 +98,16 @@ class SimulatedDrone:
         self._report, self._charge = (report.why, report.vehicle), None if math.isnan(charge) else charge
         return pilot.see() if moved else None
 
-    def steer(self, now: float, response: TickOutput | None) -> tuple[float, float, float, float]:
-        """Pass a robot's answer through driver and autopilot; return the body's command as `World.step` takes it."""
+    def steer(self, now: float, response: TickOutput | None, reports: bool) -> tuple[float, float, float, float]:
+        """Pass a robot's answer through driver and autopilot; return the body's command as `World.step` takes it.
+
+        The driver receives the status only if `reports` is true.
+        """
         pilot = self.pilot
         if pilot is not None:
             requests = []
             if response is not None:
-                if response.status is not None:
+                if reports and response.status is not None:
                     pilot.told(response.status.armed, now)
                 requests = pilot.steer(response.command, now)
             requests += pilot.tick(now)

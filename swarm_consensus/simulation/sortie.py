@@ -22,6 +22,7 @@ from swarm_consensus.simulation.physics.world import Airfield, Truth
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask
 
 DEFAULT_ORIGIN = GeoPlace(52.0, 4.0, 0.0)  # for worlds without `origin`
+REPORTS_PER_S = 2  # of a node's status; a run in memory has one each tick, but must fly the same path
 _NOTHING = (math.nan,) * 13
 
 
@@ -88,8 +89,9 @@ class SortieDrones:
     def steer(self, tick: int, responses: Sequence[TickOutput | None], commands: Array) -> Array:
         """Return the robots' commands, (n, 4), with those of the autopilots in place of their robots'."""
         now, flown = tick / self._rate, commands.copy()
+        reports = tick % (self._rate // REPORTS_PER_S) == 0
         for row, drone in self.drones.items():
-            flown[row] = drone.steer(now, responses[row])
+            flown[row] = drone.steer(now, responses[row], reports)
             if drone.firmware.airborne != (row in self._turning):  # idling motors do not move the body
                 self._turning ^= {row}
                 self._world.set_motors(row, drone.firmware.airborne)

@@ -36,6 +36,7 @@ STEADY = {
     *("renew_s", "every_s", "quiet_s", "patience_s", "loan_s", "period_s", "lag_s", "silence_s"),
     *("jobs_within_s", "resumes_within_s", "dismissed_obeyed_s"),
     *("drift_s", "jump_every_s", "gap_s", "gap_every_s", "barrier_s", "wait_s"),
+    *("boot_s", "wander_s", "land_after_s"),
 }
 
 
@@ -58,9 +59,8 @@ def test_every_world_takes_large_vehicles(name: str) -> None:
     scenario = load(find_world(name))
     for kind in {model_of(scenario, entry.vehicle).kind for entry in scenario.robots}:
         refit = with_vehicle(scenario, LARGE[kind])
-        assert (
-            refit.size == 4.0
-        )  # two copters keep 1.72 m instead of 0.54, an outdoor rover strays 0.65 instead of 0.18
+        # two copters keep 1.72 m instead of 0.54, an outdoor rover strays 0.65 instead of 0.18; `sortie` has copters
+        assert refit.size == (1.0 if name == "sortie" else 4.0)
         assert refit.scenario.duration_s >= scenario.duration_s
         assert check(refit.scenario) == []
 
