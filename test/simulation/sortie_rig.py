@@ -28,8 +28,8 @@ FAULT_S = 20.0  # by then a drone that is armed from the start hovers
 _NOTHING = np.zeros(3)
 
 
-def site(sortie: dict[str, Any] | None, vehicle: str = "", **fields: Any) -> Scenario:
-    """Return a world with the drone `a`, which starts below [0, 0, 4]."""
+def site(sortie: dict[str, Any] | None, vehicle: str = "", altitude: float = 4.0, **fields: Any) -> Scenario:
+    """Return a world with the drone `a`, which starts below [0, 0, altitude]."""
     vehicle = vehicle or ("quad" if sortie and sortie.get("autopilot") == "px4" else "copter_450")
     content = {
         "file_version": 1,
@@ -37,8 +37,8 @@ def site(sortie: dict[str, Any] | None, vehicle: str = "", **fields: Any) -> Sce
         "bounds_m": [[-90, -90], [90, 90]],
         "altitude_m": [2, 20],
         "radio": {"range_m": 60},
-        "vehicles": {"quad": {"kind": "multirotor", "like": "px4_quad", "tracking_m": 0.5}},
-        "robots": [{"name": "a", "vehicle": vehicle, "position_m": [0, 0, 4], "heading_rad": 0.0}],
+        "vehicles": {"quad": {"kind": "multirotor", "like": "px4_quad", "tracking_m": 0.5, "localisation_m": [0, 0]}},
+        "robots": [{"name": "a", "vehicle": vehicle, "position_m": [0, 0, altitude]}],
         "duration_s": 200,
         "sortie": sortie,
     }

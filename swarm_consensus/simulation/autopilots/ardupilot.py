@@ -33,15 +33,17 @@ DEFAULTS = {
     "BATT_LOW_MAH": 0.0, "BATT_CRT_VOLT": 0.0, "BATT_CRT_MAH": 0.0, "FENCE_ENABLE": 0, "FENCE_AUTOENABLE": 0,
     "FENCE_TYPE": 7, "FENCE_ACTION": 1, "FENCE_RADIUS": 150.0, "FENCE_ALT_MAX": 100.0, "FENCE_ALT_MIN": -10.0,
     "FENCE_MARGIN": 2.0, "FENCE_TOTAL": 0, "AVOID_ENABLE": 3, "PRX1_TYPE": 0, "AVD_ENABLE": 0, "PLND_ENABLED": 0,
+    "EK3_SRC1_POSXY": 3,
     "WP_SPD": 10.0, "WP_SPD_UP": 2.5, "WP_SPD_DN": 1.5, "RTL_SPEED_MS": 0.0, "LAND_SPD_MS": 0.5,
-    "LAND_SPD_HIGH_MS": 0.0, "WP_ACC": 2.5, "PSC_NE_JERK": 5.0, "WP_ACC_Z": 1.0, "PSC_D_JERK": 5.0,
+    "LAND_SPD_HIGH_MS": 0.0, "WP_ACC": 2.5, "PSC_JERK_NE": 5.0, "WP_ACC_Z": 1.0, "PSC_JERK_D": 5.0,
 }  # fmt: skip
 _NEEDS_POSITION = ("GUIDED", "LOITER", "RTL", "BRAKE", "POSHOLD", "AUTO")
 _FLAGS_GOOD, _FLAGS_COASTING, _FLAGS_NO_POSITION, _FLAG_GLITCH = 831, 37, 167, 1 << 15  # EKF_STATUS_FLAGS
 _ARRIVED = 0.1  # of the take-off height: within it the take-off is complete
+_CLIMB_GAIN = 2.0  # over that of the position loop: a take-off to 3 m took 2.4 s, and one to 5 m 3.8 s
 _BOOT_S = 1.5  # for which it reports that it boots
 _EKF_FAILSAFE_S, _COASTS_S = 8.2, 15.2  # from the loss of GNSS until it lands, and until it sends no position
-_PAUSE_S = 4.0  # before the descent of an EKF failsafe, for the pilot to take over
+_PAUSE_S = 4.0  # before the descent of a failsafe, for the pilot to take over
 _DISARM_S = 0.5  # from the detection of the ground until it disarms in LAND
 
 
@@ -58,6 +60,7 @@ class SimulatedArduPilot(Firmware):
         ),
         boot_mode="STABILIZE",
         pilot_mode="LOITER",
+        arming_delay=1.0,
         spool_up=2.3,
         lift_off=2.3,
         land_detection=1.6,
@@ -136,6 +139,7 @@ class SimulatedArduPilot(Firmware):
     def _enter(self, mode: str) -> None:
         super()._enter(mode)
         self._climb = self._setpoint = None
+        self._descends_at = -math.inf
 
     def _refusal(self) -> str:
         if self.battery_critical:
@@ -165,9 +169,8 @@ class SimulatedArduPilot(Firmware):
             self.failsafe = "position"
             if self.mode in _NEEDS_POSITION:
                 self._say("EKF Failsafe: changed to Land Mode")
-                self._enter("LAND")
-                self._descends_at = self.now + _PAUSE_S
-        elif self.failsafe == "position" and (estimator.valid or not self.armed):
+                self._land_after_pause()
+        elif self.failsafe == "position" and estimator.valid:
             self.failsafe, self._hold = "battery" if self._battery_reported else "", None
             self._say("EKF Failsafe Cleared")
         if self.armed and self.battery_critical and not self._battery_reported:
@@ -176,7 +179,12 @@ class SimulatedArduPilot(Firmware):
             if not self.airborne:
                 self.disarm()
             elif self.parameters["BATT_FS_LOW_ACT"]:
-                self._enter("LAND")
+                self._land_after_pause()
+
+    def _land_after_pause(self) -> None:
+        if self.mode != "LAND":
+            self._enter("LAND")
+            self._descends_at = self.now + _PAUSE_S
 
     def _fly(self) -> tuple[Vector, float]:
         parameters = self.parameters
@@ -203,9 +211,9 @@ class SimulatedArduPilot(Firmware):
                 self._hold = (x, y, end)
             if end - z <= _ARRIVED * (end - start):
                 self._climb = None
-        elif not self.airborne:
-            return ZERO, 0.0
-        return self._hover(), 0.0
+            east, north, up = self._hover()
+            return (east, north, _CLIMB_GAIN * up), 0.0
+        return self._hover() if self.airborne else ZERO, 0.0
 
     def _idle(self, seconds: float, flown: bool) -> None:
         lands = self.mode == "LAND" or (flown and self.pilot_lands)

@@ -51,6 +51,7 @@ class FirmwareTraits:
     estimator: EstimatorTraits
     boot_mode: str
     pilot_mode: str  # in which a pilot takes over
+    arming_delay: float  # s, from arming until a take-off can start
     spool_up: float  # s, from the start of a take-off until it reports that it has left the ground
     lift_off: float  # s, from the start of a take-off until it does
     land_detection: float  # s, from touchdown until it reports that it is on the ground
@@ -101,7 +102,7 @@ class Firmware(ABC):
         self._ground = resting_height(model) + TOUCHING
         self._touches = True
         self._left_ground = False  # in this flight
-        self._armed_at = self._landed_at = self._flew_at = self._charged_at = self._entered_at = -math.inf
+        self._armed_at = self._landed_at = self._flew_at = self._charged_at = -math.inf
         self._climbs_from = math.inf  # s, start of the take-off
         self._hold: Vector | None = None  # m, the position that the present mode holds
 
@@ -174,7 +175,8 @@ class Firmware(ABC):
             elif now - self._flew_at >= self.traits.land_detection:
                 self.airborne, self._landed_at, self._climbs_from = False, now, math.inf
         elif climb > 0.0:
-            self._climbs_from, self._flew_at = min(self._climbs_from, now), now
+            earliest = self._armed_at + self.traits.arming_delay
+            self._climbs_from, self._flew_at = min(self._climbs_from, max(now, earliest)), now
             self.airborne = now - self._climbs_from >= self.traits.spool_up
         else:
             self._climbs_from = math.inf
@@ -211,7 +213,7 @@ class Firmware(ABC):
             self.select(self.traits.protocol.ours)
 
     def _enter(self, mode: str) -> None:
-        self.mode, self._entered_at, self._hold, self.pilot_lands = mode, self.now, None, False
+        self.mode, self._hold, self.pilot_lands = mode, None, False
         self.guidance.release()
 
     def _hover(self) -> Vector:

@@ -32,7 +32,7 @@ from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 
 DEFAULTS = {
     "COM_OF_LOSS_T": 1.0, "COM_OBL_RC_ACT": 0, "COM_RC_OVERRIDE": 1, "COM_RC_IN_MODE": 3, "NAV_RCL_ACT": 2,
-    "NAV_DLL_ACT": 0, "COM_LOW_BAT_ACT": 0, "BAT_LOW_THR": 0.15, "BAT_CRIT_THR": 0.07, "BAT_EMERGEN_THR": 0.05,
+    "NAV_DLL_ACT": 0, "COM_LOW_BAT_ACT": 3, "BAT_LOW_THR": 0.15, "BAT_CRIT_THR": 0.07, "BAT_EMERGEN_THR": 0.05,
     "COM_FAIL_ACT_T": 5.0, "COM_FLTT_LOW_ACT": 3, "COM_FLT_TIME_MAX": -1, "COM_WIND_MAX": -1.0, "COM_WIND_MAX_ACT": 0,
     "COM_POS_LOW_ACT": 3, "COM_POS_LOW_EPH": -1.0, "COM_IMB_PROP_ACT": 0, "COM_ACT_FAIL_ACT": 0, "GF_ACTION": 2,
     "GF_MAX_HOR_DIST": 0.0, "GF_MAX_VER_DIST": 0.0, "NAV_TRAFF_AVOID": 1, "NAV_MIN_LTR_ALT": -1.0,
@@ -64,6 +64,7 @@ class SimulatedPx4(Firmware):
         ),
         boot_mode="HOLD",
         pilot_mode="POSCTL",
+        arming_delay=0.0,
         spool_up=1.5,
         lift_off=3.2,
         land_detection=3.8,
