@@ -36,7 +36,7 @@ TYPES = {
     "robot": str,  # its name there; default: the last part of the namespace
     "connection": str,  # to the autopilot, see `swarm_consensus.vehicles.mavlink.transport`
     "system": int,  # its MAVLink system; default: the first autopilot that is heard
-    "configure": bool,  # set those of its parameters that break what the scenario says of the vehicle
+    "configure": bool,  # correct autopilot parameters that contradict the scenario's vehicle data
     "level": bool,  # default true: altitude counts from the ground under the vehicle; false: from sea level
 }
 
@@ -47,7 +47,7 @@ class MavlinkNode(DriverNode):
     Parameters
     ----------
     pilot
-        Decides.
+        The driver's state machine.
     link
         To the autopilot.
     robot
@@ -66,13 +66,13 @@ class MavlinkNode(DriverNode):
         self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
 
     def send(self, request: Request) -> None:
-        """Ask something of the autopilot."""
+        """Send a request to the autopilot."""
         self._link.send(request)
         if isinstance(request, Write):
             self.get_logger().info(f"sets the autopilot's {request.name} to {request.value:g}")
 
     def listen(self, now: float) -> None:
-        """Take in what the autopilot says, and publish it."""
+        """Read the autopilot's messages, and publish odometry and battery state."""
         heard = set()
         for message in self._link.poll(now):
             self._flight.take_message(message, now)
@@ -86,7 +86,7 @@ class MavlinkNode(DriverNode):
             self._battery.publish(self._as_battery())
 
     def state(self, report: FlightReport) -> DiagnosticStatus:
-        """Return how the vehicle stands, as it is published."""
+        """Return the message for the topic ``vehicle``."""
         values = {
             "armed": str(report.armed).lower(),
             "mode": report.mode,
@@ -113,12 +113,12 @@ class MavlinkNode(DriverNode):
 
 
 def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask]:
-    """Return the robot's name, and what its pilot is told.
+    """Return the robot's name, and its pilot's configuration.
 
     Raises
     ------
     SwarmError
-        If a parameter is missing, the scenario is bad or has no such robot, or that is none that flies.
+        If a parameter is missing, the scenario is bad or has no such robot, or that is not a multirotor.
     """
     scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, as {EXAMPLES}")
     system = given.get("system", 0)

@@ -23,6 +23,12 @@ def rows(part: str) -> list[list[str]]:
     return [[cell.strip(" `") for cell in line.strip("|").split("|")] for line in lines[start:end] if "---" not in line]
 
 
+def written(value: str | float | tuple[float, ...]) -> str:
+    if isinstance(value, tuple):
+        return f"[{', '.join(map(written, value))}]"
+    return value if isinstance(value, str) else "none" if math.isinf(value) else f"{value:g}"
+
+
 def test_the_table_has_the_numbers_of_all_presets() -> None:
     (_, *names), *fields = rows("## Known vehicles")
     assert set(names) == set(presets())
@@ -30,10 +36,7 @@ def test_the_table_has_the_numbers_of_all_presets() -> None:
     for field, *cells in fields:
         for name, cell in zip(names, cells, strict=True):
             value = getattr(presets()[name], FIELDS.get(field, field))
-            assert cell == (value if isinstance(value, str) else "none" if math.isinf(value) else f"{value:g}"), (
-                name,
-                field,
-            )
+            assert cell == written(value), (name, field)
 
 
 def test_every_field_is_explained() -> None:

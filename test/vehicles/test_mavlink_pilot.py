@@ -32,8 +32,8 @@ def flying(kind: Kind, **task: Any) -> Crew:
     return crew
 
 
-def without(crew: Crew, name: str) -> None:
-    crew.vehicle.passes = lambda item: getattr(item, "mavpackettype", None) != name
+def without(crew: Crew, *names: str) -> None:
+    crew.vehicle.passes = lambda item: getattr(item, "mavpackettype", None) not in names
 
 
 @BOTH
@@ -357,8 +357,10 @@ def test_setup_that_cannot_be_flown_is_explained(task: dict[str, Any], others: t
 
 def test_indoors_the_estimators_frame_is_the_worlds_and_gnss_is_ignored() -> None:
     crew = Crew(SimulatedPx4, origin=None)
-    without(crew, "GPS_GLOBAL_ORIGIN")
+    without(crew, "GPS_GLOBAL_ORIGIN", "HOME_POSITION")
     crew.until(IN_SWARM)
+    crew.restart_driver(after=1.0)
+    crew.until(IN_SWARM, 8.0)
     crew.firmware.estimator.jammed = True
     crew.velocity = (1.0, 0.0, 0.0)
     crew.wait(2.0)

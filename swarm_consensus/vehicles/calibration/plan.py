@@ -57,7 +57,7 @@ def announced(plan: Plan) -> str:
     behind, beside = BEHIND * plan.room, BESIDE * plan.room
     first = "hovers where and as high as it is to fly, in the mode that takes velocity commands"
     return (
-        f"{plan.robot} {'flies' if flies else 'drives'} by itself for two to three minutes, at up to {plan.speed:g} "
+        f"{plan.robot} {'flies' if flies else 'drives'} by itself for about three minutes, at up to {plan.speed:g} "
         f"m/s: it stops from three speeds, ahead and back, is told nothing for a moment, and zigzags.\n"
         f"As seen from it there must be nobody and nothing {plan.room - behind:.1f} m ahead, {behind:.1f} m behind and "
         f"{beside:.1f} m to either side.\n"

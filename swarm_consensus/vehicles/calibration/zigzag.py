@@ -25,7 +25,7 @@ from swarm_consensus.vehicles.calibration.room import Room
 LASTS_S = 20.0  # s, at least
 CORNERS = 12  # at least: each of these on one leg or more
 JOGS = (0.7, 0.5, 0.9)  # of the way to rest, that it goes back at the end of a leg before it goes on
-_SWING = 0.8  # of the stopping distance, by which a body may swing out beyond a corner
+_SWING = 1.1  # of the stopping distance, by which a body may swing out beyond a corner
 _MARGIN = 0.65  # of the room, for the point of rest
 
 

@@ -22,11 +22,11 @@ from swarm_consensus.vehicles.mavlink.requests import (
 from swarm_consensus.vehicles.mavlink.transport import Transport
 
 AUTOPILOT, COMPANION = 1, 191  # components
-INVALID = 8  # MAV_AUTOPILOT of what is none
+INVALID = 8  # MAV_AUTOPILOT of a component that is not an autopilot
 ONBOARD = 18  # MAV_TYPE_ONBOARD_CONTROLLER
 BEAT_S = 1.0
-CLOCK_S = 0.2  # between two questions for the autopilot's time
-MOST = 256  # readings at once, so that a flood does not keep the node from its other work
+CLOCK_S = 0.2  # between two TIMESYNC requests
+MOST = 256  # reads in one poll, so that a flood of packets cannot starve the node
 LOCAL = 1  # MAV_FRAME_LOCAL_NED
 ONLY_VELOCITY, ONLY_PLACE, ALL_BUT_YAW = 0b0101_1100_0111, 0b1001_1111_1000, 0b0100_0000_0000  # fields to ignore
 
@@ -49,7 +49,7 @@ def dialect() -> ModuleType:
 
 
 class Link:
-    """Talks to one vehicle.
+    """Encodes requests for one vehicle and decodes its messages.
 
     Parameters
     ----------
@@ -61,16 +61,16 @@ class Link:
 
     def __init__(self, transport: Transport, system: int = 0) -> None:
         self.system = system
-        self.others: set[int] = set()  # systems of further autopilots, where nobody said which one is ours
+        self.others: set[int] = set()  # systems of all autopilots, if there are several and none was chosen
         self._chosen = system > 0
         self._transport = transport
-        self._beat = self._clock = -math.inf  # when it was time last
+        self._beat = self._clock = -math.inf  # when each was last sent
         self._asked: deque[int] = deque(maxlen=20)  # when we asked for the autopilot's time, ns
         self._mav: Any = dialect().MAVLink(None, srcSystem=system or 1, srcComponent=COMPANION)
         self._mav.robust_parsing = True
 
     def poll(self, now: float) -> list[Any]:
-        """Return what the vehicle's autopilot said since the last call; say what is due at a time, s."""
+        """Return the autopilot's new messages, and send a heartbeat or TIMESYNC if one is due at a time, s."""
         if now - self._beat >= BEAT_S:
             self._beat = now
             self._send(self._mav.heartbeat_encode(ONBOARD, INVALID, 0, 0, 4))
@@ -90,7 +90,7 @@ class Link:
         return messages
 
     def send(self, request: Request) -> None:
-        """Ask for something."""
+        """Send a request to the autopilot."""
         mav, to = self._mav, (self.system, AUTOPILOT)
         if isinstance(request, FlightOrder):
             values = (*request.values, *(0.0,) * (7 - len(request.values)))
@@ -111,7 +111,7 @@ class Link:
             self._send(mav.param_set_encode(*to, request.name.encode(), value, request.kind))
 
     def close(self) -> None:
-        """End."""
+        """Close the transport."""
         self._transport.close()
 
     def _aim(self, to: tuple[int, int], ignored: int, numbers: tuple[float, ...]) -> None:
@@ -125,7 +125,7 @@ class Link:
         return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
     def _is_ours(self, message: Any) -> bool:
-        """Tell whether the vehicle's autopilot says this; the first one heard is the vehicle, if none was chosen."""
+        """Tell whether a message is from our autopilot, which is the first one heard unless one was chosen."""
         if message.get_type() == "BAD_DATA" or message.get_srcComponent() != AUTOPILOT:
             return False
         if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # an answer to somebody else

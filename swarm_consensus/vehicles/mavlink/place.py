@@ -51,7 +51,7 @@ class VehiclePlace:
         elif self._ground is None and heard.home is not None:  # the driver has started in the air
             self._ground = heard.home
         self.missing = self._missing(heard, now)
-        if not self.missing and self._level and self._ground is None:
+        if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
 
     def _missing(self, heard: Telemetry, now: float) -> str:

@@ -19,6 +19,7 @@ from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.pilot import STOPPING_S
 from swarm_consensus.vehicles.calibration.room import least_room
 from swarm_consensus.vehicles.calibration.track import Reading
+from swarm_consensus.vehicles.mavlink.parameters import LATENCY, SHORTEST
 
 COPTER = Traits()  # as ArduCopter with its default parameters
 
@@ -57,7 +58,8 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
         way = way_to_rest(traits, share * speed)
         assert way <= data.stopping(share * speed) + 1e-6
         assert data.stopping(share * speed) <= 1.1 * CAUTION * (way + longest / 12.0) + 0.02 + 20.0 * traits.noise
-    assert traits.silence <= data.silence <= traits.silence + 0.15 + 40.0 * traits.noise / speed
+    assert traits.silence <= data.silence <= max(traits.silence + 0.15 + 40.0 * traits.noise / speed, 0.3)
+    assert traits.kind == "rover" or data.silence >= LATENCY + SHORTEST - 1e-9  # what the MAVLink driver accepts
 
 
 @pytest.mark.slow
@@ -120,7 +122,7 @@ def sound(_: Body, place: Array, velocity: Array) -> tuple[Array, Array]:
 @pytest.mark.parametrize(
     ("traits", "spoil", "room", "words"),
     [
-        (COPTER, jumps, 30.0, "odometry jumped by 3.4 m within 0.05 s"),
+        (COPTER, jumps, 30.0, "odometry jumped by 3.5 m within 0.05 s"),
         (COPTER, twists, 30.0, "odometry contradicts itself"),
         (COPTER, sinks, 30.0, "it left its altitude by 1.5 m"),
         (replace(COPTER, acceleration=1e-3), sound, 30.0, "it does not obey: told 1.0 m/s for 4 s it moves at 0.0 m/s"),
