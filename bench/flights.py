@@ -1,8 +1,8 @@
-"""Swarms of real ArduCopters: each case once, with what the programs' own physics say of it.
+"""Whole sorties on the real ArduCopter and PX4 programs, in lockstep, judged by their ground truth.
 
-    SWARM_ARDUCOPTER=... SWARM_ARDUCOPTER_DEFAULTS=... python bench/flights.py [CASE ...]
+    python bench/flights.py [--keep DIR] [CASE ...]
 
-The program is ArduCopter's own, built for its simulator. Exit status 1 if a promise did not hold.
+docs/flight-tests.md has the requirements and the results. Exit status 1 if a flight misses an expectation.
 """
 
 from __future__ import annotations
@@ -11,230 +11,306 @@ import json
 import math
 import sys
 import tempfile
-import time
 from argparse import ArgumentParser
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import numpy as np
-from autopilots import Autopilots, alone, parameter
-from rich.console import Console
-from rich.table import Table
+from sitl import CONTACT, LOW, ArduCopter, Px4, crossing, gnss_error, isolate, site
+from sitl_field import Field
 
-from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.trail import beside_segment
-from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot, place
-from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.scenario.reading.text import write
-from swarm_consensus.simulation.engine import Simulation
-from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.vehicles.mavlink.requests import FlightOrder
+from swarm_consensus.robot.states import LifeState, Reason
 
-ALTITUDE = 5.0  # m
-ARRIVED = 0.5  # m
-LAND = 9.0  # ArduCopter's number of that mode
-World = dict[str, Any]
+Start = Callable[..., Field]  # takes the arguments of `Field` from `kind` on
+ARRIVED = 1.0  # m, between the estimate and the goal
+SITE = [(0, 0, 3), (8, 0, 3)]  # of docs/flying.md
+PLAIN_GPS = {"localisation_m": [2.5, 0.7]}
+HIGH = {"altitude_m": [1.5, 15]}
 
 
-def swap(count: int, speed: float, seconds: float = 0.0) -> World:
-    """Copters on a circle that all cross to the far side."""
-    half = {1.0: 6.0, 3.0: 16.0, 5.0: 28.0}[speed]
-    turn = 2.0 * np.pi * np.arange(count) / count
-    spots = np.round(half * np.stack((np.cos(turn), np.sin(turn)), axis=1), 2)
-    return world(spots, -spots, speed, 2.0 * half, seconds or 4.0 * half / speed + 30.0)
+def boot(field: Field) -> None:
+    """Wait until every driver has passed its checks, and a little longer."""
+
+    def ready() -> bool:
+        return all(each and each.pilot.report(field.now).vehicle.state is LifeState.READY for each in field.drivers)
+
+    field.judge.expect(field.run(90, ready), "a driver is not ready")
+    field.run(4)
 
 
-def corridor() -> World:
-    """Four copters pass a gap in a wall that blocks the radio, each way two."""
-    spots = np.array([[-14.0, 3.0], [-14.0, -3.0], [14.0, 3.0], [14.0, -3.0]])
-    given = world(spots, spots * [-1, 1], 2.0, 22.0, 90.0)
-    walls = [[[-0.5, low], [0.5, low], [0.5, high], [-0.5, high]] for low, high in ((-30, -5.5), (5.5, 30))]
-    return given | {"obstacles": [{"polygon_m": wall, "height_m": 15.0} for wall in walls]}
+def take_off(field: Field) -> None:
+    """Arm, and wait until all drones are in the swarm."""
+    field.order("arm")
+    field.judge.expect(field.run(45, lambda: field.all_in(LifeState.IN_SWARM)), "not all took off")
 
 
-def gathering() -> World:
-    """Six copters gather while the radio loses a fifth of all frames and delays the rest."""
-    turn = 2.0 * np.pi * np.arange(6) / 6
-    spots = np.round(15.0 * np.stack((np.cos(turn), np.sin(turn)), axis=1), 2)
-    given = world(spots, spots, 2.0, 20.0, 40.0)
-    given["mission"] = {"behaviour": "rendezvous", "goal_m": [0, 0]}
-    given["radio"] |= {"loss": 0.2, "delay_s": 0.1}
-    return given
+def arrive(field: Field, seconds: float = 90) -> None:
+    """Wait until each drone's estimate is at its goal, and note the time."""
+    goals, began = [field.scenario.mission.goals_m[name][:2] for name in field.names], field.now
+
+    def there() -> bool:
+        return all(
+            at and math.dist(at.position[:2], goal) < ARRIVED for at, goal in zip(field.seen, goals, strict=True)
+        )
+
+    field.judge.expect(field.run(seconds, there), "not all arrived")
+    field.judge.note("crossing_s", field.now - began)
 
 
-def world(spots: Array, goals: Array, speed: float, half: float, seconds: float) -> World:
-    """Return a world of copters as ArduPilot flies them by default."""
-    names = [f"c_{number + 1}" for number in range(len(spots))]
-    return {
-        "file_version": 1,
-        "name": "flight",
-        "bounds_m": [[-half - 10, -half - 10], [half + 10, half + 10]],
-        "altitude_m": [2.0, 12.0],
-        "radio": {"range_m": 4.0 * half + 20.0},
-        "control": {"margin_m": 0.2},
-        "vehicles": {"copter": {"kind": "multirotor", "like": "copter_450", "speed_m_s": speed} | _wide(speed)},
-        "robots": [
-            {"name": name, "vehicle": "copter", "position_m": [*spot, ALTITUDE]}
-            for name, spot in zip(names, spots.tolist(), strict=True)
-        ],
-        "mission": {"behaviour": "go_to", "goals_m": dict(zip(names, (goals + 0.0).tolist(), strict=True))},
-        "duration_s": round(seconds, 1),
-    }
+def land(field: Field, order: str, **details: Any) -> None:
+    """Give an order that ends the sortie, and wait until all motors are off on the ground."""
+    began = field.now
+    field.order(order, **details)
+    field.judge.expect(field.run(120, field.judge.landed), f"not all landed after {order}")
+    field.judge.note(f"{order}_s", field.now - began)
+    if order == "home":
+        field.judge.note("from_pad_m", field.judge.farthest(field.pads))
+    field.run(3)
 
 
-def _wide(speed: float) -> World:
-    """Return what is not as in the preset, which was measured at 3 m/s."""
-    return {"tracking_m": 0.8} if speed > 3.0 else {}
+def airborne(field: Field) -> Field:
+    """Boot and take off."""
+    boot(field)
+    take_off(field)
+    return field
 
 
-def dying(given: World, at: float) -> World:
-    """The computer of the last one dies on the way."""
-    return given | {"faults": [{"robot": given["robots"][-1]["name"], "crash_s": at}]}
+def sortie(field: Field) -> Field:
+    """Boot, take off, fly to the goals and return."""
+    arrive(airborne(field))
+    land(field, "home")
+    return field
 
 
-def windy(flown: Autopilots) -> None:
-    """Blow from the south-west from the beginning, with gusts."""
-    for number in range(len(flown.vehicles)):
-        wind = (parameter("SIM_WIND_DIR", 225.0), parameter("SIM_WIND_TURB", 2.0), parameter("SIM_WIND_SPD", 10.0))
-        flown.events.setdefault(0, []).append((number, wind))
+def wandering_gnss(start: Start, world: dict[str, Any], placement: float = 0.0, seed: int = 2) -> Field:
+    """Give each drone a GNSS error of 1 to 2.5 m that turns once in 200 to 400 s, and a drifting barometer."""
+    rng, count = np.random.default_rng(seed), len(world["robots"])
+    size, phase = rng.uniform(1.0, 2.5, count), rng.uniform(0.0, math.tau, count)
+    turn = math.tau / rng.uniform(200, 400, count) * rng.choice([-1, 1], count)
+    drift = rng.uniform(-0.005, 0.005, count)  # m/s
+    off = placement * np.sqrt(rng.random(count)) * np.exp(1j * rng.uniform(0.0, math.tau, count))
+
+    def error(i: int, now: float) -> tuple[float, float]:
+        return size[i] * math.cos(phase[i] + turn[i] * now), size[i] * math.sin(phase[i] + turn[i] * now)
+
+    def wander(now: float) -> None:
+        for i, program in enumerate(field.programs):
+            if program.alive:
+                program.shift_gnss(*error(i, now))
+
+    sensors = {"SIM_GPS1_ACC": 1.5, "SIM_BARO_RND": 0.2}
+    parameters = [gnss_error(*error(i, 0.0)) | sensors | {"SIM_BARO_DRIFT": drift[i]} for i in range(count)]
+    field = start(ArduCopter, world, parameters, [(each.real, each.imag) for each in off])
+    field.each_second = wander
+    return field
 
 
-def landing(flown: Autopilots) -> None:
-    """The autopilot of the last one lands on the way."""
-    flown.events[80] = [(len(flown.vehicles) - 1, (FlightOrder(176, (1.0, LAND)),))]
+def wind(speed: float) -> list[dict[str, float]]:
+    """Return parameters for four drones. Without SIM_WIND_T_ALT the wind reaches its speed only at 60 m."""
+    return [{"SIM_WIND_T_ALT": 3, "SIM_WIND_DIR": 225, "SIM_WIND_TURB": 2, "SIM_WIND_SPD": speed}] * 4
 
 
-def calm(_: Autopilots) -> None:
-    """Nothing happens."""
+def power_on(start: Start) -> Field:
+    """Nodes run before the estimators are ready, and no order is given."""
+    field = start(ArduCopter, site(SITE), [{}, {"SIM_GPS1_LCKTIME": 21}])
+    boot(field)
+    field.run(8)
+    field.judge.expect(field.all_in(LifeState.READY), "not all are ready")
+    return field
 
 
-CASES: Mapping[str, tuple[Callable[[], World], Callable[[Autopilots], None]]] = {
-    **{f"alone {v:g} m/s": (lambda v=v: swap(1, v), calm) for v in (1.0, 3.0, 5.0)},
-    **{f"swap {n} at {v:g} m/s": (lambda n=n, v=v: swap(n, v), calm) for n in (2, 4, 8) for v in (1.0, 3.0, 5.0)},
-    "swap 4 at 3 m/s, wind 10 m/s": (lambda: swap(4, 3.0), windy),
-    "swap 4 at 3 m/s, wind 10 m/s, one node dies": (lambda: dying(swap(4, 3.0), 4.0), windy),
-    **{f"swap {n} at 3 m/s, one node dies": (lambda n=n: dying(swap(n, 3.0), 4.0), calm) for n in (2, 4, 8)},
-    "swap 4 at 3 m/s, one lands": (lambda: swap(4, 3.0), landing),
-    "corridor 4 at 2 m/s": (corridor, calm),
-    "corridor 4 at 2 m/s, one node dies": (lambda: dying(corridor(), 12.0), calm),
-    "gathering 6 at 2 m/s, 20 % loss": (gathering, calm),
-    "gathering 6 at 2 m/s, 20 % loss, one node dies": (lambda: dying(gathering(), 5.0), calm),
+def misplaced(start: Start, metres: float = 1.0) -> Field:
+    """One drone stands off its place; `arm`, `land` and `disarm` follow."""
+    field = start(ArduCopter, site(SITE), misplaced=[(0, 0), (metres, 0)])
+    boot(field)
+    field.run(5)
+    refuses = [status is not None and status.reason is Reason.MISPLACED for status in field.status]
+    field.order("arm")
+    field.run(15)
+    for program, refused in zip(field.programs, refuses, strict=True):
+        field.judge.expect(not (refused and program.armed), "a drone that failed its check armed")
+    field.judge.note("flew", sum(program.position[2] > LOW for program in field.programs))
+    field.order("land")
+    field.run(5)
+    land(field, "disarm")
+    return field
+
+
+def site_plain(start: Start) -> Field:
+    """Plain GPS in a world that does not declare it; the only order is `disarm`."""
+    field = wandering_gnss(start, site(SITE))
+    boot(field)
+    field.run(8)
+    land(field, "disarm")
+    return field
+
+
+def site_disarm(start: Start) -> Field:
+    """Two drones gather and are disarmed."""
+    field = airborne(start(ArduCopter, site(SITE)))
+    field.run(15)
+    land(field, "disarm")
+    return field
+
+
+def heights_disarm(start: Start) -> Field:
+    """Three drones at different altitudes are disarmed."""
+    spots = [(-8, 0, 3), (0, 0, 3), (8, 0, 6)]
+    field = airborne(start(ArduCopter, site(spots, spots)))
+    land(field, "disarm")
+    return field
+
+
+def battery_above(start: Start, px4: bool = False, lower_moves: bool = False) -> Field:
+    """The battery failsafe lands drone_2, whose goal is above drone_1."""
+    top, vehicle = (12, {"like": "px4_quad"}) if px4 else (7, {})
+    starts = [(12, 0, 4), (0, 0, top)] if lower_moves else [(0, 0, 3), (6, 0, top)]
+    world = site([*starts, (-14, 0, 4)], [(0, 0, starts[0][2]), (0, 0, top), (-14, 0, 4)], **vehicle) | HIGH
+    field = airborne(start(Px4, world) if px4 else start(ArduCopter, world, [{"BATT_LOW_TIMER": 1}] * 3))
+    lower, upper, _ = field.programs
+    field.run(25, lambda: math.dist(lower.position[:2], upper.position[:2]) < 0.3)
+    field.run(0 if px4 else 2)
+    field.judge.note("beside_m", beside := math.dist(lower.position[:2], upper.position[:2]))
+    field.judge.note("above_m", upper.position[2] - lower.position[2])
+    field.judge.expect(beside < CONTACT or not lower_moves, "the lower drone was not beneath")
+    upper.set(**{"SIM_BAT_MIN_PCT": 0.0, "SIM_BAT_DRAIN": 1.0} if px4 else {"BATT_LOW_VOLT": 13})
+    field.judge.expect(field.run(60, lambda: not upper.armed), "the upper drone did not land")
+    land(field, "disarm")
+    return field
+
+
+def land_on_parked(start: Start) -> Field:
+    """drone_2 is sent above the parked drone_1 and disarmed there."""
+    spots = [(0, 0, 5), (6, 0, 5)]
+    field = start(ArduCopter, site(spots, spots) | {"altitude_m": [3, 12]})
+    boot(field)
+    field.order("arm", to=["drone_2"])
+    field.judge.expect(field.run(30, lambda: field.programs[1].position[2] > 4.5), "it did not take off")
+    field.order("goto", goal_m=[0, 0], to=["drone_2"])
+    field.run(9)
+    field.judge.note("beside_m", field.judge.farthest([(0, 0), (0, 0)]))
+    land(field, "disarm", to=["drone_2"])
+    return field
+
+
+def glitch(start: Start) -> Field:
+    """Two drones hover 4 m apart; the GNSS position of drone_2 jumps by 5 m, away from drone_1, for 25 s."""
+    spots = [(0, 0, 5), (4, 0, 5)]
+    field = airborne(start(ArduCopter, site(spots, spots)))
+    field.run(3)
+    field.programs[1].shift_gnss(5, 0)
+    field.run(25)
+    field.programs[1].shift_gnss(0, 0)
+    field.run(30)
+    land(field, "home")
+    return field
+
+
+def gnss_lost(start: Start, px4: bool = False) -> Field:
+    """drone_4 loses its fix during a crossing; ArduCopter has 5 m/s of wind."""
+    field = airborne(start(Px4, crossing(4, like="px4_quad")) if px4 else start(ArduCopter, crossing(4), wind(5)))
+    field.run(3)
+    lost = field.programs[3]
+    lost.set(**{"SIM_GPS_USED": 0} if px4 else {"SIM_GPS1_ENABLE": 0})
+    there, began = lost.position[:2], field.now
+    field.judge.expect(field.run(2, lambda: not field.all_in(LifeState.IN_SWARM)), "no warning within 2 s")
+    field.judge.note("warning_s", field.now - began)
+    field.judge.expect(field.run(60, lambda: lost.position[2] < LOW), "it did not land")
+    field.judge.note("drift_m", math.dist(there, lost.position[:2]))
+    land(field, "home")
+    return field
+
+
+def site_opposed(start: Start) -> Field:
+    """Two drones gather with GNSS errors of 1 m in opposite directions, which the world does not declare."""
+    parameters = [gnss_error(east, 0) | {"SIM_GPS1_ACC": 1.5} for east in (-1, 1)]
+    field = airborne(start(ArduCopter, site(SITE), parameters, [(1, 0), (-1, 0)]))
+    field.run(20)
+    land(field, "home")
+    return field
+
+
+def wind10(start: Start) -> Field:
+    """Four drones cross in 10 m/s of wind."""
+    field = airborne(start(ArduCopter, crossing(4), wind(10)))
+    field.judge.note("wind_m_s", field.programs[0].wind)
+    arrive(field)
+    land(field, "home")
+    return field
+
+
+def wrong_preset(start: Start) -> Field:
+    """The world file states ArduCopter's stopping distance, which PX4 cannot keep."""
+    field = start(Px4, crossing(2))
+    field.run(8)
+    field.order("arm")
+    field.judge.ordered = False
+    field.run(5)
+    field.judge.expect(all(status and "px4_quad" in status.mode for status in field.status), "no repair is named")
+    return field
+
+
+def restart(start: Start, part: str) -> Field:
+    """The node or the driver of drone_2 is down for 3 s while two PX4 drones approach each other."""
+    field = airborne(start(Px4, crossing(2, like="px4_quad")))
+    field.run(4)
+    getattr(field, f"stop_{part}")(1)
+    field.run(3)
+    getattr(field, f"start_{part}")(1)
+    arrive(field)
+    land(field, "home")
+    return field
+
+
+CASES: dict[str, Callable[[Start], Field]] = {
+    "power_on": power_on,
+    "misplaced": misplaced,
+    "misplaced_far": partial(misplaced, metres=6.0),
+    "site_plain": site_plain,
+    "site_disarm": site_disarm,
+    "heights_disarm": heights_disarm,
+    "battery_above": battery_above,
+    "battery_beneath": partial(battery_above, lower_moves=True),
+    "land_on_parked": land_on_parked,
+    "glitch": glitch,
+    "gnss_lost": gnss_lost,
+    "site_opposed": site_opposed,
+    "perfect": lambda start: sortie(start(ArduCopter, crossing(4) | HIGH)),
+    "plain_gps": lambda start: sortie(wandering_gnss(start, crossing(4, **PLAIN_GPS) | HIGH, placement=2.0)),
+    "wind10": wind10,
+    "px4_swap2": lambda start: sortie(start(Px4, crossing(2, like="px4_quad"))),
+    "px4_swap4": lambda start: sortie(start(Px4, crossing(4, like="px4_quad"))),
+    "px4_wrong_preset": wrong_preset,
+    "px4_node_restart": partial(restart, part="node"),
+    "px4_driver_restart": partial(restart, part="driver"),
+    "px4_gnss_lost": partial(gnss_lost, px4=True),
+    "px4_battery": partial(battery_above, px4=True, lower_moves=True),
 }
 
 
-class Watch:
-    """What became of a flight."""
-
-    def __init__(self, scenario: Scenario, robots: tuple[PlacedRobot, ...]) -> None:
-        self._scenario, self._robots = scenario, robots
-        self._first, self._second = np.triu_indices(len(robots), 1)
-        self._segments: list[tuple[Array, Array] | None] = [None] * len(robots)
-        self._true: Array | None = None
-        self.least = math.inf  # m, of two centres
-        self.longest = 0.0  # m, of a link that both ends hold
-        self.strayed = 0.0  # m, off the segment, of one that does what it is told
-        self.silent = 0.0  # m, by which one was beyond what it told
-        self.arrived = 0.0  # s
-        self.modes: dict[str, set[str]] = {}
-
-    def observe(self, path: Array) -> None:
-        """Take where all are by the programs' physics."""
-        self._true = path[-1]
-        apart = length(path[:, self._first] - path[:, self._second])
-        self.least = min(self.least, float(apart.min(initial=math.inf)))
-
-    def record(self, record: TickRecord) -> None:
-        """Take what the robots believe."""
-        if self._true is None:
-            return
-        for i, (robot, status) in enumerate(zip(self._robots, record.status, strict=True)):
-            if status is None:
-                continue
-            self.modes.setdefault(robot.name, set()).add(status.mode)
-            tail = status.reference if status.tail is None else status.tail
-            if record.alive[i] and status.mode in ("moving", "held"):
-                off = beside_segment(self._true[i], tail, status.reference)
-                self.strayed = max(self.strayed, off)
-                self.silent = max(self.silent, off - robot.model.reach - status.strays)
-        for i, j in zip(self._first.tolist(), self._second.tolist(), strict=True):
-            ends = record.held[i], record.held[j]
-            if ends[0] is not None and ends[1] is not None and j in ends[0] and i in ends[1]:
-                self.longest = max(self.longest, float(length(self._true[i] - self._true[j])))
-        goals = self._scenario.mission.goals_m
-        obeys = [status is not None and status.mode in ("moving", "held") for status in record.status]
-        living = [i for i, robot in enumerate(self._robots) if obeys[i] and robot.name in goals]
-        away = [math.dist(self._true[i, :2], goals[self._robots[i].name][:2]) for i in living]
-        if max(away, default=0.0) > ARRIVED:
-            self.arrived = record.time
-
-
-def fly(name: str, folder: Path, speed: float) -> dict[str, Any]:
-    """Fly one case, and return its row."""
-    build, prepare = CASES[name]
-    scenario = parse(write(build()), name)
-    rng, ours = np.random.default_rng(0).spawn(2)
-    robots = place(scenario, rng)
-    began = time.monotonic()
-    flown = Autopilots(scenario, robots, folder, speed)
-    try:
-        prepare(flown)
-        simulation, watch = Simulation(scenario, robots, flown, ours), Watch(scenario, robots)
-        simulation.observers.append(watch)
-        run_in_memory(simulation)
-    finally:
-        flown.close()
-    range_m = scenario.radio.range_m
-    row = {
-        "case": name,
-        "least_m": round(watch.least, 2),
-        "promised_m": round(2.0 * robots[0].model.radius, 2),
-        "longest_link_m": round(watch.longest, 1),
-        "range_m": range_m,
-        "strayed_m": round(watch.strayed, 2),
-        "silent_m": round(watch.silent, 2),
-        "arrived_s": round(watch.arrived, 1) if watch.arrived < scenario.duration_s - 0.2 else None,
-        "late": flown.late,
-        "modes": {robot: sorted(said)[:8] for robot, said in watch.modes.items()},
-        "took_s": round(time.monotonic() - began),
-    }
-    row["held"] = bool(watch.least >= row["promised_m"] and watch.longest <= range_m and watch.silent <= 0.0)
-    return row
-
-
-def table(rows: list[dict[str, Any]]) -> Table:
-    """Return one row a flight."""
-    shown = Table("flight", "centres, m", "body off, m", "all there, s", "held")
-    for row in rows:
-        there = "-" if row["arrived_s"] is None else f"{row['arrived_s']:g}"
-        least = "-" if row["least_m"] == math.inf else f"{row['least_m']:.2f}"
-        shown.add_row(row["case"], least, f"{row['strayed_m']:.2f}", there, "yes" if row["held"] else "NO")
-    return shown
-
-
 def main() -> None:
-    """Fly what is asked for."""
+    """Fly the chosen cases, and print one line of JSON for each."""
     parser = ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"of: {'; '.join(CASES)} (all)")
-    parser.add_argument("--speed", type=float, default=1.0, help="of the programs' time (1)")
-    parser.add_argument("--record", type=Path, help="file to which each flight is added")
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"of: {', '.join(CASES)} (all)")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="folder for the world and the logs of each flight")
     chosen = parser.parse_args()
-    unknown = [case for case in chosen.cases if case not in CASES]
-    if unknown:
-        parser.error(f"there is no case {unknown[0]!r}")
-    alone()
-    rows = []
-    for name in chosen.cases or CASES:
-        with tempfile.TemporaryDirectory() as folder:
-            rows.append(fly(name, Path(folder), chosen.speed))
-        print(json.dumps(rows[-1]), flush=True)
-        if chosen.record:
-            with chosen.record.open("a") as file:
-                file.write(json.dumps(rows[-1]) + "\n")
-    Console().print(table(rows))
-    sys.exit(not all(row["held"] for row in rows))
+    for case in set(chosen.cases) - set(CASES):
+        parser.error(f"there is no case {case!r}")
+    isolate()
+    rows: dict[str, dict[str, Any]] = {}
+    for case in chosen.cases or CASES:
+        with ExitStack() as stack:
+            folder = (chosen.keep or Path(stack.enter_context(tempfile.TemporaryDirectory()))).resolve() / case
+            folder.mkdir(parents=True)
+            judge = CASES[case](partial(Field, stack, folder)).judge
+        if case == "plain_gps" and "perfect" in rows:
+            judge.expect(judge.figures["crossing_s"][0] <= 2 * rows["perfect"]["crossing_s"][0], "over twice as slow")
+        rows[case] = judge.result()
+        print(json.dumps({"case": case} | rows[case]), flush=True)
+    sys.exit(any(row["misses"] for row in rows.values()))
 
 
 if __name__ == "__main__":

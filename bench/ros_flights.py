@@ -1,0 +1,172 @@
+"""The steps of docs/flying.md on real autopilot programs, through the ROS nodes and in real time: two sorties in a row.
+
+    python bench/ros_flights.py {arducopter,px4} DRONES [--keep DIR]
+
+``ros2`` and ``swarm`` of an installed package must be on the path. docs/flight-tests.md has the other requirements and
+the results. Exit status 1 if the flight misses an expectation.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from argparse import ArgumentParser
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import rclpy
+import yaml
+from diagnostic_msgs.msg import DiagnosticArray
+from rclpy.executors import SingleThreadedExecutor
+from sitl import FIRST, ArduCopter, Judge, Px4, Sitl, isolate
+
+from swarm_consensus.ros.qos import CLOCK
+
+GUIDE = Path(__file__).resolve().parents[1] / "docs" / "flying.md"
+MISSION_S = 20.0
+AWAY = 8.0  # m, from its pad, that each drone must reach in that time
+
+
+def guide_world(kind: type[Sitl], count: int) -> dict[str, Any]:
+    """Return the first world of the guide, with its row of drones continued westwards and the autopilot's preset."""
+    world: dict[str, Any] = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", GUIDE.read_text(), re.DOTALL)[0])
+    robots = world["robots"]
+    (x, y, z), spacing = robots[0]["position_m"], robots[1]["position_m"][0] - robots[0]["position_m"][0]
+    for i in range(2, count):
+        robots.append(robots[0] | {"name": f"drone_{i + 1}", "position_m": [x - (i - 1) * spacing, y, z]})
+    for robot in robots:
+        robot["vehicle"] = "px4_quad" if kind is Px4 else "copter_450"
+    return world
+
+
+class Site:
+    """The autopilots, one launch for each, and an operator who watches the robots' status."""
+
+    def __init__(self, stack: ExitStack, folder: Path, kind: type[Sitl], count: int) -> None:
+        world = guide_world(kind, count)
+        (folder / "site.yaml").write_text(yaml.safe_dump(world, sort_keys=False, default_flow_style=None))
+        os.environ |= {"SWARM_KEYS": str(folder / "keys"), "HOME": str(folder), "ROS_LOG_DIR": str(folder / "ros")}
+        self._stack, self._folder, self._began = stack, folder, time.monotonic()
+        self._log = stack.enter_context((folder / "flight.log").open("w", buffering=1))
+        self.pads = [robot["position_m"] for robot in world["robots"]]
+        self.states = {robot["name"]: ("", "") for robot in world["robots"]}
+        for name in (*self.states, "ada"):
+            subprocess.run(["swarm", "keys", "new", name], check=True, stdout=self._log)
+        rclpy.init()
+        stack.callback(rclpy.try_shutdown)
+        node, self._executor = rclpy.create_node("observer"), SingleThreadedExecutor()
+        self._executor.add_node(node)
+        programs = []
+        for i, name in enumerate(self.states):
+            programs.append(kind(FIRST + i, self.pads[i][:2], folder / name, {}, False))
+            stack.callback(programs[i].close)
+            node.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), CLOCK.report)
+            arguments = f"robot:={name} scenario:=site.yaml driver:=mavlink connection:={programs[i].connection}"
+            self._start(f"ros2 launch swarm_consensus robot.launch.py {arguments} configure:=true", f"{name}.log")
+        self.judge = Judge(programs)
+
+    def _start(self, command: str, log: str) -> subprocess.Popen[bytes]:
+        self._say(command)
+        with (self._folder / log).open("a") as file:
+            process = subprocess.Popen(
+                command.split(), cwd=self._folder, stdout=file, stderr=file, start_new_session=True
+            )
+        self._stack.callback(_end, process)
+        return process
+
+    def _on_status(self, name: str, message: DiagnosticArray) -> None:
+        status = message.status[0]
+        values = {each.key: each.value for each in status.values}
+        before, self.states[name] = self.states[name], (values.get("state", ""), values.get("reason", ""))
+        if before != self.states[name]:
+            true = self.judge.programs[list(self.states).index(name)].position
+            self._say(f"{name} {self.states[name]} '{status.message}'; true {true.round(2).tolist()}")
+
+    def _say(self, words: str) -> None:
+        print(f"{time.monotonic() - self._began:7.2f} {words}", file=self._log)
+
+    def all_in(self, *states: str) -> bool:
+        """Return whether each robot reports one of these states."""
+        return all(state in states for state, _ in self.states.values())
+
+    def wait(self, seconds: float, until: Callable[[], object], miss: str = "") -> float:
+        """Watch until a condition holds, and return the time taken, s; raise `TimeoutError` if `miss` is given."""
+        began = time.monotonic()
+        while not until():
+            if time.monotonic() - began > seconds:
+                if miss:
+                    raise TimeoutError(miss)
+                break
+            self._executor.spin_once(0.04)
+            self.judge.observe()
+        return time.monotonic() - began
+
+    def order(self, order: str) -> None:
+        """Give an order with ``swarm command``."""
+        self.judge.ordered = order == "arm"
+        process = self._start(f"swarm command {order} --operator ada --scenario site.yaml", "commands.log")
+        self.wait(60, lambda: process.poll() is not None, f"no answer to {order}")
+        self.judge.expect(process.returncode == 0, f"{order} was not allowed")
+
+    def sortie(self) -> None:
+        """Arm, follow the mission and return."""
+        judge = self.judge
+        self.wait(120, lambda: self.all_in("ready", "landed"), "not all are ready")
+        self.wait(3, lambda: False)
+        self.order("arm")
+        judge.note("take_off_s", self.wait(60, lambda: self.all_in("in_swarm"), "not all took off"))
+        self.wait(MISSION_S, lambda: False)
+        away = min(math.dist(each.position[:2], pad[:2]) for each, pad in zip(judge.programs, self.pads, strict=True))
+        judge.expect(away > AWAY, "a drone did not follow the mission")
+        self.order("home")
+        judge.note("home_s", self.wait(120, judge.landed, "not all landed"))
+        judge.note("from_pad_m", judge.farthest(self.pads))
+
+
+def _end(process: subprocess.Popen[bytes]) -> None:
+    """Interrupt a command, then end what is left of its process group."""
+    with suppress(subprocess.TimeoutExpired):
+        process.send_signal(signal.SIGINT)
+        process.wait(3)
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
+
+
+def main() -> None:
+    """Fly, and print one line of JSON."""
+    kinds = {kind.name: kind for kind in (ArduCopter, Px4)}
+    parser = ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("autopilot", choices=kinds)
+    parser.add_argument("drones", type=int, choices=(2, 3, 4))
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="new folder for the world and the logs")
+    chosen = parser.parse_args()
+    isolate()
+    with ExitStack() as stack:
+        folder = (chosen.keep or Path(stack.enter_context(tempfile.TemporaryDirectory()))).resolve()
+        folder.mkdir(parents=True, exist_ok=True)
+        site = Site(stack, folder, kinds[chosen.autopilot], chosen.drones)
+        try:
+            site.sortie()
+            clocks, began = [program.clock for program in site.judge.programs], time.monotonic()
+            site.sortie()
+            slowest = min(program.clock - clock for program, clock in zip(site.judge.programs, clocks, strict=True))
+            site.judge.note("real_time_factor", slowest / (time.monotonic() - began))
+        except TimeoutError as error:
+            site.judge.expect(False, str(error))
+    print(json.dumps({"case": f"{chosen.autopilot} {chosen.drones}"} | site.judge.result()))
+    sys.exit(bool(site.judge.misses))
+
+
+if __name__ == "__main__":
+    main()

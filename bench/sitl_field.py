@@ -1,0 +1,242 @@
+"""Robots, their MAVLink drivers and real autopilot programs in lockstep of simulated time, from power-on."""
+
+from __future__ import annotations
+
+import math
+import re
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from sitl import FIRST, Judge, Sitl
+
+from swarm_consensus.agreement.roles import sign
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.state import Odometry, Status, TickInput, TickOutput
+from swarm_consensus.robot.states import LifeState, VehicleState
+from swarm_consensus.ros.mavlink_node import load_task
+from swarm_consensus.run.disks import Disks
+from swarm_consensus.scenario import CommandSpec
+from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.identities import simulated_key, swarm_of
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.text import write
+from swarm_consensus.scenario.worlds import load
+from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.physics.world import Contact, Truth
+from swarm_consensus.systems.operators.orders import packet_of
+from swarm_consensus.systems.operators.scripted import body_of
+from swarm_consensus.vehicles.mavlink.link import Link
+from swarm_consensus.vehicles.mavlink.pilot import Pilot
+from swarm_consensus.vehicles.mavlink.place import Seen
+from swarm_consensus.vehicles.mavlink.transport import connect
+
+REPORT_TICKS = 10  # between two status messages of a node, and between two repetitions of an order
+REPEATS = 6  # of an order
+
+
+class Driver:
+    """What the driver's ROS node does, without ROS."""
+
+    def __init__(self, world: Path, robot: str, connection: str) -> None:
+        _, task = load_task({"scenario": str(world), "connection": connection, "configure": True}, robot)
+        self.pilot, self.link = Pilot(task), Link(connect(connection))
+        self._moved = False
+
+    def listen(self, now: float) -> None:
+        """Pass the autopilot's messages to the pilot."""
+        for message in self.link.poll(now):
+            self.pilot.take_message(message, now)
+            self._moved = self._moved or message.get_type() == "LOCAL_POSITION_NED"
+
+    def odometry(self) -> Seen | None:
+        """Return the odometry if it is new."""
+        moved, self._moved = self._moved, False
+        return self.pilot.see() if moved else None
+
+    def steer(self, now: float, output: TickOutput | None, reports: bool) -> None:
+        """Pass a robot's output to the autopilot."""
+        if output is not None and output.status is not None and reports:
+            self.pilot.told(output.status.armed, now)
+        for request in [*(self.pilot.steer(output.command, now) if output else ()), *self.pilot.tick(now)]:
+            self.link.send(request)
+
+
+class Field:
+    """One flight. It is also the `World` of the simulation, which supplies the radio.
+
+    Parameters
+    ----------
+    stack
+        Ends the programs.
+    folder
+        For the world file, the log and the programs' files.
+    kind
+        The autopilot.
+    world
+        The content of the world file.
+    parameters
+        For each autopilot.
+    misplaced
+        How far each drone stands east and north of its place in the file, m.
+    """
+
+    substeps = 1
+
+    def __init__(
+        self,
+        stack: ExitStack,
+        folder: Path,
+        kind: type[Sitl],
+        world: Mapping[str, Any],
+        parameters: Sequence[Mapping[str, float]] = (),
+        misplaced: Sequence[Sequence[float]] = (),
+    ) -> None:
+        self._file = folder / "world.yaml"
+        self._file.write_text(write(dict(world)))
+        self._log = stack.enter_context((folder / "flight.log").open("w", buffering=1))
+        self.scenario = load(self._file)
+        self._robots = place(self.scenario, np.random.default_rng(0))
+        self.names = [robot.name for robot in self._robots]
+        self.pads = [each.position[:2] + (misplaced[i] if misplaced else 0) for i, each in enumerate(self._robots)]
+        self.programs: list[Any] = []
+        for i, name in enumerate(self.names):
+            self.programs.append(
+                kind(FIRST + i, self.pads[i], folder / name, parameters[i] if parameters else {}, True)
+            )
+            stack.callback(self.programs[i].close)
+        self.judge = Judge(self.programs)
+        self.judge.ordered = self.scenario.armed
+        self.contacts: list[Contact] = []
+        self.each_second: Callable[[float], None] = lambda _: None
+        self.drivers: list[Driver | None] = [None] * len(self.names)
+        self.status: list[Status | None] = [None] * len(self.names)
+        self.seen: list[Seen | None] = [None] * len(self.names)
+        self.now = 0.0  # s since power-on
+        self._zero = [program.reached() for program in self.programs]
+        self._simulation = Simulation(self.scenario, self._robots, self, np.random.default_rng(0))
+        self._make = Disks().making(Agent)
+        self._agents = [self._make(config) for config in agent_configs(self.scenario, self._robots)]
+        self._reports = [("waiting for the driver", VehicleState(LifeState.BOOTING), None)] * len(self.names)
+        self._orders: list[tuple[int, bytes]] = []  # first tick, and packet
+        self._said = [""] * len(self.names)
+        for i in range(len(self.names)):
+            self.start_driver(i)
+            stack.callback(self.stop_driver, i)
+
+    def start_driver(self, drone: int) -> None:
+        """Start a driver that knows nothing of an earlier one."""
+        self.drivers[drone] = Driver(self._file, self.names[drone], self.programs[drone].connection)
+
+    def stop_driver(self, drone: int) -> None:
+        """End a driver without notice."""
+        if driver := self.drivers[drone]:
+            driver.link.close()
+        self.drivers[drone] = None
+
+    def stop_node(self, drone: int) -> None:
+        """End a robot's node without notice."""
+        self._simulation.set_power(drone, False)
+
+    def start_node(self, drone: int) -> None:
+        """Start a robot's node again, with its disk."""
+        self._agents[drone] = self._make(agent_configs(self.scenario, self._robots, rejoin=True)[drone])
+        self._simulation.set_power(drone, True)
+
+    def order(self, order: Any, **details: Any) -> None:
+        """Send an operator's signed order to all robots."""
+        self.say(f"order {order} {details or ''}")
+        swarm, command = swarm_of(self.scenario), CommandSpec(self.now, "ada", order, self.names, **details)
+        key, body = simulated_key(swarm, "operator", "ada"), body_of(command, self.names, swarm)
+        self._orders.append((self._simulation.tick, packet_of(sign(key, len(self._orders) + 1, body, swarm))))
+        if order in ("arm", "disarm", "land", "home"):
+            self.judge.ordered = order == "arm"
+
+    def run(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
+        """Fly until a condition holds, and return whether it did within the time."""
+        end = self.now + seconds
+        while not until():
+            if self.now >= end:
+                return False
+            self._tick()
+        return True
+
+    def all_in(self, *states: LifeState) -> bool:
+        """Return whether each robot reports one of these states."""
+        return all(status is not None and status.state in states for status in self.status)
+
+    def say(self, words: str) -> None:
+        """Write a line to the log."""
+        print(f"{self.now:7.2f} {words}", file=self._log)
+
+    def _tick(self) -> None:
+        tick, inputs = self._simulation.tick, self._simulation.begin()
+        if tick % self.scenario.control.rate_hz == 0:
+            self.each_second(self.now)
+        due = range(0, REPEATS * REPORT_TICKS, REPORT_TICKS)
+        packets = tuple(packet for first, packet in self._orders if tick - first in due)
+        outputs = []
+        for i, (told, driver) in enumerate(zip(inputs, self.drivers, strict=True)):
+            outputs.append(None if told is None else self._agents[i].tick(self._sense(i, told, packets)))
+            self.status[i] = outputs[i] and outputs[i].status
+            if driver is not None:
+                driver.steer(self.now, outputs[i], tick % REPORT_TICKS == 0)
+            self._narrate(i, always=tick % 40 == 0)
+        self._simulation.finish(outputs)
+
+    def _sense(self, drone: int, told: TickInput, packets: tuple[bytes, ...]) -> TickInput:
+        told.odometry, told.frames = None, told.frames + packets
+        if driver := self.drivers[drone]:
+            report, charge = driver.pilot.report(self.now), driver.pilot.heard.charge
+            self._reports[drone] = report.why, report.vehicle, None if math.isnan(charge) else charge
+            if seen := driver.odometry():
+                parts = seen.position, seen.orientation, seen.velocity, seen.rates
+                told.odometry, self.seen[drone] = Odometry(told.tick, *map(np.array, parts)), seen
+        told.away, told.vehicle, told.charge = self._reports[drone]
+        return told
+
+    def _narrate(self, drone: int, always: bool) -> None:
+        program, status, seen, name = self.programs[drone], self.status[drone], self.seen[drone], self.names[drone]
+        while program.texts:
+            self.say(f"{name} autopilot: {program.texts.pop(0)}")
+        vehicle = self._reports[drone][1]
+        words = f"{status.state.value} '{status.mode}' {status.armed}" if status else "no node"
+        words += f", driver {vehicle.state.value}, motors {'on' if program.armed else 'off'}"
+        before, self._said[drone] = self._said[drone], re.sub(r"[\d.]+", "", words)
+        if before != self._said[drone] or (always and program.armed):
+            estimate = seen and np.round(seen.position, 2).tolist()
+            limits = status and (status.reference.round(2).tolist(), status.active, round(status.strays, 2))
+            true, bounds = program.position.round(2).tolist(), (vehicle.horizontal, vehicle.vertical)
+            self.say(f"{name} {words}; true {true} estimate {estimate} {bounds} {limits}")
+
+    def truth(self) -> Truth:
+        """See `World`."""
+        states = np.zeros((len(self.programs), 13))
+        states[:, :3], states[:, 6] = [program.position for program in self.programs], 1.0
+        return Truth.of(states)
+
+    def step(self, _: Array) -> Array:
+        """See `World`; the drivers have sent the commands already."""
+        step = self.programs[0].step
+        for _ in range(round(1.0 / self.scenario.control.rate_hz / step)):
+            self.now = round(self.now + step, 6)
+            for program, zero in zip(self.programs, self._zero, strict=True):
+                program.allow(zero + self.now)
+            for program in self.programs:
+                program.reached()
+            self.judge.observe()
+            for driver in filter(None, self.drivers):
+                driver.listen(self.now)
+        if self.programs[0].name == "px4" and not all(program.alive for program in self.programs):
+            time.sleep(0.1)  # its start script runs in real time
+        return self.truth().position[None]
+
+    def set_power(self, robot: int, on: bool) -> None:
+        """See `World`; an autopilot outlives the robot's node."""
+
+    def close(self) -> None:
+        """See `World`."""
