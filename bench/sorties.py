@@ -145,6 +145,12 @@ class Referee:
         self._quiet = 0  # ticks for which all have been down after the last order
         self.failures: set[str] = set()
         self.starts = 0
+        self._path: list[np.ndarray] = []
+
+    @property
+    def positions(self) -> np.ndarray:
+        """The true positions at each tick, (ticks, drones, 3) m."""
+        return np.array(self._path)
 
     def observe(self, path: np.ndarray) -> None:
         """Judge new contacts."""
@@ -162,6 +168,7 @@ class Referee:
 
     def record(self, record: TickRecord) -> None:
         """Take one tick."""
+        self._path.append(record.truth.position)
         for row, name in enumerate(self._names):
             autopilot, status = record.autopilots[row], record.status[row]
             if autopilot.armed and not self._running[name]:

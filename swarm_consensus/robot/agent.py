@@ -106,6 +106,9 @@ class TickDecision:
 
 _SOLID: frozenset[Kind] = frozenset({"obstacle", "fence", "floor", "ceiling"})  # limits that don't move
 _STRAYED: Final = Limit("strayed")
+# Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that
+# a robot which only slid along it would never get up to speed.
+_DEFLECTED: Final = 0.95
 _BLOCKED: Final = Hold(Reason.BLOCKED, "held")
 _Kind = TypeVar("_Kind", bound=Part)
 
@@ -513,7 +516,7 @@ class Agent:
         if self._body.strayed:
             active = (*active, _STRAYED)
         # who only speeds up gradually, as its body can, is not blocked
-        slowed = dot(asked, let) < BLOCKED * dot(asked, asked)
+        slowed = dot(asked, let) < (_DEFLECTED if neighbours.uncertain else BLOCKED) * dot(asked, asked)
         aside = slowed and _can_step_aside(active, wish.guided) and not (wish.arrived or wish.keeps_course)
         blocked = self._right_hand.learn(wished, let, aside)
         self._time_slicing.learn(tick, asked, let, active)

@@ -34,7 +34,7 @@ class Disks:
         def make(config: AgentConfig) -> Agent:
             robot = config.index
             parts: dict[str, Any] = {}
-            if any(system.keeps_files for system in config.systems):
+            if make_agent is Agent or any(system.keeps_files for system in config.systems):
                 parts["disk"] = self.files.setdefault(robot, MemoryDisk())
             if config.founders is not None:
                 if robot not in self._disks:
