@@ -194,6 +194,12 @@ def goal_distance(series: Series) -> Diagram:
     return Diagram("time, s", "distance to goal, m", of_each_robot(series, series["goal"]), limits=(0.0, None))
 
 
+def altitudes(series: Series, floor: float) -> Diagram:
+    """True altitude, a line for each robot, with the lower end of the altitude band, m."""
+    band = Threshold(floor, RED, "dashed", f"lowest flight altitude, {floor:g} m")
+    return Diagram("time, s", "altitude, m", [*of_each_robot(series, series["path"][..., 2]), band], limits=(0.0, None))
+
+
 def frames(counts: Mapping[str, int]) -> Bars:
     """Frames by what became of them."""
     shown = {cause: number for cause, number in counts.items() if cause != "sent" and number}

@@ -167,6 +167,8 @@ def _pictures(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.
         ("Cohesion radius", plots.over_time(series, "cohesion", "m")),
         ("Velocity mismatch", plots.over_time(series, "mismatch", "m²/s²")),
     ]
+    if "drones" in verdict.metrics:
+        motion.insert(0, ("Altitude", plots.altitudes(series, scenario.altitude_m[0])))
     if len(series["energy"]):
         motion.append(("Deviation energy from the lattice", plots.over_time(series, "energy", "energy / d²")))
     paths = _figure("Paths", plots.svg(plots.ground_plan(scenario, series), 8.0, 5.2), wide=True)

@@ -47,6 +47,7 @@ def flown(folder: Path, *options: str) -> dict[str, Any]:
 
 def test_a_sortie_in_lockstep_is_the_one_in_memory(tmp_path: Path) -> None:
     in_memory = flown(tmp_path / "memory", "--transport", "memory")
+    assert "lowest flight altitude, 0.5 m" in (tmp_path / "memory" / "run" / "report.html").read_text()
     assert flown(tmp_path / "dds", "--transport", "dds")["trajectory_sha256"] == in_memory["trajectory_sha256"]
 
 
