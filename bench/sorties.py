@@ -100,7 +100,11 @@ def draw(seed: int) -> tuple[dict[str, Any], Orders]:
     for name in rng.choice(names, rng.choice([1, 1, 2]), replace=False).tolist():
         _add_fault(world, name, rng.uniform(0.5, end + 12.0), rng)
     if rng.random() < SIGNED:
-        world |= {"operators": [{"name": "ada", "role": "administrator"}], "security": {"seal": "none"}, "agreement": {}}
+        world |= {
+            "operators": [{"name": "ada", "role": "administrator"}],
+            "security": {"seal": "none"},
+            "agreement": {},
+        }
         world["commands"] = [
             {"at_s": time, "operator": "ada", "order": order, "heard_by": names, "to": robots}
             for time, order, robots in orders
@@ -178,13 +182,19 @@ class Referee:
             ordered = state is LifeState.LANDING and not autopilot.failsafe
             ours = autopilot.mode in ("GUIDED", "OFFBOARD") and not autopilot.failsafe
             self._free[name] = autopilot.armed and not ours and not ordered
-            if not ours or not autopilot.airborne or state in (None, LifeState.FAILSAFE) or status.reason in _CANNOT_MOVE:
+            if (
+                not ours
+                or not autopilot.airborne
+                or state in (None, LifeState.FAILSAFE)
+                or status.reason in _CANNOT_MOVE
+            ):
                 self._immobile[name] = record.time
             if status is not None and not self._simulation.scenario.operators:
                 self._give(name, record.time)
             if self._log and status is not None:
                 self._print(name, record, row)
-        is_over = record.time > self._orders[-1][0] and not any(self._running.values())
+        at, last, _ = self._orders[-1]
+        is_over = record.time > at and last != "arm" and not any(self._running.values())
         self._quiet = self._quiet + 1 if is_over else 0
         if self._quiet > 4 * self._simulation.scenario.control.rate_hz:
             self._simulation.last_tick = record.tick
@@ -241,7 +251,11 @@ class StaysAlone(Agent):
     def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
         """Keep the driver from landing."""
         output = super().tick(stimulus, report=report)
-        if output.status.state is LifeState.LANDING and self._is_alone() and stimulus.vehicle.state is LifeState.IN_SWARM:
+        if (
+            output.status.state is LifeState.LANDING
+            and self._is_alone()
+            and stimulus.vehicle.state is LifeState.IN_SWARM
+        ):
             output.status.armed = "disarming"
         return output
 

@@ -44,7 +44,7 @@ from swarm_consensus.robot.path_planner import PathPlanner
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
-from swarm_consensus.robot.sortie import Sortie
+from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone
@@ -161,7 +161,7 @@ class Agent:
         planner = PathPlanner(config, self._safety.clearance)
         self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts)
         disk = disk or MemoryDisk()
-        self._sortie = Sortie(config, self._mandate, self._geofence, planner, disk)
+        self._sortie = SortieControl(config, self._mandate, self._geofence, planner, disk)
         self._airspace = Airspace(config)
         robot = Onboard(
             config=config,
@@ -214,10 +214,9 @@ class Agent:
         self._sortie.orders.give(order, self._now)
 
     @property
-    def motors(self) -> Motors:
-        """The order to the vehicle's driver."""
-        motors: Motors = self._sortie.life.motors
-        return motors
+    def stage(self) -> tuple[LifeState, Motors]:
+        """The state of the life cycle, and the order to the vehicle's driver."""
+        return self._sortie.life.state, self._sortie.life.motors
 
     def share_reading(self) -> None:
         """Read each frame once together with the other robots of this process; it does not pay for a robot alone."""

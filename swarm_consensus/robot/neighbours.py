@@ -450,7 +450,7 @@ class Neighbours:
             return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
         places = self.places
         if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
-            return 0  # on the ground, or landing: it leaves its column only after it has heard a majority (`Sortie`)
+            return 0  # on the ground, or landing: it leaves its column only after it has heard a majority
         soon, last = 2 * self._max_age + 2, self._since[robot]  # it lived until then, wherever it was
         # by what it held when it was last heard of: a link that it had let go before that does not stop it
         held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._said)]

@@ -41,7 +41,7 @@ _RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
 _UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it hears a majority")
 
 
-class Sortie:
+class SortieControl:
     """One robot's sorties.
 
     Parameters

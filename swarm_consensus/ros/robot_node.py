@@ -59,12 +59,21 @@ from swarm_consensus.ros.markers import body_markers, link_markers, motion_marke
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.preflight_probe import PreflightProbe
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUESTIONS, Qualities
-from swarm_consensus.ros.robot_parameters import TYPES, Pace, RobotParameters, check_orders, load_agent, warning
+from swarm_consensus.ros.robot_parameters import (
+    TYPES,
+    Pace,
+    RobotParameters,
+    check_orders,
+    load_agent,
+    read_scenario,
+    warning,
+)
 from swarm_consensus.ros.stimuli import USUAL, DriverFacts, FromClock, FromWorld, Source, without_numbers
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.run.environment import on_air
 from swarm_consensus.run.processes import die_with_parent, only_one
+from swarm_consensus.scenario.checks.sortie import has_autopilot
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # of all robots
 REPORTS_S = 2  # status and markers a second
@@ -146,7 +155,7 @@ class RobotNode(Node):
         config = self._agent.config
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
         if not self._real:
-            return FromWorld(self, self._rate, qualities, self._tick, **needs)
+            return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns before it is empty
         return FromClock(self, self._rate, qualities, self._tick, drivers=self._drivers, **needs)
 
@@ -176,7 +185,7 @@ class RobotNode(Node):
         began = time.monotonic()
         if stimulus.odometry is not None:
             self._heading = heading_of(stimulus.odometry.orientation)
-        motors = self._agent.motors
+        stage = self._agent.stage
         response = self._agent.tick(stimulus, report=stimulus.tick >= self._due)
         took = time.monotonic() - began
         if self._real and took * self._rate > SLOW:  # the vehicle goes on as it was told last meanwhile
@@ -184,7 +193,7 @@ class RobotNode(Node):
             self.get_logger().warning(words, throttle_duration_sec=5.0)
         if response.status is not None:
             self._report(response.status, stimulus.tick)
-        elif self._real and self._agent.motors != motors:  # the driver waits for that
+        elif self._agent.stage != stage:  # the driver waits for that: the next tick reports
             self._due = stimulus.tick
         self._send(response, stimulus.tick)
 
@@ -300,7 +309,9 @@ def run(arguments: list[str]) -> None:
 
 def _serve(orders: RobotParameters) -> None:
     agent = load_agent(orders)
-    drivers = DriverFacts(orders.world_frame, orders.battery_full, agent.config.vehicle.tracking)
+    model = agent.config.vehicle
+    simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
+    drivers = DriverFacts(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
     node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
     if orders.pace == "clock" and orders.seal != "simulated":
         PreflightProbe(node, agent, orders)

@@ -48,6 +48,7 @@ class DriverFacts:
     world_frame: str = ""  # a further name of the world's frame, in which odometry is told
     battery_full: float = 0.0  # the percentage of a full battery, 1 or 100; 0: that is found out
     bound: float = math.inf  # m, how far a body is counted on to be from where its odometry has it
+    simulated: bool = False  # a world in lockstep flies it through a simulated driver
 
 
 USUAL = DriverFacts()
@@ -78,6 +79,8 @@ class FromWorld:
         How many the robot is to be told.
     battery
         Whether it is told its charge.
+    driver
+        Whether a simulated driver reports on ``vehicle``, and with it on ``battery``.
     """
 
     def __init__(
@@ -88,6 +91,7 @@ class FromWorld:
         tick: Callable[[TickInput], None],
         readings: int = 0,
         battery: bool = False,
+        driver: bool = False,
     ) -> None:
         self.tick = -1  # of the last stimulus
         self._rate = rate
@@ -99,7 +103,11 @@ class FromWorld:
             self._read = (-1, ())
             node.create_subscription(Float64MultiArray, "readings", self._on_readings, qualities.control)
         self._charged: tuple[int, float | None] | None = None  # likewise
-        if battery:
+        self._driven: tuple[int, str, VehicleState | None] | None = None  # likewise
+        if driver:
+            self._driven = (-1, "", None)
+            node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, qualities.control)
+        if battery or driver:
             self._charged = (-1, None)
             node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
         node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
@@ -132,14 +140,21 @@ class FromWorld:
             self._charged = (tick, charge_from_ros(message))
             self._complete()
 
+    def _on_vehicle(self, message: DiagnosticStatus) -> None:
+        tick = next((int(pair.value) for pair in message.values if pair.key == "tick" and pair.value.isdecimal()), -1)
+        if self._driven is not None and tick > self._driven[0]:
+            self._driven = (tick, message.message, vehicle_state_from_ros(message))
+            self._complete()
+
     def _complete(self) -> None:
         tick, odometry = self._sensed
         heard_at, frames = self._heard
         read_at, readings = (tick, ()) if self._read is None else self._read
         charged_at, charge = (tick, None) if self._charged is None else self._charged
-        if tick == heard_at == read_at == charged_at and tick > self.tick:
+        driven_at, away, vehicle = self._driven or (tick, "", None)
+        if tick == heard_at == read_at == charged_at == driven_at and tick > self.tick:
             self.tick = tick
-            self._give(TickInput(tick=tick, odometry=odometry, frames=frames, readings=readings, charge=charge))
+            self._give(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle))
 
 
 class FromClock:

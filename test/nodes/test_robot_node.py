@@ -33,6 +33,7 @@ from swarm_consensus.network.frame import Frame, decode, encode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.state import Odometry, Status, TickInput
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.ros import robot_node
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.executor import session
@@ -40,8 +41,10 @@ from swarm_consensus.ros.hosting import host
 from swarm_consensus.ros.process_manager import ForeignProcesses
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, Qualities
 from swarm_consensus.ros.robot_node import RobotNode
+from swarm_consensus.ros.robot_parameters import RobotParameters, load_agent
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import frame_to_ros, pack_texts
+from swarm_consensus.scenario.worlds import load
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.shared_log.part import LogPart
 
@@ -166,6 +169,37 @@ def test_halt_stops_it_from_the_next_tick_on_for_good(pair: tuple[OtherEnd, Robo
     status = status_from_ros(tester.heard["status"][-1])
     assert status is not None
     assert status.mode == "halted"
+
+
+def test_without_operators_orders_are_services_and_the_driver_is_told_at_once(pair) -> None:
+    tester, _ = pair
+    tester.stimulate(0)
+    assert tester.call("disarm").success
+    for tick in (1, 2):
+        tester.stimulate(tick)
+    tester.until(lambda: len(tester.heard["status"]) == 2)  # the next regular one is that of tick 10
+    status = status_from_ros(tester.heard["status"][-1])
+    assert status.armed != "armed"
+    assert status.state is not LifeState.IN_SWARM
+
+
+def test_a_node_that_has_not_passed_its_start_check_does_not_rejoin(tmp_path: Path) -> None:
+    def start(rejoin: bool) -> Agent:
+        name = load(ALONE).robots[0].name
+        return load_agent(RobotParameters(ALONE, name, rejoin=rejoin, storage=tmp_path, seal="none"))
+
+    assert start(True).config.start is None  # as after an upgrade: nothing is stored
+    start(False)
+    agent = start(True)
+    assert agent.config.start is not None
+    level = np.array([0.0, 0.0, 0.0, 1.0])
+    agent.tick(TickInput(0, Odometry(0, agent.config.start, level, np.zeros(3), np.zeros(3)), ()))
+    agent.halt()
+    agent = start(True)
+    assert agent.config.start is None
+    assert (
+        agent.tick(TickInput(1, Odometry(1, np.ones(3), level, np.zeros(3), np.zeros(3)), ())).status.mode == "halted"
+    )
 
 
 def test_locks_of_the_swarms_log_are_services(ros: int) -> None:

@@ -14,7 +14,9 @@ from swarm_consensus.network.bundle import bundle, unbundle
 from swarm_consensus.network.frame import FrameError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry, TickInput
-from swarm_consensus.ros.conversions import charge_to_ros, odometry_to_ros, readings_to_ros
+from swarm_consensus.robot.states import Fix, LifeState, VehicleState
+from swarm_consensus.ros.conversions import charge_to_ros, odometry_to_ros, readings_to_ros, vehicle_state_to_ros
+from swarm_consensus.ros.driver_node import vehicle_to_ros
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP
 from swarm_consensus.ros.stimuli import DEADMAN_S, OLD_CHARGE_S, FromClock, FromWorld
 from swarm_consensus.ros.ticks import tick_nanoseconds
@@ -43,6 +45,18 @@ def readings(tick: int, *numbers: float) -> Float64MultiArray:
     message = Float64MultiArray()
     readings_to_ros(numbers, tick, message)
     return message
+
+
+def test_a_simulated_drone_waits_for_its_drivers_report_of_the_same_tick() -> None:
+    node, stimuli, battery = FakeNode(), list[TickInput](), BatteryState()
+    FromWorld(node, RATE, LOCKSTEP, stimuli.append, driver=True)
+    charge_to_ros(float("nan"), 1, RATE, battery)
+    for topic, message in (("odom", odometry(1)), ("rx", heard(1)), ("battery", battery)):
+        node.hear(topic, message)
+    assert stimuli == []
+    vehicle = VehicleState(LifeState.FAILSAFE, Fix.GLITCH, 5.0, 1.0)
+    node.hear("vehicle", vehicle_to_ros("r0", "stopped", "", {**vehicle_state_to_ros(vehicle), "tick": "1"}))
+    assert [(each.away, each.vehicle, each.charge) for each in stimuli] == [("stopped", vehicle, None)]
 
 
 def test_a_robot_with_sensors_waits_for_its_readings_of_the_same_tick() -> None:

@@ -36,7 +36,7 @@ class Chain:
         for _ in range(ticks):
             frames = []
             for index, agent in enumerate(self.agents):
-                position = agent.config.start + (0.0 if index else off, 0.0, 0.0)
+                position = agent.config.start + np.array([0.0 if index else off, 0.0, 0.0])
                 seen = Odometry(self.tick, position, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3))
                 heard = tuple(frame for other, frame in enumerate(self.frames) if frame and abs(other - index) == 1)
                 vehicle = VehicleState(LifeState.IN_SWARM) if index else first

@@ -159,7 +159,9 @@ def test_the_logic_of_version_0_2_starts_motors_without_an_order():
         kind = sorties.ArmsAtBoot
 
     with pytest.raises(AssertionError, match="without an order"):
-        run_state_machine_as_test(Mutant, settings=settings(SEARCH, phases=[Phase.generate], report_multiple_bugs=False))
+        run_state_machine_as_test(
+            Mutant, settings=settings(SEARCH, phases=[Phase.generate], report_multiple_bugs=False)
+        )
 
 
 def flying(**more):

@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Sheet, Tell
 from swarm_consensus.robot.state import OrdersStatus
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
@@ -77,12 +78,16 @@ class OrdersJudge(Judge):
             for order in status.orders.obeyed:
                 self._note(robot, order.index, (order.tick, order.author, order.action))
             self._newest[robot] = tuple(order.index for order in status.orders.obeyed)
-            self._note_goal(record, robot, status.orders)
+            self._note_goal(record, robot, status.orders, status.state)
 
-    def _note_goal(self, record: TickRecord, robot: int, orders: OrdersStatus) -> None:
+    def _note_goal(self, record: TickRecord, robot: int, orders: OrdersStatus, state: LifeState) -> None:
         """Note where a robot is to be by order, and tell of an order that nobody obeyed before."""
         before, goal = self._goals.pop(robot, None), orders.goal
-        if any(order.action in _STOPS for order in orders.obeyed):
+        armed = max((order.index for order in orders.obeyed if order.action == "arm"), default=0)
+        stops = [each for each in orders.obeyed if each.action in _STOPS]
+        if any(
+            each.action == "halt" or each.index > armed or state is not LifeState.IN_SWARM for each in stops
+        ):  # `arm` starts a new sortie
             self._goals[robot] = None
         elif goal is not None:
             self._goals[robot] = goal
