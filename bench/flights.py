@@ -26,7 +26,7 @@ from swarm_consensus.robot.states import LifeState, Reason
 
 Start = Callable[..., Field]  # takes the arguments of `Field` from `kind` on
 ARRIVED = 1.0  # m, between the estimate and the goal
-SITE = [(0, 0, 3), (8, 0, 3)]  # of docs/flying.md
+SITE = [(0, 0, 3), (8, 0, 3)]
 PLAIN_GPS = {"localisation_m": [2.5, 0.7]}
 HIGH = {"altitude_m": [1.5, 15]}
 
@@ -168,7 +168,7 @@ def battery_above(start: Start, px4: bool = False, lower_moves: bool = False) ->
     """The battery failsafe lands drone_2, whose goal is above drone_1."""
     top, vehicle = (12, {"like": "px4_quad"}) if px4 else (7, {})
     starts = [(12, 0, 4), (0, 0, top)] if lower_moves else [(0, 0, 3), (6, 0, top)]
-    world = site([*starts, (-14, 0, 4)], [(0, 0, starts[0][2]), (0, 0, top), (-14, 0, 4)], **vehicle) | HIGH
+    world = site([*starts, (0, -14, 4)], [(0, 0, starts[0][2]), (0, 0, top), (0, -14, 4)], **vehicle) | HIGH
     field = airborne(start(Px4, world) if px4 else start(ArduCopter, world, [{"BATT_LOW_TIMER": 1}] * 3))
     lower, upper, _ = field.programs
     field.run(25, lambda: math.dist(lower.position[:2], upper.position[:2]) < 0.3)
@@ -233,11 +233,12 @@ def site_opposed(start: Start) -> Field:
     return field
 
 
-def wind10(start: Start) -> Field:
-    """Four drones cross in 10 m/s of wind."""
-    field = airborne(start(ArduCopter, crossing(4), wind(10)))
-    field.judge.note("wind_m_s", field.programs[0].wind)
+def windy(start: Start, speed: float) -> Field:
+    """Four drones cross in wind."""
+    field, measured = airborne(start(ArduCopter, crossing(4), wind(speed))), []
+    field.each_second = lambda _: measured.append(field.programs[0].wind)
     arrive(field)
+    field.judge.note("wind_m_s", np.mean(measured))
     land(field, "home")
     return field
 
@@ -280,10 +281,12 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "site_opposed": site_opposed,
     "perfect": lambda start: sortie(start(ArduCopter, crossing(4) | HIGH)),
     "plain_gps": lambda start: sortie(wandering_gnss(start, crossing(4, **PLAIN_GPS) | HIGH, placement=2.0)),
-    "wind10": wind10,
+    "wind7": partial(windy, speed=7),
+    "wind10": partial(windy, speed=10),
     "px4_swap2": lambda start: sortie(start(Px4, crossing(2, like="px4_quad"))),
     "px4_swap4": lambda start: sortie(start(Px4, crossing(4, like="px4_quad"))),
     "px4_wrong_preset": wrong_preset,
+    "px4_narrow": lambda start: sortie(start(Px4, crossing(2, silence_s=0.6))),
     "px4_node_restart": partial(restart, part="node"),
     "px4_driver_restart": partial(restart, part="driver"),
     "px4_gnss_lost": partial(gnss_lost, px4=True),

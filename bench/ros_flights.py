@@ -39,13 +39,12 @@ AWAY = 8.0  # m, from its pad, that each drone must reach in that time
 
 def guide_world(kind: type[Sitl], count: int) -> dict[str, Any]:
     """Return the first world of the guide, with its row of drones continued westwards and the autopilot's preset."""
-    world: dict[str, Any] = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", GUIDE.read_text(), re.DOTALL)[0])
+    text = re.findall(r"```yaml\n(.*?)```", GUIDE.read_text(), re.DOTALL)[0]
+    world: dict[str, Any] = yaml.safe_load(text.replace("copter_450", "px4_quad") if kind is Px4 else text)
     robots = world["robots"]
     (x, y, z), spacing = robots[0]["position_m"], robots[1]["position_m"][0] - robots[0]["position_m"][0]
     for i in range(2, count):
         robots.append(robots[0] | {"name": f"drone_{i + 1}", "position_m": [x - (i - 1) * spacing, y, z]})
-    for robot in robots:
-        robot["vehicle"] = "px4_quad" if kind is Px4 else "copter_450"
     return world
 
 
@@ -60,6 +59,7 @@ class Site:
         self._log = stack.enter_context((folder / "flight.log").open("w", buffering=1))
         self.pads = [robot["position_m"] for robot in world["robots"]]
         self.states = {robot["name"]: ("", "") for robot in world["robots"]}
+        subprocess.run(["swarm", "check", "site.yaml"], cwd=folder, check=True, stdout=self._log)
         for name in (*self.states, "ada"):
             subprocess.run(["swarm", "keys", "new", name], check=True, stdout=self._log)
         rclpy.init()
@@ -111,18 +111,22 @@ class Site:
             self.judge.observe()
         return time.monotonic() - began
 
+    def swarm(self, words: str) -> None:
+        """Run a verb of ``swarm``, which must succeed."""
+        process = self._start(f"swarm {words}", "commands.log")
+        self.wait(60, lambda: process.poll() is not None, f"swarm {words} did not end")
+        self.judge.expect(process.returncode == 0, f"swarm {words} failed")
+
     def order(self, order: str) -> None:
-        """Give an order with ``swarm command``."""
+        """Give an order as the operator."""
         self.judge.ordered = order == "arm"
-        process = self._start(f"swarm command {order} --operator ada --scenario site.yaml", "commands.log")
-        self.wait(60, lambda: process.poll() is not None, f"no answer to {order}")
-        self.judge.expect(process.returncode == 0, f"{order} was not allowed")
+        self.swarm(f"command {order} --operator ada --scenario site.yaml")
 
     def sortie(self) -> None:
         """Arm, follow the mission and return."""
         judge = self.judge
         self.wait(120, lambda: self.all_in("ready", "landed"), "not all are ready")
-        self.wait(3, lambda: False)
+        self.swarm("preflight site.yaml")
         self.order("arm")
         judge.note("take_off_s", self.wait(60, lambda: self.all_in("in_swarm"), "not all took off"))
         self.wait(MISSION_S, lambda: False)

@@ -30,13 +30,14 @@ NORTH, EAST = 111_267.4, 68_678.0  # m per degree at the origin
 FIRST = int(os.environ.get("SWARM_SITL_FIRST", "3"))  # instance; PX4 locks its number across network namespaces
 CONTACT = 0.72  # m, between the centres of two drones of radius 0.36 m
 LOW = 0.4  # m, altitude below which a drone counts as on the ground
-ARDUCOPTER_STREAMS = ((0, 1e5), (2, 2e5), (108, 2e4))  # HEARTBEAT, SYSTEM_TIME, SIM_STATE, and their intervals in us
+ARDUCOPTER_STREAMS = ((0, 1e5), (30, 2e5), (108, 2e4))  # HEARTBEAT, ATTITUDE, SIM_STATE, and their intervals in us
 PX4_LINKS = """#!/bin/sh
 mavlink start -x -u $((14580+px4_instance)) -r 4000000 -f -m onboard -o $((14540+px4_instance))
 observer=$((19450+px4_instance))
 mavlink start -x -u $observer -r 4000000 -m custom -o $((19410+px4_instance))
 mavlink stream -r 50 -s HIL_STATE_QUATERNION -u $observer
 mavlink stream -r 10 -s HEARTBEAT -u $observer
+mavlink stream -r 5 -s ATTITUDE -u $observer
 """
 
 
@@ -138,10 +139,9 @@ class Sitl:
                 self._send(self._mav.command_long_encode(self._system, 1, 511, 0, number, interval, 0, 0, 0, 0, 0))
         elif kind == "SIM_STATE":
             self._locate(message.lat_int, message.lon_int, message.alt)
-        elif kind == "SYSTEM_TIME":
+        elif kind == "ATTITUDE":
             self.clock = message.time_boot_ms * 1e-3
         elif kind == "HIL_STATE_QUATERNION":
-            self.clock = message.time_usec * 1e-6
             self._locate(message.lat, message.lon, message.alt * 1e-3 + 0.15)  # SIH rests 0.15 m below its origin
         elif kind == "STATUSTEXT":
             self.texts.append(message.text)
@@ -276,7 +276,7 @@ def gnss_error(east: float, north: float) -> dict[str, float]:
 
 
 def site(starts: Sequence[Sequence[float]], goals: Sequence[Sequence[float]] = (), **vehicle: Any) -> dict[str, Any]:
-    """Return the world of docs/flying.md with other starts, and with a goal for each drone if any are given."""
+    """Return a world with an operator, in which the drones gather unless each is given a goal."""
     names = [f"drone_{i + 1}" for i in range(len(starts))]
     go_to = {"behaviour": "go_to", "goals_m": {name: list(goal) for name, goal in zip(names, goals, strict=False)}}
     return {
