@@ -15,7 +15,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import STOP, VelocityCommand
 from swarm_consensus.vehicles.calibration.fit import LONGEST_SILENCE_S, CalibrationError, Stop, measure_stop
 from swarm_consensus.vehicles.calibration.room import CRUISE_S, SPEED_UP_S, Room, least_room
-from swarm_consensus.vehicles.calibration.track import Reading, Track
+from swarm_consensus.vehicles.calibration.track import OdometryTrack, Reading
 
 Kind = Literal["multirotor", "rover"]
 Heard: TypeAlias = tuple[float, Reading | None]
@@ -61,7 +61,7 @@ class CalibrationPilot:
     def __init__(self, kind: Kind, speed: float, length: float, radius: float) -> None:
         self.kind: Kind = kind
         self.speed, self._length, self._radius = speed, length, radius
-        self.track = Track(speed)
+        self.track = OdometryTrack(speed)
         self.time = 0.0
         self.room: Room | None = None  # until it stood
         self.lasting = (2.0, speed / 3.0)  # s, way to rest over speed, and m/s, that speed; a guess at first

@@ -42,7 +42,7 @@ class Reading:
         return np.asarray(body + 2.0 * np.cross(axis, np.cross(axis, body) + scalar * body))
 
 
-class Track:
+class OdometryTrack:
     """All readings, in order.
 
     Parameters
