@@ -1,4 +1,4 @@
-"""Whole sorties on the real ArduCopter and PX4 programs, in lockstep, judged by their ground truth.
+"""Whole sorties on the real ArduCopter and PX4 programs, judged by their ground truth.
 
     python bench/flights.py [--keep DIR] [CASE ...]
 
@@ -19,8 +19,9 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from sitl import CONTACT, LOW, ArduCopter, Px4, crossing, gnss_error, isolate, site
-from sitl_field import Field
+from sitl.lockstep import Field
+from sitl.programs import CONTACT, LOW, ArduCopter, Px4, crossing, gnss_error, isolate, site
+from sitl.real_time import two_sorties
 
 from swarm_consensus.robot.states import LifeState, Reason
 
@@ -292,23 +293,28 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_gnss_lost": partial(gnss_lost, px4=True),
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
 }
+REAL_TIME = {f"ros_{kind.name}{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
 
 
 def main() -> None:
     """Fly the chosen cases, and print one line of JSON for each."""
+    known = [*CASES, *REAL_TIME]
     parser = ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"of: {', '.join(CASES)} (all)")
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"of: {', '.join(known)} (all)")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="folder for the world and the logs of each flight")
     chosen = parser.parse_args()
-    for case in set(chosen.cases) - set(CASES):
+    for case in set(chosen.cases) - set(known):
         parser.error(f"there is no case {case!r}")
     isolate()
     rows: dict[str, dict[str, Any]] = {}
-    for case in chosen.cases or CASES:
+    for case in chosen.cases or known:
         with ExitStack() as stack:
             folder = (chosen.keep or Path(stack.enter_context(tempfile.TemporaryDirectory()))).resolve() / case
             folder.mkdir(parents=True)
-            judge = CASES[case](partial(Field, stack, folder)).judge
+            if case in REAL_TIME:
+                judge = two_sorties(stack, folder, *REAL_TIME[case])
+            else:
+                judge = CASES[case](partial(Field, stack, folder)).judge
         if case == "plain_gps" and "perfect" in rows:
             judge.expect(judge.figures["crossing_s"][0] <= 2 * rows["perfect"]["crossing_s"][0], "over twice as slow")
         rows[case] = judge.result()

@@ -1,23 +1,13 @@
-"""The steps of docs/flying.md on real autopilot programs, through the ROS nodes and in real time: two sorties in a row.
-
-    python bench/ros_flights.py {arducopter,px4} DRONES [--keep DIR]
-
-``ros2`` and ``swarm`` of an installed package must be on the path. docs/flight-tests.md has the other requirements and
-the results. Exit status 1 if the flight misses an expectation.
-"""
+"""The steps of docs/flying.md on real autopilot programs, through the ROS nodes and in real time."""
 
 from __future__ import annotations
 
-import json
 import math
 import os
 import re
 import signal
 import subprocess
-import sys
-import tempfile
 import time
-from argparse import ArgumentParser
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
@@ -28,11 +18,12 @@ import rclpy
 import yaml
 from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.executors import SingleThreadedExecutor
-from sitl import FIRST, ArduCopter, Judge, Px4, Sitl, isolate
+from rclpy.signals import SignalHandlerOptions
 
+from sitl.programs import FIRST, Judge, Px4, Sitl
 from swarm_consensus.ros.qos import CLOCK
 
-GUIDE = Path(__file__).resolve().parents[1] / "docs" / "flying.md"
+GUIDE = Path(__file__).resolve().parents[2] / "docs" / "flying.md"
 MISSION_S = 20.0
 AWAY = 8.0  # m, from its pad, that each drone must reach in that time
 
@@ -54,7 +45,7 @@ class Site:
     def __init__(self, stack: ExitStack, folder: Path, kind: type[Sitl], count: int) -> None:
         world = guide_world(kind, count)
         (folder / "site.yaml").write_text(yaml.safe_dump(world, sort_keys=False, default_flow_style=None))
-        os.environ |= {"SWARM_KEYS": str(folder / "keys"), "HOME": str(folder), "ROS_LOG_DIR": str(folder / "ros")}
+        os.environ |= {"HOME": str(folder), "SWARM_KEYS": str(folder / "keys")}  # the user's own files stay untouched
         self._stack, self._folder, self._began = stack, folder, time.monotonic()
         self._log = stack.enter_context((folder / "flight.log").open("w", buffering=1))
         self.pads = [robot["position_m"] for robot in world["robots"]]
@@ -62,7 +53,7 @@ class Site:
         subprocess.run(["swarm", "check", "site.yaml"], cwd=folder, check=True, stdout=self._log)
         for name in (*self.states, "ada"):
             subprocess.run(["swarm", "keys", "new", name], check=True, stdout=self._log)
-        rclpy.init()
+        rclpy.init(signal_handler_options=SignalHandlerOptions.NO)
         stack.callback(rclpy.try_shutdown)
         node, self._executor = rclpy.create_node("observer"), SingleThreadedExecutor()
         self._executor.add_node(node)
@@ -147,30 +138,16 @@ def _end(process: subprocess.Popen[bytes]) -> None:
     process.wait()
 
 
-def main() -> None:
-    """Fly, and print one line of JSON."""
-    kinds = {kind.name: kind for kind in (ArduCopter, Px4)}
-    parser = ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("autopilot", choices=kinds)
-    parser.add_argument("drones", type=int, choices=(2, 3, 4))
-    parser.add_argument("--keep", type=Path, metavar="DIR", help="new folder for the world and the logs")
-    chosen = parser.parse_args()
-    isolate()
-    with ExitStack() as stack:
-        folder = (chosen.keep or Path(stack.enter_context(tempfile.TemporaryDirectory()))).resolve()
-        folder.mkdir(parents=True, exist_ok=True)
-        site = Site(stack, folder, kinds[chosen.autopilot], chosen.drones)
-        try:
-            site.sortie()
-            clocks, began = [program.clock for program in site.judge.programs], time.monotonic()
-            site.sortie()
-            slowest = min(program.clock - clock for program, clock in zip(site.judge.programs, clocks, strict=True))
-            site.judge.note("real_time_factor", slowest / (time.monotonic() - began))
-        except TimeoutError as error:
-            site.judge.expect(False, str(error))
-    print(json.dumps({"case": f"{chosen.autopilot} {chosen.drones}"} | site.judge.result()))
-    sys.exit(bool(site.judge.misses))
-
-
-if __name__ == "__main__":
-    main()
+def two_sorties(stack: ExitStack, folder: Path, kind: type[Sitl], count: int) -> Judge:
+    """Go from power-on through two sorties, without a restart between them."""
+    site = Site(stack, folder, kind, count)
+    judge = site.judge
+    try:
+        site.sortie()
+        clocks, began = [program.clock for program in judge.programs], time.monotonic()
+        site.sortie()
+        slowest = min(program.clock - clock for program, clock in zip(judge.programs, clocks, strict=True))
+        judge.note("real_time_factor", slowest / (time.monotonic() - began))
+    except TimeoutError as error:
+        judge.expect(False, str(error))
+    return judge

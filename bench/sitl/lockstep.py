@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from sitl import FIRST, Judge, Sitl
 
+from sitl.programs import FIRST, Judge, Sitl
 from swarm_consensus.agreement.roles import sign
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.agent import Agent

@@ -1,0 +1,1 @@
+"""What ``flights.py`` needs to fly the real autopilot programs in their own simulators."""
