@@ -57,7 +57,8 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
     for share in (0.1, 0.5, 0.8, 1.0):  # only the last was flown
         way = way_to_rest(traits, share * speed)
         assert way <= data.stopping(share * speed) + 1e-6
-        assert data.stopping(share * speed) <= 1.1 * CAUTION * (way + longest / 12.0) + 0.02 + 20.0 * traits.noise
+        slack = 0.02 + 20.0 * traits.noise + (share * speed) ** 2 / 16.0 * (data.braking == 8.0)  # capped braking
+        assert data.stopping(share * speed) <= 1.1 * CAUTION * (way + longest / 12.0) + slack
     assert traits.silence <= data.silence <= max(traits.silence + 0.15 + 40.0 * traits.noise / speed, 0.3)
     assert traits.kind == "rover" or data.silence >= LATENCY + SHORTEST - 1e-9  # what the MAVLink driver accepts
 
