@@ -50,6 +50,7 @@ COMPILED = (
     "robot/frame_builder.py",
     "robot/geofence.py",
     "robot/known_places.py",
+    "robot/landing.py",
     "robot/lazy_situation.py",
     "robot/life_cycle.py",
     "robot/link_security.py",

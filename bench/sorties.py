@@ -321,7 +321,7 @@ def _plain(value: Any) -> Any:
 def main() -> None:
     """Fly the seeds, and print what failed."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("count", type=int, nargs="?", default=1, help="flights (1)")
+    parser.add_argument("count", type=int, nargs="?", default=100, help="flights (100)")
     parser.add_argument("--seed", type=int, default=0, help="the first one (0)")
     parser.add_argument("--mutant", choices=MUTANTS, default="")
     parser.add_argument("--jobs", type=int, default=2, help="processes (2)")

@@ -67,7 +67,7 @@ class Geofence:
         ends = [reference] if tail is None else [reference, spatial(tail)]
         if not self._within and all(self._free.distance(shapely.Point(end[:2])) <= _TOUCHING for end in ends):
             self.wall, self._within = FreeSpace((), self.corners), True
-        self.outside = not self._within or not all(self._level(end[2]) for end in ends)
+        self.outside = not self._within or not all(self._is_level(end[2]) for end in ends)
 
     def aim(self, reference: Array, tick: int) -> Array:
         """Return where to go to come inside, shape (3,), m."""
@@ -95,7 +95,12 @@ class Geofence:
         room = self._config.vehicle.headroom
         return self.band[0] + room, self.band[1] - room
 
-    def _level(self, z: float) -> bool:
+    def level(self, altitude: float) -> float:
+        """Return the altitude nearest to the given one at which a drone's reference may be, m."""
+        low, high = self._levels
+        return min(max(altitude, low), high)
+
+    def _is_level(self, z: float) -> bool:
         low, high = self._levels
         return self._config.vehicle.dims == 2 or low - _TOUCHING <= z <= high + _TOUCHING
 

@@ -1,33 +1,49 @@
-"""Where a robot lands, and how far it has come on its way there.
+"""The return and the landing of one robot.
 
-A drone flies to a free spot at its present altitude and sinks to the lowest altitude of the band. From there its
-reference goes on to the ground through the safety filter while the vehicle hovers. The robot's segment is then the
-whole column, which the separation constraint keeps clear like any other segment. Only then does the autopilot land.
+A drone flies to a free spot and sinks to the lowest altitude of the band. From there its reference goes on to the
+ground through the safety filter while the vehicle hovers. The robot's segment is then the whole column, which the
+separation constraint keeps clear like any other segment. Only then does the autopilot land. A drone without a driver
+follows its reference to the ground, and a rover is done at its spot.
+
+Hovering until the battery is empty is not safe either, so a drone that makes no progress gives up step by step.
 """
 
 from __future__ import annotations
 
 import math
+from enum import IntEnum
 from typing import Final
 
 import numpy as np
-import shapely
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.geofence import Geofence
-from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.path_planner import PathPlanner
+from swarm_consensus.robot.landing_site import NOISE, LandingSite
+from swarm_consensus.robot.life_cycle import Facts
+from swarm_consensus.robot.states import Descent, LifeState
+from swarm_consensus.robot.tick_context import TickContext
 
-NOISE: Final = 0.05  # m, by which estimates of robots that stand may seem too close
-_PROGRESS: Final = 0.2  # m
-_RINGS: Final = 12  # of candidate spots about the preferred one, half a separation apart
-_CHANGES: Final = 5  # of the spot that count as progress
-_CORNERS: Final = 50  # of a path whose length is measured
+# Seconds without progress after which a drone
+RETURN_PATIENCE_S: Final = 20  # gives up its way home and lands nearby; half as long with a low battery
+SIDESTEP_S: Final = 5  # leaves a robot or an obstacle below it although it is cut off
+LANDING_PATIENCE_S: Final = 15  # lands without a reserved column, if nothing is known to be below it
+LAST_RESORT_S: Final = 60  # lands whatever is below it
+NEAR: Final = 0.3  # m, from a spot or an altitude
+_UPRIGHT: Final = 0.1  # m, horizontally from the tail to the reference of a segment that counts as a column
 
 
-class LandingSite:
-    """Chooses one robot's landing spot.
+class LandingPhase(IntEnum):
+    """How far a landing has come."""
+
+    APPROACH = 0
+    SINK = 1
+    RESERVE = 2  # the reference is below the hovering vehicle
+    DOWN = 3  # the column is reserved; without a driver, the robot is on the ground
+
+
+class Landing:
+    """One landing.
 
     Parameters
     ----------
@@ -35,116 +51,89 @@ class LandingSite:
         The robot's configuration.
     geofence
         The fence in force.
-    planner
-        The robot's paths.
+    site
+        Chooses the spot.
+    descent
+        Whether the robot returns first.
+    place
+        Where it prefers to land, and the altitude of its approach, m.
+    ground, top
+        Altitudes of its centre on the ground, and of the column's upper end, m.
     """
 
-    def __init__(self, config: AgentConfig, geofence: Geofence, planner: PathPlanner) -> None:
-        self._config, self._geofence, self._planner = config, geofence, planner
-        me = config.roster[config.index]
-        self._clearance: float = planner.clearance  # m, from walls and the fence
-        self._step = me.radius + me.reach + me.localisation[0]  # m
-        self._walls = shapely.STRtree([shapely.Polygon(wall.polygon) for wall in config.obstacles])
-        self._preferred = self.spot = (0.0, 0.0)  # m
-        self._best, self._changes = math.inf, 0
-        self.stalled = 0  # s without progress
+    def __init__(
+        self,
+        config: AgentConfig,
+        geofence: Geofence,
+        site: LandingSite,
+        descent: Descent,
+        place: tuple[float, float, float],
+        ground: float,
+        top: float,
+    ) -> None:
+        self._config, self._geofence, self._site = config, geofence, site
+        self._altitude, self._ground, self._top = place[2], ground, top
+        self._resting = 0  # ticks on the ground
+        self.descent = descent
+        self.phase = LandingPhase.APPROACH
+        self.returns = descent is Descent.HOME  # it has neither arrived at home nor given that up
+        self.insists = False  # it moves although it is cut off
+        self.gives_up = False  # the autopilot is to land without a reserved column
+        site.aim(place[0], place[1])
 
-    def aim(self, x: float, y: float) -> None:
-        """Begin a landing at or near a place, m."""
-        self._preferred = self.spot = (x, y)
-        self._best, self._changes, self.stalled = math.inf, 0, 0
+    def advance(self, context: TickContext, facts: Facts, cut_off: bool) -> None:
+        """Take one tick."""
+        here, in_control = context.neighbours.here, facts.vehicle is None or facts.vehicle is LifeState.IN_SWARM
+        waits = self.returns and facts.forced is Descent.NONE and (cut_off or not in_control)
+        if context.tick % self._config.rate == 0 and not (waits or (facts.halted and facts.forced is not Descent.HERE)):
+            self._review(context, facts)
+        off = math.hypot(here.x - self._site.spot[0], here.y - self._site.spot[1])
+        if not in_control or off > (NEAR if self.phase is LandingPhase.APPROACH else 2.0 * NEAR):
+            self.phase = LandingPhase.APPROACH
+        elif not facts.halted:
+            self.phase, self.returns = self._next(context, facts.vehicle is not None), False
+        self.insists = self.insists and cut_off and self.phase is LandingPhase.APPROACH
 
-    def review(self, neighbours: Neighbours, here: Array, settled: bool) -> None:
-        """Keep the spot free, and measure progress; to be called once a second.
+    def _review(self, context: TickContext, facts: Facts) -> None:
+        """Keep the spot free, and give up what makes no progress."""
+        site, here = self._site, context.neighbours.here
+        site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH)
+        if self.returns:
+            patience = RETURN_PATIENCE_S if facts.forced is Descent.NONE else RETURN_PATIENCE_S // 2
+            if self._config.vehicle.dims == 3 and site.stalled >= patience:
+                self.returns = False
+                site.aim(here.x, here.y)
+        elif facts.vehicle is not None:
+            is_clear = site.below(context.neighbours) is None and site.is_open((here.x, here.y))
+            self.insists = self.insists or (not is_clear and site.stalled >= SIDESTEP_S)
+            self.gives_up = site.stalled >= (LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
 
-        Parameters
-        ----------
-        neighbours
-            The robot's table.
-        here
-            The robot's reference, (3,) m.
-        settled
-            Whether it has begun to sink, so that it gives up its spot only if that is taken.
-        """
-        kept = (self.spot,) if settled else (self._preferred, self.spot)
-        near = math.dist(here[:2], self._preferred) < 6.0 * self._step
-        others = [robot for robot in neighbours.placed if self._is_in_the_way(neighbours, robot, near)]
-        spot = next((each for each in kept if self._is_free(neighbours, others, each, -NOISE)), None)
-        spot = spot or self._nearest_free(neighbours, others, here) or self.spot
-        if spot != self.spot and self._changes < _CHANGES:
-            self._best, self._changes = math.inf, self._changes + 1
-        self.spot = spot
-        left = self.way_to(here, spot) + float(here[2])
-        if left < self._best - _PROGRESS:
-            self._best, self.stalled = left, 0
-        else:
-            self.stalled += 1
+    def _next(self, context: TickContext, has_driver: bool) -> LandingPhase:
+        """Return the phase of a robot that is above its spot."""
+        here, odometry, model = context.neighbours.here, context.odometry, self._config.vehicle
+        if model.dims == 2:
+            return LandingPhase.DOWN
+        if self.phase is LandingPhase.APPROACH:
+            return LandingPhase.SINK
+        if not has_driver:
+            low = odometry is not None and odometry.position[2] < self._ground + model.localisation[1] + 2.0 * NOISE
+            self._resting = self._resting + 1 if low and here.z <= self._ground else 0
+            return LandingPhase.DOWN if self._resting >= self._config.rate else self.phase
+        if self.phase is not LandingPhase.SINK:
+            return LandingPhase.DOWN if here.z <= self._ground else self.phase
+        is_low = max(here.z, here.w) <= self._geofence.level(self._top) + NEAR
+        if is_low and math.hypot(here.x - here.u, here.y - here.v) < _UPRIGHT:
+            return LandingPhase.RESERVE if model.trails else LandingPhase.DOWN
+        return self.phase
 
-    def way_to(self, here: Array, place: tuple[float, float]) -> float:
-        """Return the length of the path round the obstacles to a place, m."""
-        dims = self._config.vehicle.dims
-        position, goal, length = here[:dims], np.array([*place, here[2]])[:dims], 0.0
-        for _ in range(_CORNERS):
-            corner = self._planner.past_walls(position, goal)
-            step = math.dist(position, corner)
-            if step < NOISE:
-                break
-            position, length = corner, length + step
-        return length + math.dist(position, goal)
+    def passes_floor(self, has_driver: bool) -> bool:
+        """Tell whether the reference may sink below the altitude band."""
+        return self.phase >= (LandingPhase.RESERVE if has_driver else LandingPhase.SINK)
 
-    def below(self, neighbours: Neighbours) -> int | None:
-        """Return a robot that is estimated to be in the column below this one, or None."""
-        for robot in neighbours.placed:
-            gap = neighbours.gap(robot)
-            if self._is_in_the_way(neighbours, robot, True) and gap.across < neighbours.least(robot) - NOISE:
-                return robot
-        return None
-
-    def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
-        """Tell whether a place, m, is clear of the obstacles and inside the world's fence, or the ordered one."""
-        point, least = shapely.Point(place), self._clearance - NOISE
-        corners = self._geofence.corners if ordered else self._config.fence
-        if len(self._walls.query(point, predicate="dwithin", distance=least)):
-            return False
-        if not len(corners):
-            return True
-        fence = shapely.Polygon(corners)
-        return bool(fence.contains(point) and fence.exterior.distance(point) >= least)
-
-    def _is_in_the_way(self, neighbours: Neighbours, robot: int, near: bool) -> bool:
-        """Tell whether a robot can take a spot: a lower one in the air may have flown on by the time this one comes."""
-        places, peer = neighbours.places, self._config.roster[robot]
-        lowest = min(places.z[robot], places.w[robot])
-        if (
-            not peer.flies
-            or robot in neighbours.absent
-            or neighbours.descends(robot)
-            or lowest < peer.height + _PROGRESS
-        ):
-            return True
-        own = max(neighbours.here.z, neighbours.here.w)
-        return near and self._config.vehicle.dims == 3 and (lowest < own - 0.5 or self.stalled > 3 > lowest - own)
-
-    def _is_free(self, neighbours: Neighbours, others: list[int], place: tuple[float, float], spare: float) -> bool:
-        places = neighbours.places
-        for robot in others:
-            # an area that has grown beyond the whole search cannot be avoided: its centre is the best guess
-            least = (
-                neighbours.apart[robot] if neighbours.apart[robot] < _RINGS * self._step else neighbours.least(robot)
-            )
-            if math.hypot(place[0] - places.x[robot], place[1] - places.y[robot]) < least + spare:
-                return False
-        return self.is_open(place, ordered=True)
-
-    def _nearest_free(self, neighbours: Neighbours, others: list[int], here: Array) -> tuple[float, float] | None:
-        """Return the free spot nearest to the preferred one; of equal ones, that nearest to the robot."""
-        spare = 0.3 + max([min(neighbours.places.rho[robot], self._step + 1.0) for robot in others], default=0.0)
-        x, y = self._preferred
-        for ring in range(1, _RINGS + 1):
-            radius, count = ring * self._step, 6 * ring + 6
-            turns = [2.0 * math.pi * index / count for index in range(count)]
-            spots = [(x + radius * math.cos(turn), y + radius * math.sin(turn)) for turn in turns]
-            for spot in sorted(spots, key=lambda each: math.dist(each, here[:2])):
-                if self._is_free(neighbours, others, spot, spare):
-                    return spot
-        return None
+    def goal(self, has_driver: bool) -> Array:
+        """Return where the reference is to go, (3,) m."""
+        x, y = self._site.spot
+        if self.passes_floor(has_driver):  # beyond the ground, since a goal is approached ever more slowly
+            return np.array([x, y, self._ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
+        altitude = self._altitude if self.phase is LandingPhase.APPROACH else self._top
+        return np.array([x, y, self._geofence.level(altitude)])

@@ -22,6 +22,8 @@ from swarm_consensus.robot.states import Descent, Hold, LifeState, Motors, Reaso
 
 ARM_VALID_S: Final = 120.0  # an `arm` that could not be carried out for so long lapses, so that nobody is surprised
 ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # of a driver's states
+# Faults that somebody repairs at the drone. They cancel an `arm`, or the repair would start the motors.
+_BY_HAND: Final = frozenset({Reason.MISPLACED, Reason.NO_CLEARANCE, Reason.LOW_BATTERY})
 _NEEDS_ORDER: Final = Hold(Reason.DISARMED, "on the ground, disarmed: waits for an order to arm")
 
 
@@ -101,8 +103,8 @@ class LifeCycle:
         if self.active or self.released:
             self._spent, self._flown = tick, True
         self.active = self.released = self._rejoins = False
-        if facts.unfit is not None and facts.unfit.reason is Reason.MISPLACED:
-            self._spent = tick + 1  # whoever carries the drone to its place must not start its motors
+        if any(hold is not None and hold.reason in _BY_HAND for hold in (facts.unfit, facts.blocked)):
+            self._spent = tick + 1
         elif self.descent is not Descent.NONE and self._mandate.arming_at is not None:
             self._spent = max(self._spent or 0, self._mandate.arming_at + 1)
         self.motors, self.hold = "disarmed", facts.unfit or facts.blocked

@@ -13,7 +13,8 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.endurance import TAKEOFF_MARGIN, Endurance
 from swarm_consensus.robot.geofence import Geofence
-from swarm_consensus.robot.landing import NOISE, LandingSite
+from swarm_consensus.robot.landing import LANDING_PATIENCE_S, NEAR, Landing, LandingPhase
+from swarm_consensus.robot.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.life_cycle import ON_GROUND, Facts, LifeCycle
 from swarm_consensus.robot.local_orders import LocalOrders
 from swarm_consensus.robot.mandate import Mandate
@@ -24,17 +25,8 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.robot.vehicle_monitor import VehicleMonitor
 
-# Seconds without progress after which a drone
-RETURN_PATIENCE_S: Final = 20  # gives up its way home and lands nearby; half as long with a low battery
-SIDESTEP_S: Final = 5  # leaves a robot or an obstacle below it although it is cut off
-LANDING_PATIENCE_S: Final = 15  # lands without a reserved column, if nothing is known to be below it
-LAST_RESORT_S: Final = 60  # lands whatever is below it
 _CLIMB_S: Final = 10.0  # after which a climb that others block ends
-_NEAR: Final = 0.3  # m, from a spot or an altitude
-_APPROACH: Final = 0  # phases of a landing
-_SINK: Final = 1
-_RESERVE: Final = 2
-_DOWN: Final = 3
+_NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
 _AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
 _RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
@@ -73,11 +65,8 @@ class SortieControl:
         self.top: float = takeoff_altitude(model, config.altitude[0], self._cruise or math.inf)  # m, of its column
         self.ground: float = model.height  # m, of its centre when it rests at its take-off point
         self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
-        self._descent: Descent = Descent.NONE  # that the landing is planned for
-        self._phase = _APPROACH
-        self._nearby = False  # it has given up its way home
-        self._altitude = 0.0  # m, at which it approaches
-        self._cut_off = self._climbing = self._resting = 0  # ticks for which that has lasted
+        self._landing: Landing | None = None
+        self._cut_off = self._climbing = 0  # ticks for which that has lasted
         self._parked: int | None = None  # last tick at which others were told that it is on the ground
         self._no_clearance: Hold | None = None
         self.halted: Hold | None = None
@@ -89,12 +78,16 @@ class SortieControl:
     @property
     def reserves(self) -> bool:
         """Whether the vehicle hovers while the reference reserves the column below it."""
-        return self._phase >= _RESERVE and self.vehicle.state is LifeState.IN_SWARM
+        return self.vehicle.state is LifeState.IN_SWARM and self.passes_floor
 
     @property
     def passes_floor(self) -> bool:
         """Whether the reference may sink below the altitude band."""
-        return self._phase >= (_SINK if self.vehicle.state is None else _RESERVE)
+        return self._landing is not None and self._landing.passes_floor(self.vehicle.state is not None)
+
+    @property
+    def _is_down(self) -> bool:
+        return self._landing is not None and self._landing.phase is LandingPhase.DOWN
 
     @property
     def column(self) -> LifeState | None:
@@ -111,7 +104,7 @@ class SortieControl:
     @property
     def has_goal(self) -> bool:
         """Whether the robot climbs after its take-off, returns or lands."""
-        return self._descent is not Descent.NONE or self.life.climbs
+        return self._landing is not None or self.life.climbs
 
     @property
     def unpowered(self) -> bool:
@@ -151,15 +144,14 @@ class SortieControl:
             self._watch_ground(context, cut_off or unheard)
         else:
             self._watch_flight(context)
-        if self.life.state is LifeState.TAKING_OFF:
-            self._climbing += vehicle is None or vehicle is LifeState.IN_SWARM
-            facts.climbed = (
-                context.neighbours.here.z >= self._level(self._cruise) - _NEAR or self._climbing > _CLIMB_S * self._rate
-            )
-        else:
-            facts.climbed, self._climbing = False, 0
+        climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
+        self._climbing = self._climbing + 1 if climbs else 0
+        facts.climbed = climbs and (
+            context.here.numbers[2] >= self._geofence.level(self._cruise) - NEAR
+            or self._climbing > _CLIMB_S * self._rate
+        )
         self._step(tick)
-        if self.life.descent is not Descent.NONE or self._descent is not Descent.NONE:
+        if self.life.descent is not Descent.NONE or self._landing is not None or self.insists:
             self._land(context, cut_off is not None)
 
     def _step(self, tick: int) -> None:
@@ -176,7 +168,7 @@ class SortieControl:
         if life.state in (LifeState.PILOT, LifeState.FAILSAFE):
             self.uncontrolled = True
         elif life.released:
-            self.uncontrolled = self.uncontrolled or (vehicle is LifeState.IN_SWARM and self._phase != _DOWN)
+            self.uncontrolled = self.uncontrolled or (vehicle is LifeState.IN_SWARM and not self._is_down)
         elif vehicle is LifeState.IN_SWARM or life.motors == "armed":
             self.uncontrolled = False
 
@@ -187,7 +179,7 @@ class SortieControl:
             self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
         facts.resting, facts.low = self._arming.stage, self._flies and context.neighbours.here.z < low
         if self.life.descent is not Descent.HOME:
-            facts.released = not self._flies or context.neighbours.here.z < self.ground + _NEAR
+            facts.released = not self._flies or context.neighbours.here.z < self.ground + NEAR
 
     def _watch_ground(self, context: TickContext, unsafe: Hold | None) -> None:
         """Find out whether the drone may take off from where it stands."""
@@ -198,8 +190,8 @@ class SortieControl:
         facts.forced, facts.low, facts.released = Descent.NONE, False, False
         self._endurance.reset()
         if self.life.motors == "armed":
-            lowest = min(context.neighbours.here.z, context.neighbours.here.w, self._config.vehicle.height)
-            self._pad, self.ground = (context.neighbours.here.x, context.neighbours.here.y), lowest
+            here = context.neighbours.here
+            self._pad, self.ground = (here.x, here.y), min(here.z, here.w, self._config.vehicle.height)
         else:
             self._parked = context.tick
         if context.tick % self._rate == 0 or facts.blocked is not self._no_clearance:
@@ -234,103 +226,38 @@ class SortieControl:
             facts.forced = Descent.HERE
 
     def _land(self, context: TickContext, cut_off: bool) -> None:
-        """Plan the landing, and go through its phases."""
-        life, facts, site, vehicle, here = (
-            self.life,
-            self._facts,
-            self._site,
-            self.vehicle.state,
-            context.neighbours.here,
-        )
+        """Begin, advance or end the landing."""
+        life, facts, landing, vehicle = self.life, self._facts, self._landing, self.vehicle.state
         if vehicle is None and life.descent is Descent.HERE:  # it comes to rest in the band: `BehaviourArbiter`
+            self._landing, self.cause = None, None
             self.insists = self._flies and self._cut_off >= LANDING_PATIENCE_S * self._rate
-            self._plan(Descent.NONE, context)
-            return
-        if life.descent is Descent.NONE or life.state in (LifeState.PILOT, LifeState.LANDED, *ON_GROUND):
-            if self._flies or life.descent is Descent.NONE:
-                self._plan(Descent.NONE, context)
-            return
-        if life.released:
+        elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
+            self._landing, self.cause = None, None
+            self.insists = facts.arrived = facts.released = False
+        elif life.released:
             if vehicle is LifeState.LANDING and not self.uncontrolled:
                 self._parked = context.tick
-            return
-        if life.state is LifeState.FAILSAFE:
-            self._phase = _APPROACH
-        if life.descent is not self._descent and self._phase == _APPROACH:
-            self._plan(life.descent, context)
-        if context.tick % self._rate == 0:
-            self._review(context, cut_off)
-        if math.hypot(here.x - site.spot[0], here.y - site.spot[1]) > _NEAR + (_NEAR if self._phase else 0.0):
-            self._phase = _APPROACH
-        elif life.state is not LifeState.FAILSAFE and self.halted is None:
-            self._go_down(context)
-        self.insists = self.insists and cut_off and self._phase == _APPROACH
-        facts.arrived = self._phase != _APPROACH or self._nearby
-        facts.released = facts.released or self._phase == _DOWN
+        elif life.state not in _NOT_LANDING:
+            if landing is None or (landing.descent is not life.descent and landing.phase is LandingPhase.APPROACH):
+                landing = self._landing = self._begin_landing(context)
+            landing.advance(context, facts, cut_off)
+            self.insists, facts.arrived = landing.insists, not landing.returns
+            facts.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 
-    def _plan(self, descent: Descent, context: TickContext) -> None:
-        here, facts, mandate = context.neighbours.here, self._facts, self._mandate
-        self._descent, self._phase, self._nearby, self._resting = descent, _APPROACH, False, 0
-        facts.arrived = False
-        if descent is Descent.NONE:
-            self.cause = None
-            if self.life.descent is not Descent.HERE or self.vehicle.state is not None:
-                facts.released = self.insists = False
-            return
-        goes_home = descent is Descent.HOME and self._pad is not None
-        x, y = self._pad if goes_home and self._pad is not None else (here.x, here.y)
-        self._site.aim(x, y)
-        self._site.review(context.neighbours, context.reference, False)
-        self._altitude, facts.released = max(here.z, self._cruise) if goes_home else here.z, False
-        what = "returns home" if goes_home else "lands"
+    def _begin_landing(self, context: TickContext) -> Landing:
+        descent, mandate, (x, y, z) = self.life.descent, self._mandate, context.here.numbers
+        what = "lands"
+        if descent is Descent.HOME and self._pad is not None:
+            what, (x, y), z = "returns home", self._pad, max(z, self._cruise)
         if mandate.disarmed is not None or (mandate.descent >= descent and not mandate.rearmed):
             self.cause = Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
         elif self._cut_off >= self._config.land_after:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: cut off from the swarm")
         else:
-            self.cause = facts.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
-
-    def _review(self, context: TickContext, cut_off: bool) -> None:
-        """Keep the spot free, and give up step by step what makes no progress."""
-        site, here, facts = self._site, context.neighbours.here, self._facts
-        returns = self._descent is Descent.HOME and not facts.arrived
-        can_wait = facts.forced is Descent.NONE and returns and (cut_off or self.life.state is LifeState.FAILSAFE)
-        if can_wait or (self.halted is not None and facts.forced is not Descent.HERE):
-            return
-        site.review(context.neighbours, context.reference, self._phase != _APPROACH)
-        if returns:
-            if self._flies and site.stalled >= RETURN_PATIENCE_S // (2 if self._endurance.must_return else 1):
-                self._nearby = True
-                site.aim(here.x, here.y)
-        elif site.stalled >= SIDESTEP_S and self.vehicle.state is not None:
-            is_clear = site.below(context.neighbours) is None and site.is_open((here.x, here.y))
-            self.insists = self.insists or not is_clear
-            facts.released = site.stalled >= (LANDING_PATIENCE_S if is_clear else LAST_RESORT_S)
-
-    def _go_down(self, context: TickContext) -> None:
-        """Go on to the next phase of a landing where the present one is complete."""
-        here, odometry, model = context.neighbours.here, context.odometry, self._config.vehicle
-        if not self._flies:
-            self._phase = _DOWN
-        elif self._phase == _APPROACH:
-            self._phase = _SINK
-        elif self.vehicle.state is None:
-            low = odometry is not None and odometry.position[2] < self.ground + model.localisation[1] + 2.0 * NOISE
-            self._resting = self._resting + 1 if low and here.z <= self.ground else 0
-            self._phase = _DOWN if self._resting >= self._rate else self._phase
-        elif self._phase == _SINK:
-            if (
-                max(here.z, here.w) <= self._level(self.top) + _NEAR
-                and math.hypot(here.x - here.u, here.y - here.v) < 0.1
-            ):
-                self._phase = _RESERVE if model.trails else _DOWN
-        elif here.z <= self.ground:
-            self._phase = _DOWN
-
-    def _level(self, altitude: float) -> float:
-        """Return the altitude nearest to the given one at which the reference may be, m."""
-        (low, high), room = self._geofence.band, self._config.vehicle.headroom
-        return float(min(max(altitude, low + room), high - room))
+            self.cause = self._facts.unfit or Hold(Reason.LOW_BATTERY, f"{what}: low battery")
+        landing = Landing(self._config, self._geofence, self._site, descent, (x, y, z), self.ground, self.top)
+        self._site.review(context.neighbours, context.reference, False)
+        return landing
 
     def hold(self, neighbours: Neighbours) -> Hold | None:
         """Return why the life cycle keeps a robot where it is, or None."""
@@ -339,7 +266,7 @@ class SortieControl:
             if self._arming.reason_to_hold is not None:
                 disarmed = self._mandate.disarmed
                 return disarmed or Hold(Reason.TRACKING_ERROR, self._arming.reason_to_hold)
-            return self.halted or life.hold or (_AT_HOME if self._phase == _DOWN and not self._flies else None)
+            return self.halted or life.hold or (_AT_HOME if self._is_down and not self._flies else None)
         if self.halted is not None or life.released:
             return self.halted or _RELEASED
         if self._parked is not None:
@@ -351,17 +278,12 @@ class SortieControl:
 
     def goal(self, context: TickContext) -> Array:
         """Return where the climb or the landing leads, (3,) m."""
-        here = context.neighbours.here
-        if self._descent is Descent.NONE:
-            return np.array([here.x, here.y, self._level(self._cruise)])
-        x, y = self._site.spot
-        if self._phase == _APPROACH:
-            return np.array([x, y, self._level(self._altitude)])
-        if self.passes_floor:  # beyond the ground, since a goal is approached ever more slowly
-            return np.array([x, y, self.ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
-        return np.array([x, y, self._level(self.top)])
+        if self._landing is not None:
+            return self._landing.goal(self.vehicle.state is not None)
+        x, y, _ = context.here.numbers
+        return np.array([x, y, self._geofence.level(self._cruise)])
 
     @property
     def is_vertical(self) -> bool:
         """Whether the goal is straight above or below."""
-        return self._descent is Descent.NONE or self._phase != _APPROACH
+        return self._landing is None or self._landing.phase is not LandingPhase.APPROACH

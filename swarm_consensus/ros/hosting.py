@@ -87,7 +87,7 @@ def _progress(simulation: Simulation, node: Node, stall: float) -> Iterator[None
         nonlocal seen
         if simulation.tick != seen:
             seen = simulation.tick
-            signal.setitimer(signal.ITIMER_REAL, stall)
+            signal.setitimer(signal.ITIMER_REAL, stall, stall)  # again: a destructor swallows what it raises
 
     def give_up(_: int, __: FrameType | None) -> None:
         raise SwarmError(f"the world made no progress for {stall:g} s after tick {seen}, and was ended")

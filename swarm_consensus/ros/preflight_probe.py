@@ -32,6 +32,7 @@ from swarm_consensus.preflight.readiness import Readiness, encode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.states import LifeState
 from swarm_consensus.ros import deadman
 from swarm_consensus.ros.battery import BatteryReader
 from swarm_consensus.ros.commands import driver_types
@@ -193,5 +194,6 @@ class PreflightProbe:
     def _on_vehicle(self, message: DiagnosticStatus) -> None:
         values = {pair.key: pair.value for pair in message.values}
         self._driver = True
-        self._vehicle = "" if message.level == DiagnosticStatus.OK else message.message
+        is_fit = message.level == DiagnosticStatus.OK or values.get("state") == LifeState.READY
+        self._vehicle = "" if is_fit else message.message
         self._parameters = tuple(filter(None, values.get("parameters", "").split("; ")))

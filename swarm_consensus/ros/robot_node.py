@@ -67,6 +67,7 @@ from swarm_consensus.ros.robot_parameters import (
     load_agent,
     read_scenario,
     warning,
+    with_start_checks,
 )
 from swarm_consensus.ros.stimuli import USUAL, DriverFacts, FromClock, FromWorld, Source, without_numbers
 from swarm_consensus.ros.switches import offer_switch
@@ -304,7 +305,7 @@ def run(arguments: list[str]) -> None:
     with on_air(), session(arguments):
         orders = check_orders(*read_parameters(arguments, "robot", TYPES))
         with only_one(orders.robot):  # before it takes the next epoch
-            _serve(orders)
+            _serve(with_start_checks(orders))
 
 
 def _serve(orders: RobotParameters) -> None:

@@ -135,6 +135,17 @@ def read_scenario(orders: RobotParameters) -> Scenario:
     return scenario
 
 
+def with_start_checks(orders: RobotParameters) -> RobotParameters:
+    """Return the parameters without ``rejoin`` if the robot has not passed its start checks since its last start.
+
+    A node calls this before all that can fail, so that systemd's restart after a failure skips no check.
+    """
+    if orders.pace != "clock" or not orders.scenario.is_file():
+        return orders
+    disk = FolderDisk((orders.storage or orders.scenario.parent / FOLDER) / orders.robot)
+    return replace(orders, rejoin=may_rejoin(disk, orders.rejoin))
+
+
 def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Agent:
     """Make the agent of one robot of a placed scenario.
 
@@ -150,16 +161,13 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
     SwarmError
         If the scenario is bad or has no such robot, or its disk can't be used.
     """
-    folder = orders.storage or orders.scenario.parent / FOLDER
-    disk = FolderDisk(folder / orders.robot)
-    is_real = orders.pace == "clock" and orders.scenario.is_file()
-    rejoin = may_rejoin(disk, orders.rejoin) if is_real else orders.rejoin  # first: what follows may end the node
     scenario = scenario or read_scenario(orders)
     robots = place(scenario, np.random.default_rng(0))
     names = [robot.name for robot in robots]
     if orders.robot not in names:
         raise SwarmError(f"{orders.scenario}: no robot is named '{orders.robot}'{nearest(orders.robot, names)}")
-    config = agent_configs(scenario, robots, rejoin=rejoin)[names.index(orders.robot)]
+    folder = orders.storage or orders.scenario.parent / FOLDER
+    config = agent_configs(scenario, robots, rejoin=orders.rejoin)[names.index(orders.robot)]
     trust, secrets = _trusted(orders, scenario, names, config.trust, folder)
     config = replace(config, trust=trust, room=room_in(orders.mtu))
     storage = None
@@ -168,7 +176,7 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
 
         number = NUMBERED + config.index if orders.pace == "lockstep" else None  # a simulation is the same each time
         storage = open_disk(folder, orders.robot, config.founders, number)
-    return Agent(config, storage, secrets, disk)
+    return Agent(config, storage, secrets, FolderDisk(folder / orders.robot))
 
 
 def warning(orders: RobotParameters) -> str:

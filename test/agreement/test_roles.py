@@ -49,7 +49,7 @@ def test_each_role_includes_those_before_it_and_nothing_else() -> None:
     """Written out: a table that a person can check against the issue."""
     expected = {
         "viewer": {"look"},
-        "operator": {"look", "goto", "behaviour", "formation", "halt", "resume", "land"},
+        "operator": {"look", "goto", "behaviour", "formation", "halt", "resume", "land", "home"},
         "commander": set(ACTIONS) - {"grant", "revoke"},
         "administrator": set(ACTIONS),
     }

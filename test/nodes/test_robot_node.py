@@ -41,7 +41,7 @@ from swarm_consensus.ros.hosting import host
 from swarm_consensus.ros.process_manager import ForeignProcesses
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, Qualities
 from swarm_consensus.ros.robot_node import RobotNode
-from swarm_consensus.ros.robot_parameters import RobotParameters, load_agent
+from swarm_consensus.ros.robot_parameters import RobotParameters, load_agent, with_start_checks
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import frame_to_ros, pack_texts
 from swarm_consensus.scenario.worlds import load
@@ -186,7 +186,7 @@ def test_without_operators_orders_are_services_and_the_driver_is_told_at_once(pa
 def test_a_node_that_has_not_passed_its_start_check_does_not_rejoin(tmp_path: Path) -> None:
     def start(rejoin: bool) -> Agent:
         name = load(ALONE).robots[0].name
-        return load_agent(RobotParameters(ALONE, name, rejoin=rejoin, storage=tmp_path, seal="none"))
+        return load_agent(with_start_checks(RobotParameters(ALONE, name, rejoin=rejoin, storage=tmp_path, seal="none")))
 
     assert start(True).config.start is None  # as after an upgrade: nothing is stored
     start(False)

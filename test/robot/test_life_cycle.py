@@ -194,10 +194,20 @@ def test_armed_true_allows_one_take_off_also_across_a_restart():
 
 def test_an_arm_that_cannot_be_carried_out_lapses():
     drone = Drone()
+    drone.agent.unready = "its disk is full"
+    drone.run(0.1)
+    drone.agent.order("arm")
+    assert drone.run(ARM_VALID_S + 1.0).reason is Reason.PREFLIGHT
+    drone.agent.unready = ""
+    assert (drone.run(3.0).reason, drone.starts) == (Reason.DISARMED, 0)
+
+
+def test_a_drone_does_not_take_off_when_its_battery_is_changed():
+    drone = Drone()
     drone.charge = 0.25
     drone.run(0.1)
     drone.agent.order("arm")
-    assert drone.run(ARM_VALID_S + 1.0).reason is Reason.LOW_BATTERY
+    assert drone.run(3.0).reason is Reason.LOW_BATTERY
     drone.charge = 1.0
     assert (drone.run(3.0).reason, drone.starts) == (Reason.DISARMED, 0)
 
