@@ -234,6 +234,11 @@ def site_opposed(start: Start) -> Field:
     return field
 
 
+def plain_gps(start: Start, seed: int) -> Field:
+    """Four drones cross with plain GPS, each placed up to 2 m from its place in the file."""
+    return sortie(wandering_gnss(start, crossing(4, **PLAIN_GPS) | HIGH, placement=2.0, seed=seed))
+
+
 def windy(start: Start, speed: float) -> Field:
     """Four drones cross in wind."""
     field, measured = airborne(start(ArduCopter, crossing(4), wind(speed))), []
@@ -281,7 +286,7 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "gnss_lost": gnss_lost,
     "site_opposed": site_opposed,
     "perfect": lambda start: sortie(start(ArduCopter, crossing(4) | HIGH)),
-    "plain_gps": lambda start: sortie(wandering_gnss(start, crossing(4, **PLAIN_GPS) | HIGH, placement=2.0)),
+    **{f"plain_gps_{seed}": partial(plain_gps, seed=seed) for seed in (1, 2, 3)},
     "wind7": partial(windy, speed=7),
     "wind10": partial(windy, speed=10),
     "px4_swap2": lambda start: sortie(start(Px4, crossing(2, like="px4_quad"))),
@@ -293,7 +298,7 @@ CASES: dict[str, Callable[[Start], Field]] = {
     "px4_gnss_lost": partial(gnss_lost, px4=True),
     "px4_battery": partial(battery_above, px4=True, lower_moves=True),
 }
-REAL_TIME = {f"ros_{kind.name}{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
+REAL_TIME = {f"ros_{kind.name}_{count}": (kind, count) for kind in (ArduCopter, Px4) for count in (2, 4)}
 
 
 def main() -> None:
@@ -315,7 +320,7 @@ def main() -> None:
                 judge = two_sorties(stack, folder, *REAL_TIME[case])
             else:
                 judge = CASES[case](partial(Field, stack, folder)).judge
-        if case == "plain_gps" and "perfect" in rows:
+        if case.startswith("plain_gps") and "perfect" in rows:
             judge.expect(judge.figures["crossing_s"][0] <= 2 * rows["perfect"]["crossing_s"][0], "over twice as slow")
         rows[case] = judge.result()
         print(json.dumps({"case": case} | rows[case]), flush=True)
