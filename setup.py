@@ -55,7 +55,6 @@ COMPILED = (
     "robot/life_cycle.py",
     "robot/link_security.py",
     "robot/link_state.py",
-    "robot/local_orders.py",
     "robot/mandate.py",
     "robot/neighbours.py",
     "robot/odometry_checks.py",

@@ -19,7 +19,11 @@ _AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can com
 _CLIMB: Final = 0.6  # share of the speed limit
 _AHEAD_S: Final = 5.0  # for which conflicts are predicted
 _SPARE: Final = 0.4  # m, beyond the vertical distance that the filter demands
-_EAST: Final = (0.92, 0.39)  # courses on this side pass above; not an axis, since many courses follow one
+
+
+def _easterly(east: float, north: float) -> float:
+    """Return a velocity's component that decides which drone passes above; along no axis, since many courses are."""
+    return 0.92 * east + 0.39 * north
 
 
 class Airspace:
@@ -79,7 +83,7 @@ class Airspace:
         which drone climbs, so that no message is needed.
         """
         z, climb = neighbours.here.z, _CLIMB * self._speed
-        own = 1.0 if wish[0] * _EAST[0] + wish[1] * _EAST[1] > 0.0 else -1.0
+        own = 1.0 if _easterly(wish[0], wish[1]) > 0.0 else -1.0
         side, lack = 0.0, -math.inf  # of the robot to which the vertical distance falls short most; m
         for robot in neighbours.uncertain:
             if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, wish):
@@ -91,7 +95,7 @@ class Airspace:
                 way = 1.0 if neighbours.descends(robot) or z > level else -1.0
             elif math.hypot(u, v) < 0.1 * self._speed and not neighbours.pushes(robot):
                 way = 1.0 if band[1] - level >= level - band[0] else -1.0
-            elif own * (u * _EAST[0] + v * _EAST[1]) <= 0.0:
+            elif own * _easterly(u, v) <= 0.0:
                 way = own
             else:
                 continue  # in the same layer: they pass side by side
