@@ -62,3 +62,17 @@ def test_a_gain_that_is_changed_by_one_percent_runs_and_is_noticed(tmp_path: Pat
     form, digest = told(copied)
     assert form == "source"
     assert digest != before[1]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not is_current(), reason="not compiled: python setup.py build_ext --inplace")
+@pytest.mark.parametrize("seed", range(4))
+def test_a_random_sortie_is_the_same_in_both_forms(seed):
+    command = [sys.executable, str(Path(__file__).parents[1] / "bench" / "sorties.py"), "--seed", str(seed), "--log"]
+    compiled, source = (
+        subprocess.run(command, env=os.environ | {"SWARM_COMPILED": form}, capture_output=True, text=True, check=False)
+        for form in "10"
+    )
+    assert compiled.returncode == 0, compiled.stderr
+    assert "taking_off" in compiled.stdout
+    assert compiled.stdout == source.stdout

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Literal, cast, get_args
@@ -142,6 +143,9 @@ def with_start_checks(orders: RobotParameters) -> RobotParameters:
     """
     if orders.pace != "clock" or not orders.scenario.is_file():
         return orders
+    with suppress(SwarmError):  # load_agent reports it
+        if all(robot.name != orders.robot for robot in place(read_scenario(orders), np.random.default_rng(0))):
+            return orders  # a mistyped name gets no folder
     disk = FolderDisk((orders.storage or orders.scenario.parent / FOLDER) / orders.robot)
     return replace(orders, rejoin=may_rejoin(disk, orders.rejoin))
 

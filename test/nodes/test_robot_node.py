@@ -379,3 +379,8 @@ def test_whom_it_does_not_believe_is_in_its_log_once(
         robot._report(Status("moving", still, still, still, (), (), (), 0, refused=refused), tick)
     monkeypatch.undo()
     assert said == ["refuses frames of others (forged): 'swarm preflight' says whose, and which key to copy from whom"]
+
+
+def test_a_mistyped_robot_name_leaves_no_folder(tmp_path):
+    with_start_checks(RobotParameters(ALONE, "nobody", storage=tmp_path, seal="none"))
+    assert not list(tmp_path.iterdir())
