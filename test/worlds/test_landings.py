@@ -124,6 +124,12 @@ def test_drones_with_plain_gps_cross_in_at_most_twice_the_time(seed):
     assert crossing(0.5 + 2.5, sortie=PLAIN_GPS, vehicle={"localisation_m": [2.5, 0.7]}) <= 2 * perfect
 
 
+def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
+    referee = sorties.fly(*sorties.draw(260), 260)  # PX4 regains its position before it has detected the ground
+    assert referee.positions[39 * 20, 2, 2] < 0.2
+    assert referee.finish() == set()
+
+
 @pytest.mark.parametrize("seed", range(8))
 def test_random_sorties_hold(seed):
     assert sorties.judge(seed)[0] <= {"excused"}

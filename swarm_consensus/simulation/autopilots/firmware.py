@@ -100,7 +100,7 @@ class Firmware(ABC):
         self.pilot_lands = False
         self._zero, self._period = zero, period
         self._ground = resting_height(model) + TOUCHING
-        self._touches = True
+        self._touches = self._set_down = True
         self._left_ground = False  # in this flight
         self._armed_at = self._landed_at = self._flew_at = self._charged_at = -math.inf
         self._climbs_from = math.inf  # s, start of the take-off
@@ -113,8 +113,9 @@ class Firmware(ABC):
 
     @property
     def near_ground(self) -> bool:
-        """Whether it is parked, takes off or lands."""
-        return not self._left_ground or self.landed_state != IN_AIR or self.mode == "LAND" or self.pilot_lands
+        """Whether it is parked, takes off, lands, or still stands where a landing has set it down."""
+        lands = self.landed_state != IN_AIR or self.mode == "LAND" or self.pilot_lands
+        return not self._left_ground or lands or self._set_down
 
     def boot(self, now: float) -> None:
         """Power on at a time, s; the parameters are kept."""
@@ -128,6 +129,7 @@ class Firmware(ABC):
         """Take the measured position, m, velocity, m/s, and heading, rad, and the true altitude, m, at a time, s."""
         self.now, self.heading = now, heading
         self._touches = altitude <= self._ground
+        self._set_down = self._touches and self.near_ground
         self._left_ground = self.airborne and (self._left_ground or altitude > self._ground + _CLEAR)
         estimator = self.estimator
         estimator.update(now, position, self._left_ground and not self._touches)
