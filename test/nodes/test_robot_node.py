@@ -296,8 +296,9 @@ def test_a_vehicle_is_stopped_if_the_clock_is_set_back(pair: tuple[OtherEnd, Rob
 
 
 @pytest.mark.slow
-def test_at_the_clocks_pace_a_robot_that_is_ended_stops_its_vehicle_last(domain: int) -> None:
+def test_at_the_clocks_pace_a_robot_that_is_ended_stops_its_vehicle_last(domain: int, tmp_path: Path) -> None:
     parameters = ("-p", f"scenario:={ALONE}", "-p", "robot:=rover", "-p", "pace:=clock", "-p", "seal:=none")
+    parameters += ("-p", f"storage:={tmp_path}")
     command = [sys.executable, "-m", "swarm_consensus.ros.robot_node", "--ros-args", *parameters]
     with session(), subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
         tester = OtherEnd("rover", TwistStamped, CLOCK)
