@@ -20,28 +20,28 @@ COMPILED = (
     "arrays.py",
     "motion/batch/filtering.py",
     "motion/behaviours/rendezvous.py",
-    "motion/constraints.py",
-    "motion/cylinder.py",
+    "motion/safety/constraints.py",
+    "motion/safety/cylinder.py",
     "motion/deadlock/homotopy.py",
     "motion/deadlock/right_hand_rule.py",
     "motion/deadlock/time_slicing.py",
-    "motion/edge_grid.py",
-    "motion/kept_corner.py",
+    "motion/planning/edge_grid.py",
+    "motion/planning/kept_corner.py",
     "motion/laws.py",
-    "motion/links.py",
-    "motion/obstacles.py",
-    "motion/overflight.py",
-    "motion/path_planner.py",
+    "motion/safety/links.py",
+    "motion/safety/obstacles.py",
+    "motion/planning/overflight.py",
+    "motion/planning/path_planner.py",
     "motion/potential.py",
-    "motion/separation.py",
-    "motion/span.py",
-    "motion/topology_control.py",
-    "motion/trail.py",
-    "motion/walls.py",
+    "motion/safety/separation.py",
+    "motion/safety/span.py",
+    "motion/topology/topology_control.py",
+    "motion/safety/trail.py",
+    "motion/safety/walls.py",
     "network/frame_reader.py",
     "network/frame_writer.py",
     "network/inbox.py",
-    "network/said.py",
+    "network/decoded_frame.py",
     "robot/agent.py",
     "robot/airspace.py",
     "robot/arbiter.py",
@@ -55,11 +55,11 @@ COMPILED = (
     "robot/life_cycle.py",
     "robot/link_security.py",
     "robot/link_state.py",
-    "robot/mandate.py",
+    "robot/active_orders.py",
     "robot/neighbours.py",
     "robot/odometry_checks.py",
     "robot/parts.py",
-    "robot/path_planner.py",
+    "robot/navigation.py",
     "robot/roll_call.py",
     "robot/safety.py",
     "robot/sortie.py",
@@ -81,7 +81,14 @@ COMPILED = (
     "simulation/physics/rover.py",
     "simulation/physics/wind.py",
 )
-NODES = ("crazyflie_node", "deadman", "ground_station", "mavlink_node", "robot_node", "world_node")
+NODES = {  # executable: its package below swarm_consensus.ros
+    "crazyflie_node": "drivers",
+    "deadman": "drivers",
+    "ground_station": "station",
+    "mavlink_node": "drivers",
+    "robot_node": "robot",
+    "world_node": "sim",
+}
 WRAPPER = """#!/bin/sh
 # Starts the node with the Python that stands beside this installation, or else the one on the path.
 here=$(dirname -- "$0")
@@ -95,9 +102,9 @@ def wrappers() -> list[str]:
     """Write the executables and return their paths."""
     folder = HERE / "build" / "nodes"
     folder.mkdir(parents=True, exist_ok=True)
-    for node in NODES:
+    for node, package in NODES.items():
         path = folder / node
-        path.write_text(WRAPPER.format(node=node))
+        path.write_text(WRAPPER.format(node=f"{package}.{node}"))
         path.chmod(path.stat().st_mode | stat.S_IXUSR | stat.S_IXGRP | stat.S_IXOTH)
     return [f"build/nodes/{node}" for node in NODES]
 

@@ -8,13 +8,13 @@ from rich.console import Console
 from rich.table import Table
 from timing import best
 
-from swarm_consensus.agreement.asking import LogQuestion, Part, pack_question
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry, Saved, Snapshot, Vote
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.systems.shared_log.asker import Asker
+from swarm_consensus.systems.shared_log.queries import LogQuestion, SystemComponent, pack_question
+from swarm_consensus.systems.shared_log.query_client import QueryClient
 from swarm_consensus.systems.shared_log.query_server import ANSWERS_S, QueryServer
 
 KEY = PrivateKey(b"k" * 32)
@@ -29,7 +29,7 @@ def robot(state: int) -> QueryServer:
     return QueryServer(0, lambda: found, lambda: [bytes(150)] * 1000, KEY, b"bench")
 
 
-def answer(part: Part, place: int) -> Callable[[], object]:
+def answer(part: SystemComponent, place: int) -> Callable[[], object]:
     """Return what answers one question a second."""
     teller, question, now = robot(STATE), pack_question(LogQuestion(1, 0, part, place)), 0.0
 
@@ -43,7 +43,7 @@ def answer(part: Part, place: int) -> Callable[[], object]:
 
 def pages(state: int) -> tuple[int, int]:
     """Return how many pages, and bytes, a whole log takes."""
-    teller, asker, sizes = robot(state), Asker(0, "log", 0, lambda _, __: True), []
+    teller, asker, sizes = robot(state), QueryClient(0, "log", 0, lambda _, __: True), []
     while not asker.done:
         question = asker.due(0.0)
         page = None if question is None else teller.answer(question, float(len(sizes)))

@@ -17,9 +17,9 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.motion.behaviour import PreferredVelocity
-from swarm_consensus.motion.constraints import Constraints
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.span import RobotPlace
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.robot import safety
 from swarm_consensus.robot.agent import Agent, TickDecision
 from swarm_consensus.robot.arbiter import TickContext

@@ -20,13 +20,13 @@ from swarm_consensus.network.manifest import CHUNK, check, sign
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.scenario import Security
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.worlds import find_world, load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.systems.files.component import FilesComponent
 from swarm_consensus.systems.files.configuration import data_of
 from swarm_consensus.systems.files.distribution import digest_of
-from swarm_consensus.systems.files.part import FilesPart
 
 KEY = PrivateKey(bytes(range(32)))
 LAYERS = ((0,), (1, 2, 3, 4), (5, 6, 7, 8), (9, 10, 11))  # each hears its own layer, the one before and the one after
@@ -168,7 +168,7 @@ def in_world(size: int) -> str:
         simulation.finish(
             [agent.tick(stimulus) if stimulus else None for agent, stimulus in zip(agents, stimuli, strict=True)]
         )
-        bundles = [part.bundles for agent in agents if (part := agent.part(FilesPart))]
+        bundles = [part.bundles for agent in agents if (part := agent.part(FilesComponent))]
         cargos = [each.status(agents[0].names) for each in bundles]
         if all(cargo and cargo.digest and cargo.index for cargo in cargos):
             break

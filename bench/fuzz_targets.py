@@ -18,8 +18,6 @@ from swarm_consensus.agreement.byzantine.decision import Decider
 from swarm_consensus.agreement.byzantine.messages import DecisionState, Message
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.people import Person
-from swarm_consensus.agreement.roles import PURPOSE, Grant, Order, Request, Revoke, Roles, ruling_of
-from swarm_consensus.agreement.roles import sign as roles_sign
 from swarm_consensus.network import seal
 from swarm_consensus.network.bundle_file import BundleFile
 from swarm_consensus.network.frame import Frame, FrameError, Note, encode, read
@@ -34,6 +32,8 @@ from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConf
 from swarm_consensus.systems.decisions.fragments import cut
 from swarm_consensus.systems.decisions.replicas import COMMIT, DecisionConfig, DecisionRequest, VotingRecord, Word
 from swarm_consensus.systems.files.distribution import TOPIC, FileConfig, FileDistribution
+from swarm_consensus.systems.operators.roles import PURPOSE, Grant, Order, Request, Revoke, Roles, ruling_of
+from swarm_consensus.systems.operators.roles import sign as roles_sign
 
 CORPUS = Path(__file__).resolve().parents[1] / "test" / "data" / "fuzz"
 KEY = PrivateKey(bytes(range(32)))

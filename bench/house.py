@@ -19,8 +19,8 @@ from uncompiled import take_the_source
 import swarm_consensus
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.worlds import find_world, load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
@@ -29,8 +29,8 @@ TICKS = 200
 LOAD = """
 import sys, tempfile
 from pathlib import Path
-from swarm_consensus.ros import robot_node
-from swarm_consensus.ros.robot_parameters import RobotParameters, load_agent
+from swarm_consensus.ros.robot import robot_node
+from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent
 world, robot = sys.argv[1:]
 load_agent(RobotParameters(Path(world), robot, seal="simulated", storage=Path(tempfile.mkdtemp()))).close()
 print("\\n".join(name for name in sys.modules if name.startswith("swarm_consensus")))

@@ -20,8 +20,8 @@ from rich.table import Table
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
+from swarm_consensus.network.decoded_frame import said_by
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
-from swarm_consensus.network.said import said_by
 from swarm_consensus.robot.link_state import LinkState
 
 ASKED, WITHIN = 100, 0.05  # ticks, and share: what is asked for, with 20 robots

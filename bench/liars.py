@@ -221,30 +221,30 @@ class UnsignedBroadcast(Broadcast):
 
 
 DECIDERS = {
-    "more than half is a quorum": captured.Parts(SmallQuorum),
-    "a primary may propose anything": captured.Parts(UnboundPrimary),
-    "brings no certificate to the next view": captured.Parts(Forgetful),
-    "commits before a quorum prepared": captured.Parts(HastyCommit),
-    "votes for two proposals": captured.Parts(TwoVotes),
-    "stands behind nonsense": captured.Parts(AnyValue),
-    "does not check signatures": captured.Parts(Unsigned),
-    "goes by the oldest certificate": captured.Parts(OldestCertificate),
-    "forgets in a crash": captured.Parts(forgets=True),
-    "one liar more than n bears": captured.Parts(extra_liars=1),
+    "more than half is a quorum": captured.Components(SmallQuorum),
+    "a primary may propose anything": captured.Components(UnboundPrimary),
+    "brings no certificate to the next view": captured.Components(Forgetful),
+    "commits before a quorum prepared": captured.Components(HastyCommit),
+    "votes for two proposals": captured.Components(TwoVotes),
+    "stands behind nonsense": captured.Components(AnyValue),
+    "does not check signatures": captured.Components(Unsigned),
+    "goes by the oldest certificate": captured.Components(OldestCertificate),
+    "forgets in a crash": captured.Components(forgets=True),
+    "one liar more than n bears": captured.Components(extra_liars=1),
 }
 BROADCASTS = {
-    "more than half is a quorum": broadcasts.Parts(SmallBroadcast),
-    "counts votes twice": broadcasts.Parts(VotesTwiceCounted),
-    "delivers what is echoed": broadcasts.Parts(DeliversEchoes),
-    "is not ready because others are": broadcasts.Parts(NotInfected),
-    "echoes two values": broadcasts.Parts(EchoesAll),
-    "does not check signatures": broadcasts.Parts(UnsignedBroadcast),
-    "forgets in a crash": broadcasts.Parts(forgets=True),
-    "one liar more than n bears": broadcasts.Parts(extra_liars=1),
+    "more than half is a quorum": broadcasts.Components(SmallBroadcast),
+    "counts votes twice": broadcasts.Components(VotesTwiceCounted),
+    "delivers what is echoed": broadcasts.Components(DeliversEchoes),
+    "is not ready because others are": broadcasts.Components(NotInfected),
+    "echoes two values": broadcasts.Components(EchoesAll),
+    "does not check signatures": broadcasts.Components(UnsignedBroadcast),
+    "forgets in a crash": broadcasts.Components(forgets=True),
+    "one liar more than n bears": broadcasts.Components(extra_liars=1),
 }
 
 
-def killing_play(parts: captured.Parts) -> str:
+def killing_play(parts: captured.Components) -> str:
     """Return the first play that parts do not stand, or ''."""
     for play in PLAYS:
         try:

@@ -13,7 +13,7 @@ from rich.console import Console
 from rich.table import Table
 from simulator.checks import Violation
 from simulator.cluster import run
-from simulator.host import Parts
+from simulator.host import Components
 from simulator.scenes import SCENES
 
 from swarm_consensus.agreement.errors import AgreementError
@@ -335,17 +335,17 @@ class NumberNotChecked(Sessions):
         return super().apply(index, data)
 
 
-def leading(leader: type[Leader]) -> Parts:
+def leading(leader: type[Leader]) -> Components:
     """Return the parts of a run whose leaders are broken."""
-    return Parts(node=type("Mutant", (Node,), {"leadership": leader}))
+    return Components(node=type("Mutant", (Node,), {"leadership": leader}))
 
 
-def following(follower: type[Follower]) -> Parts:
+def following(follower: type[Follower]) -> Components:
     """Return the parts of a run whose followers are broken."""
-    return Parts(node=type("Mutant", (Node,), {"following": follower}))
+    return Components(node=type("Mutant", (Node,), {"following": follower}))
 
 
-def killing_scene(parts: Parts, scenes: Iterable[Callable[[Parts], None]] = SCENES) -> str:
+def killing_scene(parts: Components, scenes: Iterable[Callable[[Components], None]] = SCENES) -> str:
     """Return the name of the first scene in which the checks cry out, or ''."""
     for scene in scenes:
         try:
@@ -355,7 +355,7 @@ def killing_scene(parts: Parts, scenes: Iterable[Callable[[Parts], None]] = SCEN
     return ""
 
 
-def killing_seed(parts: Parts, seeds: Iterable[int]) -> tuple[int, str] | None:
+def killing_seed(parts: Components, seeds: Iterable[int]) -> tuple[int, str] | None:
     """Return the first seed at which the checks cry out, and what they say."""
     for seed in seeds:
         try:
@@ -365,35 +365,35 @@ def killing_seed(parts: Parts, seeds: Iterable[int]) -> tuple[int, str] | None:
     return None
 
 
-MUTANTS: dict[str, Parts] = {
-    "votes twice in a term": Parts(node=DoubleVote),
-    "counts a vote as often as it arrives": Parts(node=VoterNotChecked),
-    "counts a vote of an older term": Parts(node=StaleVoteAccepted),
-    "votes for any log": Parts(node=AnyLogElected),
-    "votes without its memory": Parts(node=VotesWithoutMemory),
-    "begins a log with a majority": Parts(node=FoundsByMajority),
-    "forgets its vote in a crash": Parts(storage=UnsyncedVote),
-    "acknowledges before it stores": Parts(storage=UnsyncedEntries),
+MUTANTS: dict[str, Components] = {
+    "votes twice in a term": Components(node=DoubleVote),
+    "counts a vote as often as it arrives": Components(node=VoterNotChecked),
+    "counts a vote of an older term": Components(node=StaleVoteAccepted),
+    "votes for any log": Components(node=AnyLogElected),
+    "votes without its memory": Components(node=VotesWithoutMemory),
+    "begins a log with a majority": Components(node=FoundsByMajority),
+    "forgets its vote in a crash": Components(storage=UnsyncedVote),
+    "acknowledges before it stores": Components(storage=UnsyncedEntries),
     "cuts the log without a conflict": following(AlwaysCuts),
-    "appends without comparing the term before": Parts(node=PreviousTermNotChecked),
-    "commits more than was compared": Parts(node=CommitsWhatIsNotChecked),
-    "counts an answer of an older term": Parts(node=StaleTermAccepted),
+    "appends without comparing the term before": Components(node=PreviousTermNotChecked),
+    "commits more than was compared": Components(node=CommitsWhatIsNotChecked),
+    "counts an answer of an older term": Components(node=StaleTermAccepted),
     "commits an older term by counting": leading(CommitsOldTerms),
     "counts learners": leading(LearnersCount),
     "changes members before the last change is committed": leading(ChangesOverlap),
     "changes members before its term has a commit": leading(ChangesBeforeNoop),
     "keeps a configuration that was cut off": following(ConfigStaysAfterCut),
-    "puts the newest configuration into a snapshot": Parts(node=NewestConfigInSnapshot),
+    "puts the newest configuration into a snapshot": Components(node=NewestConfigInSnapshot),
     "reads without asking anybody": leading(ReadsAtOnce),
     "reads before its term has a commit": leading(ReadsBeforeNoop),
     "lease longer than the patience of others": leading(LeaseIgnoresDrift),
     "lease counted from the answer": leading(LeaseFromAnswer),
     "lease kept after a transfer": leading(LeaseOutlivesTransfer),
-    "lease forgotten in a crash": Parts(node=RestartForgetsLease),
-    "lease broken by any candidate": Parts(node=EveryCandidateHeard),
-    "lease broken by a candidate of the same term": Parts(node=SameTermHeard),
-    "sessions left out of snapshots": Parts(sessions=SessionsNotInSnapshot),
-    "carries out a command as often as it stands in the log": Parts(sessions=NumberNotChecked),
+    "lease forgotten in a crash": Components(node=RestartForgetsLease),
+    "lease broken by any candidate": Components(node=EveryCandidateHeard),
+    "lease broken by a candidate of the same term": Components(node=SameTermHeard),
+    "sessions left out of snapshots": Components(sessions=SessionsNotInSnapshot),
+    "carries out a command as often as it stands in the log": Components(sessions=NumberNotChecked),
 }
 
 
@@ -402,11 +402,11 @@ def main() -> None:
     seeds = range(number(__doc__, "seeds", SEEDS))
     table = Table("planted bug", "scene", "first seed", "what the checks say there", title="Mutants of the log")
     alive = 0
-    for name, parts in {"none: as it should be": Parts(), **MUTANTS}.items():
+    for name, parts in {"none: as it should be": Components(), **MUTANTS}.items():
         scene, found = killing_scene(parts), killing_seed(parts, seeds)
         seed, words = (str(found[0]), found[1].partition(" (")[0]) if found else (f"none of {len(seeds)}", "")
         table.add_row(name, scene or "none", seed, words)
-        alive += (scene == "" and found is None) == (parts != Parts())
+        alive += (scene == "" and found is None) == (parts != Components())
     Console(width=170).print(table)
     sys.exit(alive > 0)
 

@@ -19,7 +19,7 @@ from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.run import run
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.worlds import load
+from swarm_consensus.scenario.find import load
 
 TARGET = Path(__file__).resolve().parents[1] / "docs" / "images" / "corridor.gif"
 STEP = 0.5  # s, of the run, from one picture to the next

@@ -12,9 +12,9 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.link_obstruction import STRAY
-from swarm_consensus.motion.obstacles import Prism
-from swarm_consensus.motion.sight import Sight
+from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.motion.safety.sight import Sight
+from swarm_consensus.motion.topology.link_obstruction import STRAY
 from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
 from swarm_consensus.scenario import (
     Control,

@@ -12,10 +12,10 @@ from arguments import number
 from rich.console import Console
 from rich.table import Table
 from simulator.checks import Violation
-from simulator.dismissal import FRESH, Parts, Run, late_answer, run, split_run
+from simulator.dismissal import FRESH, Components, Run, late_answer, run, split_run
 from simulator.network import TICK
 
-from swarm_consensus.agreement.authority import FreshnessGate
+from swarm_consensus.systems.operators.authority import FreshnessGate
 
 SEEDS = 300  # unless another number is given
 TRIED = 200  # for each planted bug
@@ -50,15 +50,15 @@ class TwiceAsLong(FreshnessGate):
 
 
 MUTANTS = {
-    "counts freshness from the answer": Parts(FromAnswer),
-    "never stale once answered": Parts(NeverStale),
-    "stale only after twice the ticks": Parts(TwiceAsLong),
-    "does not count ticks that it slept through": Parts(counts_sleep=False),
-    "does not ask the log": Parts(reads=False),
+    "counts freshness from the answer": Components(FromAnswer),
+    "never stale once answered": Components(NeverStale),
+    "stale only after twice the ticks": Components(TwiceAsLong),
+    "does not count ticks that it slept through": Components(counts_sleep=False),
+    "does not ask the log": Components(reads=False),
 }
 
 
-def first_violation(parts: Parts, seeds: Iterable[int]) -> str:
+def first_violation(parts: Components, seeds: Iterable[int]) -> str:
     """Return the first violation of the bound, or ''."""
     for seed in seeds:
         try:
@@ -69,7 +69,7 @@ def first_violation(parts: Parts, seeds: Iterable[int]) -> str:
     return ""
 
 
-def fails_play(parts: Parts) -> bool:
+def fails_play(parts: Components) -> bool:
     """Tell whether the play of a late answer shows a bug."""
     try:
         late_answer(parts)

@@ -13,7 +13,7 @@ from rich.console import Console
 from rich.table import Table
 from timing import timed
 
-from swarm_consensus.motion.constraints import Constraints
+from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.identity import Sealing
 from swarm_consensus.robot.state import Odometry, TickInput

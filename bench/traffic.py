@@ -25,7 +25,7 @@ from scipy.spatial.distance import pdist
 from standstill import Watch
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.path_planner import ShortestWays, guidance_among
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, guidance_among
 from swarm_consensus.robot.safety import CLEARANCE
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
@@ -117,7 +117,7 @@ def scene(kind: str, side: int, seed: int) -> Scenario:
 
 
 @dataclass(frozen=True)
-class Passed:
+class FilterResult:
     """What came of one run."""
 
     place: str
@@ -133,7 +133,7 @@ class Passed:
         return math.inf if self.time is None else self.time / self.least
 
 
-def least_time(ways: ShortestWays, ends: Sequence[tuple[Array, Array]]) -> float:
+def least_time(ways: ShortestPaths, ends: Sequence[tuple[Array, Array]]) -> float:
     """Return what it takes at least until all are at their goals, s, whoever plans it.
 
     Nobody is sooner there than alone on the shortest way. And where all ways of some lead through a lane for one, from
@@ -157,7 +157,7 @@ def least_time(ways: ShortestWays, ends: Sequence[tuple[Array, Array]]) -> float
     return found / ROVER.speed
 
 
-def passed(kind: str, side: int, seed: int, without: bool = False) -> Passed:
+def passed(kind: str, side: int, seed: int, without: bool = False) -> FilterResult:
     """Run one, with the right of way or without."""
     if without:
         systems.SHIPPED.pop("right_of_way", None)
@@ -177,7 +177,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> Passed:
     least = least_time(ways, [(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)])
     nearest = min(float(pdist(places).min()) for places in watch.places)
     time = late / rate if late < len(watch.away) else None
-    return Passed(kind, side, seed, time, least, nearest)
+    return FilterResult(kind, side, seed, time, least, nearest)
 
 
 def main() -> None:

@@ -33,7 +33,7 @@ from rich.table import Table
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Status

@@ -22,8 +22,8 @@ from scipy.sparse import csgraph  # noqa: F401 - the first goal would wait for i
 from shapely import affinity
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.kept_corner import KeptCorner
-from swarm_consensus.motion.path_planner import ShortestWays
+from swarm_consensus.motion.planning.kept_corner import KeptCorner
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
 
 CLEARANCE = 0.4  # m
 WALKS, STEPS = 12, 400
@@ -52,7 +52,7 @@ def cpu(call: Callable[[], object]) -> float:
     return 1e3 * (time.process_time() - begin)
 
 
-def walked(ways: ShortestWays, side: float) -> tuple[list[float], list[float]]:
+def walked(ways: ShortestPaths, side: float) -> tuple[list[float], list[float]]:
     """Return the times of questions in full and of those on the way, us, for robots that walk round walls."""
     rng = np.random.default_rng(2)
     full, kept, walks = [], [], 0
@@ -78,15 +78,15 @@ def measured(name: str) -> list[str]:
     """Return the figures of one site."""
     walls, fence = site(*SITES[name])
     side = SITES[name][1]
-    made: list[ShortestWays] = []
-    ready = cpu(lambda: made.append(ShortestWays(walls, fence, CLEARANCE)))
+    made: list[ShortestPaths] = []
+    ready = cpu(lambda: made.append(ShortestPaths(walls, fence, CLEARANCE)))
     memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024.0
     ways = made[0]
     goals = np.random.default_rng(1).uniform(0.0, side, (5, 2))
     goal = cpu(lambda: [ways.prepare(each) for each in goals]) / len(goals)
     dead = shapely.Point(0.4 * side, 0.5 * side).buffer(0.6, quad_segs=4)
     death = min(cpu(lambda: ways.past(dead)) for _ in range(3))
-    anew = min(cpu(lambda: ShortestWays(walls.union(dead), fence, CLEARANCE)) for _ in range(3))
+    anew = min(cpu(lambda: ShortestPaths(walls.union(dead), fence, CLEARANCE)) for _ in range(3))
     full, kept = walked(ways, side)
     asked = [f"{np.median(times):.0f}, {np.quantile(times, 0.99):.0f}" for times in (full, kept)]
     return [f"{ready / 1e3:.2f}", f"{memory:.0f}", f"{goal:.1f}", *asked, f"{death:.0f}", f"{anew:.0f}"]

@@ -23,12 +23,29 @@ PACKAGE = __name__.rpartition(".")[0]
 # folders, and modules that did not go along with theirs; the longest that fits counts
 MOVED = {
     "nodes": "ros",
-    "nodes.orders": "ros.robot_parameters",
+    "nodes.orders": "ros.robot.robot_parameters",
     "simulation.scenario": "scenario",
     "simulation.reading": "scenario.reading",
     "simulation.placement": "scenario.placement",
-    "run.worlds": "scenario.worlds",
+    "run.worlds": "scenario.find",
+    "scenario.worlds": "scenario.find",
+    "ros.stimuli": "ros.robot.inputs",
+    "robot.path_planner": "robot.navigation",
+    "run.environment": "ros.environment",
+    "agreement.asking": "systems.shared_log.queries",
+    "agreement.journal": "systems.operators.merkle_journal",
 }
+# modules that kept their names: (old package, new package, modules)
+_REGROUPED = (
+    ("agreement", "systems.operators", "authority commands roles"),
+    ("motion", "motion.allocation", "assignment auction"),
+    ("motion", "motion.safety", "constraints limits links obstacles separation sight trail"),
+    ("ros", "ros.drivers", "crazyflie_node deadman mavlink_node"),
+    ("ros", "ros.robot", "robot_node robot_parameters"),
+    ("ros", "ros.sim", "world_node"),
+    ("ros", "ros.station", "ground_station"),
+)
+MOVED |= {f"{old}.{name}": f"{new}.{name}" for old, new, names in _REGROUPED for name in names.split()}
 
 
 def successor(name: str) -> str | None:
@@ -36,7 +53,8 @@ def successor(name: str) -> str | None:
     old = name.removeprefix(f"{PACKAGE}.")
     for start in sorted(MOVED, key=len, reverse=True):
         if old == start or old.startswith(f"{start}."):
-            return f"{PACKAGE}.{MOVED[start]}{old[len(start) :]}"
+            moved = f"{PACKAGE}.{MOVED[start]}{old[len(start) :]}"
+            return successor(moved) or moved  # it may have moved again in a later release
     return None
 
 

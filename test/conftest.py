@@ -21,15 +21,15 @@ if chosen is None:
 else:
     os.environ["SWARM_COMPILED"] = chosen
 
-ROOMS = {"dds", "nodes"}
+ROOMS = {"dds", "ros"}
 MISSING = importlib.util.find_spec("rclpy") is None
 
 if not MISSING:
     # Read once by each package of messages, when it is imported; what tests start elsewhere runs as it does for users.
     before = os.environ.get("ROS_PYTHON_CHECK_FIELDS")
     os.environ["ROS_PYTHON_CHECK_FIELDS"] = "1"
-    import_module("swarm_consensus.ros.world_node")
-    import_module("swarm_consensus.ros.composed")
+    import_module("swarm_consensus.ros.sim.world_node")
+    import_module("swarm_consensus.ros.sim.composed")
     if before is None:
         del os.environ["ROS_PYTHON_CHECK_FIELDS"]
     else:
@@ -44,7 +44,7 @@ class Unread(pytest.Module):
 
 
 def needs_ros(path: Path) -> bool:
-    return path.parent.name in ROOMS and path.parent.parent == Path(__file__).parent
+    return any(path.is_relative_to(Path(__file__).parent / room) for room in ROOMS)
 
 
 def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> pytest.Module | None:

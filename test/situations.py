@@ -6,15 +6,15 @@ import numpy as np
 import shapely
 
 from swarm_consensus.motion.behaviour import Briefing, Situation, Task
-from swarm_consensus.motion.obstacles import Prism
-from swarm_consensus.motion.path_planner import ShortestWays
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.motion.safety.obstacles import Prism
 
 SQUARE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 
 
 def brief(task: Task, *, index: int = 0, count: int = 5, dims: int = 2, obstacles: tuple[Prism, ...] = ()) -> Briefing:
     """Brief one robot of a few in a square of 10 m."""
-    guidance = ShortestWays(shapely.Polygon(), SQUARE, 0.3)
+    guidance = ShortestPaths(shapely.Polygon(), SQUARE, 0.3)
     return Briefing(
         task=task,
         index=index,

@@ -31,7 +31,7 @@ FLOORS = [
 FLOOR = {room: number for number, rooms in enumerate(FLOORS) for room in rooms}
 CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
 # the runner over DDS starts nodes, and only when it is called
-UPWARD = {("run/dds.py", "ros")}
+UPWARD = {("run/run.py", "ros")}
 
 
 def modules() -> list[Path]:

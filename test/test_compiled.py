@@ -17,9 +17,9 @@ PACKAGE = Path(swarm_consensus.__file__).parent
 TOLD = Path(__file__).with_name("told.py")
 ASKED = """
 import numpy as np, shapely
-from swarm_consensus.motion.path_planner import ShortestWays
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
 fence = np.array([[0.0, 0.0], [9.0, 0.0], [9.0, 9.0], [0.0, 9.0]])
-ways = ShortestWays(shapely.box(4.0, 0.0, 5.0, 6.0), fence, 0.5)
+ways = ShortestPaths(shapely.box(4.0, 0.0, 5.0, 6.0), fence, 0.5)
 for each, top in ((ways, 6.0), (ways.past(shapely.box(4.0, 6.0, 5.0, 7.0)), 7.0)):
     ahead = each.waypoint(np.array([1.0, 3.0]), np.array([8.0, 3.0]))
     print(round(float(np.linalg.norm(ahead - (4.0, top))), 2))

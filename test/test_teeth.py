@@ -8,8 +8,8 @@ import pytest
 from safety import failures, random_run
 
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.scenario.worlds import load
 
 WORLDS = Path(__file__).parents[1] / "worlds"
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "connected"}

@@ -17,7 +17,7 @@ VALUES = (b"north", b"south")
 
 
 @dataclass
-class Parts:
+class Components:
     """What a run is made of; a mutant puts a broken part in."""
 
     broadcast: type[Broadcast] = Broadcast
@@ -36,8 +36,8 @@ class Run:
         What the robots are made of.
     """
 
-    def __init__(self, seed: int, parts: Parts | None = None) -> None:
-        self.parts = parts or Parts()
+    def __init__(self, seed: int, parts: Components | None = None) -> None:
+        self.parts = parts or Components()
         self.dice = dice = Dice(seed)
         self.members = dice.pick((4, 4, 5, 7, 7, 10))
         self.tolerated = liars_tolerated(self.members)
@@ -170,7 +170,7 @@ class Run:
                     raise Violation(f"proof: honest member {liar} is shown to lie")
 
 
-def run(seed: int, parts: Parts | None = None) -> Run:
+def run(seed: int, parts: Components | None = None) -> Run:
     """Run one seed; a violation names it."""
     one = Run(seed, parts)
     try:

@@ -46,7 +46,7 @@ class Host:
 
 
 @dataclass
-class Parts:
+class Components:
     """What a run is made of; a mutant puts a broken part in."""
 
     decider: type[Decider] = Decider
@@ -67,8 +67,8 @@ class Run:
         How the liars lie; None: as the seed decides.
     """
 
-    def __init__(self, seed: int, parts: Parts | None = None, ways: tuple[str, ...] | None = None) -> None:
-        self.parts = parts or Parts()
+    def __init__(self, seed: int, parts: Components | None = None, ways: tuple[str, ...] | None = None) -> None:
+        self.parts = parts or Components()
         self.dice = dice = Dice(seed)
         self.clock = Clock()
         members = dice.pick((4, 4, 5, 7, 7, 10))
@@ -225,7 +225,7 @@ class Run:
                 raise Violation(f"proof: honest member {member} is shown to lie")
 
 
-def run(seed: int, parts: Parts | None = None, ways: tuple[str, ...] | None = None) -> Run:
+def run(seed: int, parts: Components | None = None, ways: tuple[str, ...] | None = None) -> Run:
     """Run one seed; a violation names it."""
     one = Run(seed, parts, ways)
     try:

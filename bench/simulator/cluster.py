@@ -11,7 +11,7 @@ from simulator.client import Client
 from simulator.counters import Counters
 from simulator.dice import Dice
 from simulator.faults import Faults
-from simulator.host import Host, Parts
+from simulator.host import Components, Host
 from simulator.linearizability import Operation, faulty_keys
 from simulator.network import TICK, Clock, Network
 from swarm_consensus.agreement.raft.membership import members
@@ -39,8 +39,8 @@ class Cluster:
         Of the log; by default with lease reads or without, as the seed decides.
     """
 
-    def __init__(self, seed: int, parts: Parts | None = None, settings: Settings | None = None) -> None:
-        parts = parts or Parts()
+    def __init__(self, seed: int, parts: Components | None = None, settings: Settings | None = None) -> None:
+        parts = parts or Components()
         self.dice = dice = Dice(seed)
         settings = settings or replace(SETTINGS, lease_reads=dice.chance(0.7))
         self.clock = Clock()
@@ -117,7 +117,7 @@ class Cluster:
                 raise Violation(f"progress: member {number} has not caught up")
 
 
-def run(seed: int, parts: Parts | None = None) -> Cluster:
+def run(seed: int, parts: Components | None = None) -> Cluster:
     """Run one seed; a violation names it."""
     cluster = Cluster(seed, parts)
     try:

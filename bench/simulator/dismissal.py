@@ -12,16 +12,16 @@ from dataclasses import dataclass
 from simulator.checks import Violation
 from simulator.dice import Dice
 from simulator.network import TICK, Clock, Network, Weather
-from swarm_consensus.agreement.authority import FreshnessGate
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.people import Freshness, Person
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config, Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import Replica
-from swarm_consensus.agreement.roles import Revoke, Roles, ruling_of, sign
 from swarm_consensus.agreement.sessions import Command, Open, Sessions, pack
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.systems.operators.authority import FreshnessGate
+from swarm_consensus.systems.operators.roles import Revoke, Roles, ruling_of, sign
 
 END = 260  # ticks
 HEALED = 180  # tick from which on the radio is good
@@ -42,7 +42,7 @@ def founders() -> dict[bytes, Person]:
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class Components:
     """What a run is made of; a mutant puts a broken part in."""
 
     gate: type[FreshnessGate] = FreshnessGate
@@ -170,8 +170,8 @@ class Run:
         What the robots are made of.
     """
 
-    def __init__(self, seed: int, parts: Parts | None = None) -> None:
-        self.parts = parts or Parts()
+    def __init__(self, seed: int, parts: Components | None = None) -> None:
+        self.parts = parts or Components()
         self.dice = dice = Dice(seed)
         self.clock = Clock()
         self.network = Network(self.clock, dice, lambda message: self.robots[message.to].hear(message))
@@ -268,7 +268,7 @@ class Run:
                 robot.start()
 
 
-def run(seed: int, parts: Parts | None = None) -> Run:
+def run(seed: int, parts: Components | None = None) -> Run:
     """Run one seed; a violation names it."""
     one = Run(seed, parts)
     try:
@@ -297,7 +297,7 @@ def split_run(seed: int = 0) -> Run:
     return one
 
 
-def late_answer(parts: Parts) -> None:
+def late_answer(parts: Components) -> None:
     """Play without chance: a read asked at tick 10 is answered at 25; at 11 the revocation committed, out of reach.
 
     Raises

@@ -19,7 +19,7 @@ from swarm_consensus.agreement.sessions import Sessions
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class Components:
     """What a run is made of; a mutant puts a broken part in."""
 
     node: type[Node] = Node
@@ -70,7 +70,7 @@ class Host:
         number: int,
         settings: Settings,
         config: Config,
-        parts: Parts,
+        parts: Components,
         clock: Clock,
         dice: Dice,
         network: Network,

@@ -15,9 +15,9 @@ from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, SquadLedger
 from swarm_consensus.systems.squads.ledger import pack as pack_entry
 from swarm_consensus.systems.squads.logs import RootLog, SquadLog
 from swarm_consensus.systems.squads.member import SquadMember
+from swarm_consensus.systems.squads.messages import Placed
 from swarm_consensus.systems.squads.orders import GlobalChange
 from swarm_consensus.systems.squads.permits import SquadPermits
-from swarm_consensus.systems.squads.words import Placed
 
 
 class InTwoSquads(SquadMember):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from simulator.captured import Parts
+from simulator.captured import Components
 from simulator.checks import Violation
 from simulator.notary import Notary
 from swarm_consensus.agreement.byzantine.decision import Decider, Timing
@@ -41,7 +41,7 @@ class Stage:
         What each would propose; A where nothing is said.
     """
 
-    def __init__(self, parts: Parts, members: int, liars: tuple[int, ...], values: dict[int, bytes]) -> None:
+    def __init__(self, parts: Components, members: int, liars: tuple[int, ...], values: dict[int, bytes]) -> None:
         self.notary = Notary(members)
         self.post: list[tuple[int, Letter]] = []
         self.members: dict[int, Decider] = {}
@@ -127,7 +127,7 @@ def _is(message: Message, kind: str) -> bool:
     return (message.kind if isinstance(message, SignedVote) else type(message).__name__.lower()) in kind.split()
 
 
-def small_quorum(parts: Parts) -> None:
+def small_quorum(parts: Components) -> None:
     """Seven, of whom 0 and 1 lie: A to 2 and 3, B to the others, who don't hear each other."""
     stage = Stage(parts, 7, (0, 1), {})
     for value, half in ((A, (2, 3)), (B, (4, 5, 6))):
@@ -138,7 +138,7 @@ def small_quorum(parts: Parts) -> None:
         stage.flow(half, half)
 
 
-def bound_primary(parts: Parts) -> None:
+def bound_primary(parts: Components) -> None:
     """Member 0 decided A; the next primary, 1, lies and proposes B though the others' certificates bind it."""
     stage = Stage(parts, 4, (1,), {})
     stage.flow((0, 2, 3), (0, 2, 3), "proposal prepare")
@@ -155,7 +155,7 @@ def bound_primary(parts: Parts) -> None:
     stage.join(1, B, 1, 2, 3)
 
 
-def newest_binds(parts: Parts) -> None:
+def newest_binds(parts: Components) -> None:
     """A has a certificate of view 0 at member 2; B was decided in view 1 at 0; in view 2 it is B that binds."""
     stage = Stage(parts, 4, (1,), {})
     stage.flow((0,), (2, 3), "proposal")
@@ -180,7 +180,7 @@ def newest_binds(parts: Parts) -> None:
     stage.flow((2, 3), (2, 3))
 
 
-def certificate_first(parts: Parts) -> None:
+def certificate_first(parts: Components) -> None:
     """Members 2 and 3 got B and commit it at once; nobody has a certificate that would bind the next primary."""
     stage = Stage(parts, 4, (0,), {1: A})
     for to in (2, 3):
@@ -196,7 +196,7 @@ def certificate_first(parts: Parts) -> None:
     stage.flow((1, 3), (1, 3))
 
 
-def one_vote(parts: Parts) -> None:
+def one_vote(parts: Components) -> None:
     """A to 1 and 2, then B to 2 and 3: if 2 votes for both there are two certificates in one view."""
     stage = Stage(parts, 4, (0,), {})
     for to in (1, 2):
@@ -223,7 +223,7 @@ def one_vote(parts: Parts) -> None:
     stage.flow((2, 3), (2, 3))
 
 
-def early_vote(parts: Parts) -> None:
+def early_vote(parts: Components) -> None:
     """Member 1 lies: all see its vote for a view far ahead first, and it brings only member 0 into view 1."""
     stage = Stage(parts, 4, (1,), {})
     stage.lose()

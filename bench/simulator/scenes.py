@@ -6,7 +6,7 @@ out.
 
 from __future__ import annotations
 
-from simulator.host import Parts
+from simulator.host import Components
 from simulator.stage import Stage
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Append, AppendReply, TimeoutNow, VoteReply, VoteRequest
@@ -14,7 +14,7 @@ from swarm_consensus.agreement.raft.messages import Append, AppendReply, Timeout
 LONG = b"x" * 60  # so long that no other entry rides in the same message
 
 
-def figure_8(parts: Parts) -> None:
+def figure_8(parts: Components) -> None:
     """An entry of an older term on a majority is not committed by that (section 3.6.2, figure 3.7)."""
     stage = Stage(range(5), parts=parts)
     stage.elect(0, 1, 2)
@@ -33,7 +33,7 @@ def figure_8(parts: Parts) -> None:
     stage.elect(4, 2, 3)
 
 
-def old_vote(parts: Parts) -> None:
+def old_vote(parts: Components) -> None:
     """Votes of term 1 arrive in term 2, in which another was elected (section 3.4)."""
     stage = Stage(range(5), parts=parts)
     stage.force(0)
@@ -48,7 +48,7 @@ def old_vote(parts: Parts) -> None:
         stage.deliver(vote)
 
 
-def vote_twice(parts: Parts) -> None:
+def vote_twice(parts: Components) -> None:
     """One vote arrives twice, and two voters elect another (section 3.4)."""
     stage = Stage(range(5), parts=parts)
     stage.force(0)
@@ -59,7 +59,7 @@ def vote_twice(parts: Parts) -> None:
     stage.elect(3, 2, 4)
 
 
-def forgotten_vote(parts: Parts) -> None:
+def forgotten_vote(parts: Components) -> None:
     """A voter crashes right after its vote, and is asked by another (section 3.8)."""
     stage = Stage(range(3), parts=parts)
     stage.force(0)
@@ -70,7 +70,7 @@ def forgotten_vote(parts: Parts) -> None:
     stage.deliver(vote)
 
 
-def old_answer(parts: Parts) -> None:
+def old_answer(parts: Components) -> None:
     """A yes of term 1 to index 2 arrives in term 3, in which entry 2 is another."""
     stage = Stage(range(5), parts=parts)
     stage.elect(0, 1, 2)
@@ -88,7 +88,7 @@ def old_answer(parts: Parts) -> None:
     stage.elect(4, 1, 2)
 
 
-def cut_configuration(parts: Parts, compact: bool = False) -> None:
+def cut_configuration(parts: Components, compact: bool = False) -> None:
     """Member 0 appends the removal of 3, which is cut off again, while the others add 4 (section 4.1)."""
     stage = Stage(range(4), learners=[4], parts=parts)
     stage.elect(0, 1, 2)
@@ -108,12 +108,12 @@ def cut_configuration(parts: Parts, compact: bool = False) -> None:
     stage.elect(0, 2)
 
 
-def snapshot_configuration(parts: Parts) -> None:
+def snapshot_configuration(parts: Components) -> None:
     """The same, with a snapshot taken while the removal was not committed."""
     cut_configuration(parts, compact=True)
 
 
-def change_in_new_term(parts: Parts) -> None:
+def change_in_new_term(parts: Components) -> None:
     """Two leaders change members before either committed anything of its term (the bug of 2015)."""
     stage = Stage(range(4), learners=[4], parts=parts)
     stage.elect(0, 1, 2)
@@ -131,7 +131,7 @@ def change_in_new_term(parts: Parts) -> None:
     stage.elect(0, 3, 4)
 
 
-def two_changes(parts: Parts) -> None:
+def two_changes(parts: Components) -> None:
     """A leader that is cut off removes one voter after the other until it is alone (section 4.1)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -141,7 +141,7 @@ def two_changes(parts: Parts) -> None:
     stage.elect(1, 2)
 
 
-def forgotten_entry(parts: Parts) -> None:
+def forgotten_entry(parts: Components) -> None:
     """Who acknowledged an entry crashes, and votes (section 3.8)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -153,7 +153,7 @@ def forgotten_entry(parts: Parts) -> None:
     stage.elect(2, 1)
 
 
-def shorter_log(parts: Parts) -> None:
+def shorter_log(parts: Components) -> None:
     """A member that lacks a committed entry stands for election (section 3.6.1)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -163,7 +163,7 @@ def shorter_log(parts: Parts) -> None:
     stage.elect(2, 1)
 
 
-def old_append(parts: Parts) -> None:
+def old_append(parts: Components) -> None:
     """A message that was overtaken arrives after what followed it was acknowledged (section 3.5)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -178,7 +178,7 @@ def old_append(parts: Parts) -> None:
     stage.elect(1, 2)
 
 
-def learners_answer(parts: Parts) -> None:
+def learners_answer(parts: Components) -> None:
     """Learners store an entry that no other voter has (section 4.2.1)."""
     stage = Stage(range(3), learners=[3, 4], parts=parts)
     stage.elect(0, 1, 2)
@@ -186,7 +186,7 @@ def learners_answer(parts: Parts) -> None:
     stage.elect(1, 2)
 
 
-def deposed_reader(parts: Parts) -> None:
+def deposed_reader(parts: Components) -> None:
     """A leader whose lease is over does not know yet that another was elected (section 6.4)."""
     stage = _led_by_0(parts)
     stage.tick(0, times=8)
@@ -194,7 +194,7 @@ def deposed_reader(parts: Parts) -> None:
     stage.read(0)
 
 
-def reader_without_commit(parts: Parts) -> None:
+def reader_without_commit(parts: Components) -> None:
     """A new leader does not know yet that its last entry is committed (section 6.4)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -204,7 +204,7 @@ def reader_without_commit(parts: Parts) -> None:
     stage.read(1)
 
 
-def late_transfer(parts: Parts) -> None:
+def late_transfer(parts: Components) -> None:
     """The order to take over arrives long after the leader gave the transfer up (section 3.10)."""
     stage = _led_by_0(parts)
     stage.node(0).transfer(1)
@@ -218,7 +218,7 @@ def late_transfer(parts: Parts) -> None:
     stage.read(0)
 
 
-def late_answer(parts: Parts) -> None:
+def late_answer(parts: Components) -> None:
     """The answer to an old round arrives late: the lease began when the round did (section 6.4.1)."""
     stage = _led_by_0(parts)
     stage.tick(0, times=2)
@@ -232,7 +232,7 @@ def late_answer(parts: Parts) -> None:
     stage.read(0)
 
 
-def candidate_in_lease(parts: Parts, restart: bool = False) -> None:
+def candidate_in_lease(parts: Components, restart: bool = False) -> None:
     """Member 1 hears nothing of the leader and stands for election, while 2 has just heard it (section 4.2.3)."""
     stage = _led_by_0(parts)
     stage.tick(1, times=18)
@@ -247,12 +247,12 @@ def candidate_in_lease(parts: Parts, restart: bool = False) -> None:
     stage.read(0)
 
 
-def candidate_after_restart(parts: Parts) -> None:
+def candidate_after_restart(parts: Components) -> None:
     """The same, and 2 has just started anew."""
     candidate_in_lease(parts, restart=True)
 
 
-def candidate_of_same_term(parts: Parts) -> None:
+def candidate_of_same_term(parts: Components) -> None:
     """Member 2 heard of term 2 from an answer, before the candidate's request, and just after the leader."""
     stage = _led_by_0(parts)
     stage.tick(1, 2, times=19)  # both stand for election
@@ -270,7 +270,7 @@ def candidate_of_same_term(parts: Parts) -> None:
     stage.read(0)
 
 
-def lost_disk(parts: Parts) -> None:
+def lost_disk(parts: Components) -> None:
     """A voter acknowledges an entry, loses its disk, and is asked for its vote by who lacks that entry."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
@@ -282,7 +282,7 @@ def lost_disk(parts: Parts) -> None:
     stage.elect(2, 1)
 
 
-def lost_disk_and_a_late_one(parts: Parts) -> None:
+def lost_disk_and_a_late_one(parts: Components) -> None:
     """The same, and the other voter is switched on for the first time: neither of the two has a log."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1)
@@ -294,7 +294,7 @@ def lost_disk_and_a_late_one(parts: Parts) -> None:
     stage.elect(2, 1)
 
 
-def _led_by_0(parts: Parts) -> Stage:
+def _led_by_0(parts: Components) -> Stage:
     """Return a stage of three on which 0 has just been confirmed by both."""
     stage = Stage(range(3), parts=parts)
     stage.tick(1, 2, times=10)

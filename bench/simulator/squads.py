@@ -26,8 +26,8 @@ from swarm_consensus.systems.jobs.worker import read_effort
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
+from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS
 from swarm_consensus.systems.squads.orders import TERM, GlobalState, SquadConfig
-from swarm_consensus.systems.squads.words import MARK, ROOT, WORDS
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from numpy.random import Generator
 
 from simulator.checks import Checks
 from simulator.counters import Counters
-from simulator.host import Parts, Watched
+from simulator.host import Components, Watched
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config, Message, TimeoutNow, VoteRequest
@@ -38,8 +38,8 @@ class Stage:
         What they are made of.
     """
 
-    def __init__(self, voters: Iterable[int], learners: Iterable[int] = (), parts: Parts | None = None) -> None:
-        self._parts = parts = parts or Parts()
+    def __init__(self, voters: Iterable[int], learners: Iterable[int] = (), parts: Components | None = None) -> None:
+        self._parts = parts = parts or Components()
         self._config = config = members(list(voters), list(learners))
         self._lost = 0  # disks so far, of which each gets a number
         self.checks = Checks(lambda: parts.sessions(Counters()))

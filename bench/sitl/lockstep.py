@@ -13,22 +13,22 @@ from typing import Any
 import numpy as np
 
 from sitl.programs import FIRST, Judge, Sitl
-from swarm_consensus.agreement.roles import sign
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry, Status, TickInput, TickOutput
 from swarm_consensus.robot.states import LifeState, VehicleState
-from swarm_consensus.ros.mavlink_node import load_task
+from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario import CommandSpec
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.text import write
-from swarm_consensus.scenario.worlds import load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.systems.operators.orders import packet_of
+from swarm_consensus.systems.operators.roles import sign
 from swarm_consensus.systems.operators.scripted import body_of
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import Pilot

@@ -85,7 +85,7 @@ class Activations:
         Returns the keys of those who may command *as of the entry that is applied*: part of the replicated state.
     journal
         Writes down an announcement with its index, whether its commander's signature is proven, and why it is refused
-        or ''; returns why nothing may be allowed, or ''. Part of the replicated state, too.
+        or ''; returns why nothing may be allowed, or ''. SystemComponent of the replicated state, too.
     """
 
     commanders: Callable[[], Collection[PublicKey]]

@@ -11,9 +11,9 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place, start_links
 from swarm_consensus.scenario.text_file import read_text
-from swarm_consensus.scenario.worlds import find_world, load
 
 MOST_NODES = 2000  # a misread file must not fill the memory; averaging weights of 2000 nodes take minutes
 

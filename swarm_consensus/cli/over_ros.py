@@ -13,8 +13,8 @@ from swarm_consensus.errors import InputError
 
 if TYPE_CHECKING:
     from swarm_consensus.systems.operators.station import Seal
-    from swarm_consensus.systems.shared_log.asker import Wanted
     from swarm_consensus.systems.shared_log.live import Call
+    from swarm_consensus.systems.shared_log.query_client import Wanted
 
 WAIT_S = 15.0
 _WITH_LIVE = ("seal", "swarm", "wait")
@@ -123,14 +123,14 @@ def _asked(chosen: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     """Ask, and return once everything is told."""
     from pathlib import Path  # noqa: PLC0415
 
-    from swarm_consensus.run.dds import check_ros  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
 
     keys = None if chosen.keys is None else Path(chosen.keys)
     seal: Seal = chosen.seal or "identity"
     to_ask = call(robot, chosen.live, wanted, seal, keys, chosen.swarm or "", int(time.time()))
     check_ros("--live")
-    from swarm_consensus.ros.asking import ask  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.queries import ask  # noqa: PLC0415 - ROS is optional
 
     ask(to_ask, chosen.wait or WAIT_S)
     return to_ask

@@ -29,17 +29,17 @@ def _preflight(chosen: argparse.Namespace) -> int:
     from swarm_consensus.preflight.checks import digest  # noqa: PLC0415
     from swarm_consensus.preflight.page import page  # noqa: PLC0415
     from swarm_consensus.preflight.together import judged  # noqa: PLC0415
-    from swarm_consensus.run.dds import check_ros  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
+    from swarm_consensus.scenario.find import find_world, load  # noqa: PLC0415
     from swarm_consensus.scenario.placement import place  # noqa: PLC0415
-    from swarm_consensus.scenario.worlds import find_world, load  # noqa: PLC0415
 
     path = find_world(chosen.world)
     scenario = load(path)
     configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
     check_ros("swarm preflight")
-    from swarm_consensus.ros.preflight import listen  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.preflight import listen  # noqa: PLC0415 - ROS is optional
 
     told, modes = listen(configs[0].names, chosen.wait)
     domain = os.environ.get("ROS_DOMAIN_ID") or "0"

@@ -244,7 +244,7 @@ def _installed(module: str, wanted: str, other: str, console: Console) -> bool:
 
 
 def _worlds(_: argparse.Namespace) -> int:
-    from swarm_consensus.scenario.worlds import load, worlds  # noqa: PLC0415
+    from swarm_consensus.scenario.find import load, worlds  # noqa: PLC0415
 
     for path in worlds():
         try:
@@ -258,7 +258,7 @@ def _check(chosen: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
     from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.worlds import find_world, load  # noqa: PLC0415
+    from swarm_consensus.scenario.find import find_world, load  # noqa: PLC0415
 
     problems: list[str] = []
     for name in chosen.files:
@@ -348,7 +348,7 @@ def _graph(chosen: argparse.Namespace) -> int:
 def _calibrate(chosen: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
-    from swarm_consensus.run.dds import check_ros  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.vehicles.calibration.plan import Plan, announced, check_file, confirm, written  # noqa: PLC0415
 
     fields = ("robot", "kind", "speed", "room", "radius", "stamped", "odom", "cmd_vel", "sim_time")
@@ -360,7 +360,7 @@ def _calibrate(chosen: argparse.Namespace) -> int:
     sys.stderr.write(announced(plan))
     if not chosen.yes:
         confirm(sys.stdin)
-    from swarm_consensus.ros.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.drivers.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
 
     def tell(doing: str) -> None:
         sys.stderr.write(f"{plan.robot} {doing}\n")

@@ -12,7 +12,7 @@ from swarm_consensus.cli.parser import FAILED, HELD, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
 
 if TYPE_CHECKING:
-    from swarm_consensus.agreement.roles import Ruling
+    from swarm_consensus.systems.operators.roles import Ruling
 
 
 def add_shared(verbs: Any) -> None:
@@ -136,8 +136,8 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
 def _console(chosen: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
-    from swarm_consensus.run.dds import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.worlds import find_world  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
+    from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
 
     def tell(words: str) -> None:
         print(words, flush=True)  # noqa: T201
@@ -152,7 +152,7 @@ def _console(chosen: argparse.Namespace) -> int:
         play(Path(chosen.world), chosen.address, chosen.port, tell)
         return HELD
     check_ros("swarm console")
-    from swarm_consensus.ros.console_node import ConsoleOptions, serve  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.console_node import ConsoleOptions, serve  # noqa: PLC0415 - ROS is optional
 
     keys = None if chosen.keys is None else Path(chosen.keys)
     where = find_world(chosen.world), chosen.operator, chosen.seal, keys, chosen.swarm, chosen.address, chosen.port
@@ -163,15 +163,15 @@ def _console(chosen: argparse.Namespace) -> int:
 def _command(chosen: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
-    from swarm_consensus.run.dds import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.worlds import find_world  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
+    from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
 
     keys = None if chosen.keys is None else Path(chosen.keys)
     scenario = find_world(chosen.scenario)
     side = desk(scenario, chosen.operator, chosen.words, chosen.seal, keys, chosen.swarm, chosen.robot, chosen.to)
     check_ros()
-    from swarm_consensus.ros.ground_station import ask_once  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.ground_station import ask_once  # noqa: PLC0415 - ROS is optional
 
     def tell(ruling: Ruling) -> None:
         sys.stdout.write(said(ruling) + "\n")

@@ -7,11 +7,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from swarm_consensus.agreement.commands import ABOUT, RESTRAINTS
-from swarm_consensus.agreement.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
 from swarm_consensus.robot.state import Status
-from swarm_consensus.systems.operators.order_words import Fence, Goto, words_of
-from swarm_consensus.systems.operators.order_words import order as make_order
+from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
+from swarm_consensus.systems.operators.order_syntax import Fence, Goto, words_of
+from swarm_consensus.systems.operators.order_syntax import order as make_order
+from swarm_consensus.systems.operators.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
 
 KEPT = 20  # orders that are shown
 WAITING = 8  # that wait for those before them; more are refused

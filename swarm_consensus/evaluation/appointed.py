@@ -8,7 +8,7 @@ from swarm_consensus.evaluation.faults import FaultJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.evaluation.motors import MotorJudge
 from swarm_consensus.evaluation.sorties import SortieJudge
-from swarm_consensus.evaluation.strays import StrayJudge
+from swarm_consensus.evaluation.tracking_errors import TrackingErrorJudge
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.systems import systems_of
@@ -37,7 +37,7 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
 
         judges.append(Exploration(scenario))
     if any(robot.model.trails for robot in robots):
-        judges.append(StrayJudge(robots, scenario.altitude_m[0], tell))
+        judges.append(TrackingErrorJudge(robots, scenario.altitude_m[0], tell))
     if any(robot.model.dims == 3 for robot in robots):
         judges.append(SortieJudge(scenario, robots, tell))
     if scenario.sortie is not None:

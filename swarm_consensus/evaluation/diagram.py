@@ -89,7 +89,7 @@ class Patch:
     dash: Dash = "solid"
 
 
-Part: TypeAlias = Curve | Symbols | Threshold | Ribbon | Period | Patch | MapLabel
+SystemComponent: TypeAlias = Curve | Symbols | Threshold | Ribbon | Period | Patch | MapLabel
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +98,7 @@ class Diagram:
 
     x: str  # what the horizontal axis shows, with its unit
     y: str
-    parts: Sequence[Part]
+    parts: Sequence[SystemComponent]
     limits: tuple[float | None, float | None] = (None, None)  # of the vertical axis; None: as the parts need
     logarithmic: bool = False  # the vertical axis
     whole: bool = False  # the vertical axis counts something

@@ -17,11 +17,11 @@ from swarm_consensus.evaluation.diagram import (
     Curve,
     Diagram,
     MapLabel,
-    Part,
     Patch,
     Period,
     Ribbon,
     Symbols,
+    SystemComponent,
     Threshold,
 )
 from swarm_consensus.evaluation.strokes import DASHES, area, path_of, paths_of, runs, stroke, symbols
@@ -177,7 +177,7 @@ def _sample(part: _Named, left: float, middle: float) -> str:
 # --- data
 
 
-def _part(part: Part, across: Axis, up: Axis | LogAxis, lines: Iterator[str]) -> Iterator[str]:
+def _part(part: SystemComponent, across: Axis, up: Axis | LogAxis, lines: Iterator[str]) -> Iterator[str]:
     """Draw a part, in tenths of a pixel; the paths of all curves come in their order."""
     if isinstance(part, Curve):
         yield stroke(next(lines), part)

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from swarm_consensus.geodesy import GeoPlace, from_origin
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.shapes import DrawnShape, ground
 from swarm_consensus.scenario import Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of

@@ -20,14 +20,14 @@ from swarm_consensus.evaluation.appointed import judges_of
 from swarm_consensus.evaluation.extremes import Extreme, PairBound
 from swarm_consensus.evaluation.formation import FormationJudge
 from swarm_consensus.evaluation.frame_network import FrameNetwork
-from swarm_consensus.evaluation.held_links import HeldLinks
+from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.motion_record import MotionRecord
 from swarm_consensus.evaluation.radio_graph import RadioGraph
 from swarm_consensus.evaluation.sight_lines import SightLines
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
-from swarm_consensus.motion.limits import kind_said
 from swarm_consensus.motion.metrics import relative_connectivity
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.limits import kind_said
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
@@ -118,7 +118,7 @@ class Monitor:
         self._low, self._high = _bounds(self._fence, scenario, robots)
         self._take_off = TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
-        self._links = HeldLinks(count)
+        self._links = MaintainedLinks(count)
         self._late = {index for index, robot in enumerate(robots) if robot.joins}  # and were not switched on so far
         self._given_up: list[tuple[str, ...]] = [()] * count  # whom each robot presumes dead
         self._untold: list[TickRecord | Array] = []  # ticks, and the paths after them

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph import proximity
-from swarm_consensus.motion.flock import SIGHT
+from swarm_consensus.motion.behaviours.common.flock import SIGHT
 from swarm_consensus.motion.metrics import cohesion_radius, deviation_energy, order, polarisation, velocity_mismatch
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.diagram import Curve, Diagram, Part, Period, Ribbon
+from swarm_consensus.evaluation.diagram import Curve, Diagram, Period, Ribbon, SystemComponent
 from swarm_consensus.evaluation.plots import BLUE, GREEN, GREY, ORANGE, RED, Series
 
 _MOST_SPLITS = 3  # labelled; all are shaded
@@ -21,7 +21,7 @@ def connectivity(series: Series) -> Diagram:
     """
     time = series["time"]
     low, middle, high = spread(series["estimated"])
-    parts: list[Part] = [
+    parts: list[SystemComponent] = [
         Period(begin, end, RED, (f"{count} parts", f"C {share:.2f}") if number < _MOST_SPLITS else ())
         for number, (begin, end, count, share) in enumerate(splits(series))
     ]

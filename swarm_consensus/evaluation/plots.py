@@ -16,14 +16,14 @@ from swarm_consensus.evaluation.diagram import (
     Dash,
     Diagram,
     MapLabel,
-    Part,
     Patch,
     Symbol,
     Symbols,
+    SystemComponent,
     Threshold,
 )
 from swarm_consensus.evaluation.drawing import bars_svg, diagram_svg
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import model_of
@@ -80,7 +80,7 @@ def ground_plan(scenario: Scenario, series: Series) -> Diagram:
     goals = [*mission.goals_m.values(), *([mission.goal_m] if mission.goal_m else [])]
     goals += [place for route in mission.routes_m.values() for place in route]
     goals += [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)]
-    parts: list[Part] = [Patch(fence_corners(scenario.bounds_m), GREY, dash="dashed")]
+    parts: list[SystemComponent] = [Patch(fence_corners(scenario.bounds_m), GREY, dash="dashed")]
     parts += [Patch(np.array([c[:2] for c in each.polygon_m]), GREY, _WALL) for each in scenario.obstacles]
     parts += [Patch(_circle(dock.position_m, dock.reach_m), GREEN, _DOCK, "dotted") for dock in scenario.docks]
     parts.append(_links(scenario, series))
@@ -124,7 +124,7 @@ def _links(scenario: Scenario, series: Series) -> Curve:
     return Curve(x, y, GREY, width=0.7, opacity=0.5, label="radio link")
 
 
-def _paths(scenario: Scenario, series: Series) -> Iterator[Part]:
+def _paths(scenario: Scenario, series: Series) -> Iterator[SystemComponent]:
     kinds = {robot.name: robot.vehicle for robot in scenario.robots}
     dead, looks = _dead(series), looks_of(scenario)
     robots = [looks[kinds[str(name)]] for name in series["names"]]
@@ -151,7 +151,7 @@ def _circle(centre: Sequence[float], radius: float) -> Array:
     return np.array(centre[:2]) + radius * np.stack([np.cos(turn), np.sin(turn)], axis=1)
 
 
-def of_each_robot(series: Series, values: Array) -> list[Part]:
+def of_each_robot(series: Series, values: Array) -> list[SystemComponent]:
     """Return a line for each robot of values (t, n), named in the legend if there are few, else under the pointer."""
     named = len(series["names"]) <= MOST_NAMED
     return [
@@ -174,7 +174,7 @@ def over_time(series: Series, key: str, label: str, bounds: Sequence[tuple[float
     """
     values = np.asarray(series[key], dtype=float)
     values = np.where(values == 0.0, np.nan, values) if key == "link" else values
-    kept: list[Part] = [
+    kept: list[SystemComponent] = [
         Threshold(bound, RED, dash, f"{what}, {bound:g} m")
         for (bound, what), dash in zip(bounds, _BOUNDS, strict=False)
     ]

@@ -14,7 +14,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.motion.limits import Kind
+from swarm_consensus.motion.safety.limits import Kind
 from swarm_consensus.simulation.physics.world import Contact
 
 FORMAT = 2  # of the file; to be raised when an array comes or changes

@@ -14,11 +14,11 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import PRIVATE, PUBLIC
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.takeoff import takeoff_warnings
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.text_file import read_text
-from swarm_consensus.scenario.worlds import find_world, load
 
 GROUND = "ground-station"  # the folder of those who command and look; no robot can have a name with '-'
 WORLD, KEYS = "world.yaml", "keys"

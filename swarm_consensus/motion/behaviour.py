@@ -22,9 +22,9 @@ from msgspec import Raw
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Vector
-from swarm_consensus.motion.obstacles import Prism
-from swarm_consensus.motion.path_planner import ShortestWays
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.potential import repelled
+from swarm_consensus.motion.safety.obstacles import Prism
 
 Aside: TypeAlias = Callable[[Array, Array], Array]
 """From where a robot would head for and its goal, (d,) m each, to where it heads so that no wall cuts its links."""
@@ -101,7 +101,7 @@ class Briefing(msgspec.Struct, frozen=True):
     clearance: float  # m, smallest distance of the own reference to obstacles and fence
     fence: Array  # (m, 2) m
     obstacles: tuple[Prism, ...]
-    guidance: ShortestWays  # shortest ways in this map
+    guidance: ShortestPaths  # shortest ways in this map
     way: Way  # to wherever others are, over walls where none leads round them
     rise: Rise = level  # to come along over walls with another robot
     speeds: tuple[float, ...] = ()  # m/s, limit of each robot of the roster

@@ -14,8 +14,15 @@ from msgspec import Raw
 from mypy_extensions import i64, mypyc_attr
 
 from swarm_consensus import compiled
+from swarm_consensus.network.decoded_frame import (
+    Anchored,
+    DecodedFrame,
+    DecodedMessage,
+    LinkAdvertisement,
+    RelayedState,
+    said_by,
+)
 from swarm_consensus.network.frame import HEADER, KEPT, LONGEST, VERSION, Note, message_in, read
-from swarm_consensus.network.said import Anchored, Claimed, Remark, Said, Sighted, said_by
 
 _VERSION: Final[i64] = i64(VERSION)  # these need no look into a dictionary
 _BEFORE: Final[i64] = i64(HEADER)
@@ -30,8 +37,8 @@ _NOTE: Final = 4
 _MANY: Final = 256  # topics that are known by their bytes
 _topics: Final[dict[bytes, str]] = {}  # of notes that were read before
 _FAST: Final = compiled.RUNS  # reading without making objects of a frame first pays only then
-_lately: Final[dict[bytes, Said]] = {}  # frames that `said_once` read
-_claims: Final = [Claimed(0, 0, b"")] * 256  # that were read last: each comes from many, several times
+_lately: Final[dict[bytes, DecodedFrame]] = {}  # frames that `said_once` read
+_claims: Final = [LinkAdvertisement(0, 0, b"")] * 256  # that were read last: each comes from many, several times
 
 
 @mypyc_attr(free_list_len=1)
@@ -44,7 +51,7 @@ class FrameReader:
         self._at: i64 = _BEFORE + 1
         self._fits = True
 
-    def read(self) -> Said | None:
+    def read(self) -> DecodedFrame | None:
         """Return what it says, header included; None: it is no ordinary frame."""
         data = self._data
         size: i64 = len(data)
@@ -52,7 +59,7 @@ class FrameReader:
             return None
         if i64(data[3]) * 256 + i64(data[4]) != size - _BEFORE or data[5] != 0x9A:  # an array of ten
             return None
-        said = Said()
+        said = DecodedFrame()
         said.sender = self._whole(255)
         said.sequence = self._whole(_LARGEST)
         said.tick = self._whole(_LARGEST)
@@ -65,7 +72,7 @@ class FrameReader:
         said.stays = self._whole(1000)
         return said if self._fits and self._at == size and said.sequence <= said.tick else None
 
-    def _read_messages(self, said: Said) -> None:
+    def _read_messages(self, said: DecodedFrame) -> None:
         left = self._length()
         while left > 0:
             left -= 1
@@ -100,7 +107,7 @@ class FrameReader:
             return _NOTE
         return 0
 
-    def _read_places(self, said: Said, trails: bool) -> None:
+    def _read_places(self, said: DecodedFrame, trails: bool) -> None:
         left = self._length()
         while left > 0:
             left -= 1
@@ -108,7 +115,7 @@ class FrameReader:
                 self._fits = False
                 return
             robot = self._whole(255)
-            one = Sighted(robot, self._whole(_LARGEST), trails)
+            one = RelayedState(robot, self._whole(_LARGEST), trails)
             one.x, one.y, one.z = self._number(_FARTHEST), self._number(_FARTHEST), self._number(_FARTHEST)
             if trails:
                 one.u, one.v, one.w = self._vector(_FARTHEST)
@@ -118,7 +125,7 @@ class FrameReader:
                 one.adrift = self._truth()
             said.sighted.append(one)
 
-    def _read_claims(self, said: Said) -> None:
+    def _read_claims(self, said: DecodedFrame) -> None:
         left = self._length()
         while left > 0:
             left -= 1
@@ -135,14 +142,14 @@ class FrameReader:
                 return
             robot = self._whole(255)
             epoch = self._whole(_LARGEST)
-            claim = Claimed(robot, epoch, self._bitmap())
+            claim = LinkAdvertisement(robot, epoch, self._bitmap())
             self._read_anchor(claim)
             said.claims.append(claim)
             if self._fits:
                 claim.packed = data[start : self._at]
                 _claims[data[start + 1]] = claim
 
-    def _read_other(self, said: Said, start: i64, is_note: bool) -> None:
+    def _read_other(self, said: DecodedFrame, start: i64, is_note: bool) -> None:
         """Read a message of which this knows no more than that it may be a note."""
         data = self._data
         if is_note:
@@ -153,7 +160,7 @@ class FrameReader:
                 at = self._at
                 self._skip()
                 if self._fits:
-                    said.remarks.append(Remark(topic, Raw(data[at : self._at])))
+                    said.remarks.append(DecodedMessage(topic, Raw(data[at : self._at])))
                 return
         self._at = start
         self._skip()
@@ -161,9 +168,9 @@ class FrameReader:
         if isinstance(message, Note):
             if len(_topics) < _MANY:
                 _topics[msgspec.msgpack.encode(message.topic)] = message.topic
-            said.remarks.append(Remark(message.topic, message.words, message))
+            said.remarks.append(DecodedMessage(message.topic, message.words, message))
         elif message is not None:
-            said.remarks.append(Remark("", None, message))
+            said.remarks.append(DecodedMessage("", None, message))
 
     # values, each behind the one before; past the end nothing fits
 
@@ -326,7 +333,7 @@ class FrameReader:
                 self._fits = False
 
 
-def said_in(data: bytes) -> Said:
+def said_in(data: bytes) -> DecodedFrame:
     """Return what a frame says.
 
     Raises
@@ -338,7 +345,7 @@ def said_in(data: bytes) -> Said:
     return said_by(read(data)) if said is None else said
 
 
-def said_once(data: bytes) -> Said:
+def said_once(data: bytes) -> DecodedFrame:
     """Do as `said_in`; the same object for the same bytes, which robots of one process hear one after the other."""
     said = _lately.get(data)
     if said is None:

@@ -7,8 +7,8 @@ from typing import Final
 from librt.strings import BytesWriter, write_f64_be, write_i16_be, write_i32_be, write_i64_be
 from mypy_extensions import i16, i32, i64, mypyc_attr, u8
 
+from swarm_consensus.network.decoded_frame import Anchored, LinkAdvertisement
 from swarm_consensus.network.frame import HEADER, MAGIC, VERSION
-from swarm_consensus.network.said import Anchored, Claimed
 
 _HEAD: Final[bytes] = MAGIC + bytes((VERSION, 0, 0))
 _BEFORE: Final[i64] = i64(HEADER)
@@ -83,7 +83,7 @@ class FrameWriter:
         self.number(room)
         self.truth(adrift)
 
-    def claim(self, claim: Claimed) -> None:
+    def claim(self, claim: LinkAdvertisement) -> None:
         """Write whose links a robot held in an epoch."""
         self._bytes.append(0x94)
         self.whole(claim.robot)

@@ -7,9 +7,9 @@ from typing import Final
 from librt.vecs import vec
 from mypy_extensions import i64
 
+from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, FrameError
 from swarm_consensus.network.frame_reader import said_in, said_once
-from swarm_consensus.network.said import Said
 
 CAUSES: Final = (
     "garbage",
@@ -56,7 +56,7 @@ class Inbox:
         self._last: vec[i64] = vec[i64]([-1] * roster_size + [_ALWAYS] * (ROBOTS - roster_size))  # by sender
         self._last[own] = _ALWAYS
 
-    def take(self, data: bytes, tick: int, sender: int | None = None) -> Said | None:
+    def take(self, data: bytes, tick: int, sender: int | None = None) -> DecodedFrame | None:
         """Return what is heard if it is worth believing.
 
         Parameters
@@ -81,7 +81,7 @@ class Inbox:
         self._drop(self._objection(said, tick) if proven else "forged")
         return None
 
-    def _objection(self, frame: Said, tick: int) -> str:
+    def _objection(self, frame: DecodedFrame, tick: int) -> str:
         """Say why a frame is not believed."""
         if frame.sender == self._own:
             return "own"

@@ -11,7 +11,7 @@ SEVERAL = b"SB"  # frames of one tick together, between processes of one machine
 ORDER = b"SO"  # a person's signed request, from a ground station
 RULING = b"SJ"  # an executor's answer about a job
 DOCK = b"SD"  # what a dock that arbitrates alone answers
-Taker: TypeAlias = Callable[[bytes], None]
+PacketHandler: TypeAlias = Callable[[bytes], None]
 
 
 class Demultiplexer:
@@ -23,7 +23,7 @@ class Demultiplexer:
         By kind; what nobody takes is a frame, or nothing.
     """
 
-    def __init__(self, takers: Mapping[bytes, Taker]) -> None:
+    def __init__(self, takers: Mapping[bytes, PacketHandler]) -> None:
         self._takers = dict(takers)
 
     def hand_over(self, packets: Sequence[bytes]) -> Sequence[bytes]:

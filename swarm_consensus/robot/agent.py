@@ -19,10 +19,11 @@ from swarm_consensus.arrays import Array, Point, Vector, dot, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
-from swarm_consensus.motion.limits import Kind, Limit
+from swarm_consensus.motion.safety.limits import Kind, Limit
+from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.inbox import Inbox
-from swarm_consensus.network.said import Said
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.airspace import Airspace
 from swarm_consensus.robot.arbiter import BehaviourArbiter
 from swarm_consensus.robot.body import Body
@@ -35,12 +36,11 @@ from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.link_security import LinkSecurity, refusals
 from swarm_consensus.robot.local_orders import LocalOrder
-from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
-from swarm_consensus.robot.part import Onboard, Part, Switch
-from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.path_planner import PathPlanner
+from swarm_consensus.robot.part import RobotContext, Switch, SystemComponent
+from swarm_consensus.robot.parts import Components
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
@@ -110,7 +110,7 @@ _STRAYED: Final = Limit("strayed")
 # a robot which only slid along it would never get up to speed.
 _DEFLECTED: Final = 0.95
 _BLOCKED: Final = Hold(Reason.BLOCKED, "held")
-_Kind = TypeVar("_Kind", bound=Part)
+_Kind = TypeVar("_Kind", bound=SystemComponent)
 
 
 @mypyc_attr(allow_interpreted_subclasses=True)
@@ -155,7 +155,7 @@ class Agent:
         self._right_hand = RightHandRule(config.index, config.period)
         longest = max(peer.silence for peer in config.roster)
         self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
-        self._parts, self._mandate = Parts(), Mandate(config.task)
+        self._parts, self._mandate = Components(), ActiveOrders(config.task)
         self._roll_call = RollCall(config)
         self._geofence = Geofence(config, self._safety.clearance)
         planner = PathPlanner(config, self._safety.clearance)
@@ -163,7 +163,7 @@ class Agent:
         disk = disk or MemoryDisk()
         self._sortie = SortieControl(config, self._mandate, self._geofence, planner, disk)
         self._airspace = Airspace(config)
-        robot = Onboard(
+        robot = RobotContext(
             config=config,
             mandate=self._mandate,
             geofence=self._geofence,
@@ -593,7 +593,7 @@ class Agent:
         assert self._reference is not None
         # by one each time, since things take turns by it; but the clock may have been set since the start
         self._sequence = (tick if tick - self._sequence > self._rate else self._sequence) + 1
-        beacon = Said()
+        beacon = DecodedFrame()
         beacon.sender, beacon.sequence, beacon.tick = self._own, self._sequence, tick + 1
         beacon.position, beacon.velocity = self._reference.numbers, self._velocity
         beacon.held, beacon.anchor, beacon.pushing = neighbours.beacon, neighbours.anchor, decision.pushing

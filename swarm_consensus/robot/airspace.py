@@ -9,8 +9,8 @@ import math
 from typing import Final
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.motion.cylinder import Gap
 from swarm_consensus.motion.potential import shortened
+from swarm_consensus.motion.safety.cylinder import Gap
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours
 

@@ -19,13 +19,13 @@ from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.laws import asked, made, topic_of
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.lazy_situation import LazySituation, whole
-from swarm_consensus.robot.mandate import Mandate
-from swarm_consensus.robot.part import Errand
-from swarm_consensus.robot.parts import Parts
-from swarm_consensus.robot.path_planner import PathPlanner
+from swarm_consensus.robot.navigation import PathPlanner
+from swarm_consensus.robot.part import Override
+from swarm_consensus.robot.parts import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.yield_requests import HOME, KEPT, YieldRequests
 
@@ -50,10 +50,10 @@ class BehaviourArbiter:
     def __init__(
         self,
         config: AgentConfig,
-        mandate: Mandate,
+        mandate: ActiveOrders,
         geofence: Geofence,
         planner: PathPlanner,
-        parts: Parts,
+        parts: Components,
     ) -> None:
         self._config = config
         self._mandate, self._geofence, self._planner, self._parts = mandate, geofence, planner, parts
@@ -146,7 +146,7 @@ class BehaviourArbiter:
         velocity[:2] = self._speed * share
         return PreferredVelocity(saturate(velocity, self._speed), arrived=False)
 
-    def _run(self, errand: Errand, context: TickContext, situation: Situation) -> PreferredVelocity:
+    def _run(self, errand: Override, context: TickContext, situation: Situation) -> PreferredVelocity:
         """Go on with an errand; who only waits comes after those who are on their way.
 
         Of these each goes on while it gets on; one that links hold up comes after another whose turn is earlier.

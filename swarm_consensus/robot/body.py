@@ -10,9 +10,9 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array, Point, Vector, spatial
 from swarm_consensus.motion.potential import shortened
-from swarm_consensus.motion.trail import off_by, pursue
+from swarm_consensus.motion.safety.trail import off_by, pursue
+from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame_writer import FrameWriter
-from swarm_consensus.network.said import Said
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import Traits, VehiclePose, eased, followed_point, followed_velocity, rests_at
 from swarm_consensus.robot.odometry_checks import ASTRAY, Off, carried_off, farthest, first_reference
@@ -193,7 +193,7 @@ class Body:
         """Return a wish, m/s, to which the reference comes no faster than its body can, from the one before."""
         return eased(self.traits, asked, before, self._period)
 
-    def told(self, beacon: Said) -> tuple[Raw, ...]:
+    def told(self, beacon: DecodedFrame) -> tuple[Raw, ...]:
         """Say where the body trails; who has no inertia need not."""
         if self.tail is None:
             return ()

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.motion.obstacles import Prism
+from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.frame import ROOM
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.identity import Trust

@@ -11,12 +11,12 @@ from typing import Final
 from msgspec import Raw
 from mypy_extensions import i64, mypyc_attr
 
+from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import LONGEST, ROOM, FrameError, Note, packed
 from swarm_consensus.network.frame_writer import FrameWriter
-from swarm_consensus.network.said import Said
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.part import Priority
-from swarm_consensus.robot.parts import Parts
+from swarm_consensus.robot.parts import Components
 
 WORDS: Final = 720  # bytes, the most that a behaviour may say in a frame: beacon, sightings and values need the rest
 _ALWAYS: Final = Priority.ALWAYS
@@ -39,7 +39,7 @@ class FrameBuilder:
         Bytes that it may have.
     """
 
-    def __init__(self, beacon: Said, room: int = ROOM) -> None:
+    def __init__(self, beacon: DecodedFrame, room: int = ROOM) -> None:
         to = self._to = FrameWriter()
         to.head()
         to.add(b"\x9a")  # a list of ten
@@ -86,11 +86,11 @@ class FrameBuilder:
 
 
 def build(
-    beacon: Said,
+    beacon: DecodedFrame,
     own: tuple[Raw, ...],
     behaviour: tuple[Raw, ...],
     neighbours: Neighbours,
-    parts: Parts,
+    parts: Components,
     room: int,
 ) -> bytes:
     """Return this tick's frame.

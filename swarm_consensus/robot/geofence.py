@@ -16,9 +16,9 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array, Vector, spatial
-from swarm_consensus.motion.obstacles import FreeSpace
+from swarm_consensus.motion.safety.obstacles import FreeSpace
+from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.mandate import Area
 
 DEEP: Final = 0.3  # m, farther inside than it must be: so far a robot that comes back aims
 ANEW: Final = 5.0  # s, after which one that is still outside looks for a place again

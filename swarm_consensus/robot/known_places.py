@@ -22,7 +22,7 @@ from librt.vecs import vec
 from mypy_extensions import i64
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.span import RobotPlace, Span
+from swarm_consensus.motion.safety.span import RobotPlace, Span
 from swarm_consensus.robot.config import AgentConfig
 
 NEVER: Final = -1  # tick of the last news, where there were none

@@ -11,8 +11,8 @@ import shapely
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.geofence import Geofence
+from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.path_planner import PathPlanner
 
 NOISE: Final = 0.05  # m, by which estimates of robots that stand may seem too close
 _PROGRESS: Final = 0.2  # m

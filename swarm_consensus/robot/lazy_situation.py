@@ -14,7 +14,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.robot.path_planner import PathPlanner
+from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.tick_context import TickContext
 
 

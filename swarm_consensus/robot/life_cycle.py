@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.states import Descent, Hold, LifeState, Motors, Reason
 
 ARM_VALID_S: Final = 120.0  # an `arm` that could not be carried out for so long lapses, so that nobody is surprised
@@ -61,7 +61,9 @@ class LifeCycle:
         Whether it has flown before that restart.
     """
 
-    def __init__(self, mandate: Mandate, rate: int, flies: bool, rejoins: bool = False, flown: bool = False) -> None:
+    def __init__(
+        self, mandate: ActiveOrders, rate: int, flies: bool, rejoins: bool = False, flown: bool = False
+    ) -> None:
         self._mandate, self._flies, self._rejoins, self._flown = mandate, flies, rejoins, flown
         self._valid = round(ARM_VALID_S * rate)
         self._spent: int | None = None  # tick before which an `arm` does not count

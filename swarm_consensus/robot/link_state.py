@@ -32,10 +32,10 @@ from mypy_extensions import i64
 from swarm_consensus.arrays import Array, Numbers
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.motion.deadlock.homotopy import Network
-from swarm_consensus.motion.link_obstruction import Anchor
+from swarm_consensus.motion.topology.link_obstruction import Anchor
+from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.network.frame_writer import FrameWriter
-from swarm_consensus.network.said import Claimed, Said
 
 PER_FRAME: Final = 6  # claims in a frame: in a swarm of 100 they all go round within an epoch of 20 ticks
 ROOM: Final = 140  # bytes of a frame that they may take, whatever the size of the swarm
@@ -113,7 +113,7 @@ class LinkState:
         self.epochs[own] = _NEVER
         self._newest: i64 = _UNHEARD  # of these epochs
         self._lacks: i64 = count - 1  # others whose claim of that one is not known
-        self._claims = [Claimed(robot, 0, b"", None) for robot in range(count)]
+        self._claims = [LinkAdvertisement(robot, 0, b"", None) for robot in range(count)]
         self._told: vec[i64] = vec[i64]([0] * count)  # how often each was passed on
         self._fresh = _Queue(count)  # whose claims were not passed on yet, in the order learnt
         self._waits: vec[bool] = vec[bool]([False] * count)  # whether a robot is among these
@@ -121,21 +121,21 @@ class LinkState:
         self._learnt: vec[i64] = vec[i64]([0] * count)  # how many claims of each
         self.network: Network | None = None  # as it is known, where anchors are told
 
-    def note_frame(self, frame: Said) -> None:
+    def note_frame(self, frame: DecodedFrame) -> None:
         """Take in what the sender of an accepted frame holds."""
         epoch = (frame.tick - 1) // self._length
         if epoch > self.epochs[frame.sender] and len(frame.held) <= self._width:
-            self._learn(Claimed(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
+            self._learn(LinkAdvertisement(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
 
     def held_by(self, robot: int, tick: int) -> frozenset[int]:
         """Return whose links another robot held at a tick; nobody's, if only what it held before is known."""
         claim = self._claims[robot]
         return claim.links if claim.epoch >= tick // self._length else frozenset()
 
-    def take_in(self, tick: i64, claims: list[Claimed]) -> list[Claimed]:
+    def take_in(self, tick: i64, claims: list[LinkAdvertisement]) -> list[LinkAdvertisement]:
         """Take in claims that a frame of a tick passes on; return what is news of these."""
         epoch: i64 = (tick - 1) // self._length
-        news: list[Claimed] = []
+        news: list[LinkAdvertisement] = []
         if epoch <= self._newest and not self._lacks:  # as in most ticks: the wave has passed
             return news
         for claim in claims:
@@ -145,11 +145,11 @@ class LinkState:
                 news.append(claim)
         return news
 
-    def _is_fit(self, claim: Claimed) -> bool:
+    def _is_fit(self, claim: LinkAdvertisement) -> bool:
         """Tell whether to pass on a claim: one longer than it need be would take others' room."""
         return len(claim.held) <= self._width and (self._anchored or not claim.has_anchor)
 
-    def _learn(self, claim: Claimed) -> None:
+    def _learn(self, claim: LinkAdvertisement) -> None:
         robot = claim.robot
         if claim.epoch > self._newest:
             self._newest, self._lacks = claim.epoch, self._count - 1
@@ -218,7 +218,7 @@ class LinkState:
         if tick < self._due:
             return
         self._due = tick + 1 + (self._phase - tick - 1) % self._every
-        self._claims[self._own] = Claimed(self._own, tick // self._length, held, anchor)
+        self._claims[self._own] = LinkAdvertisement(self._own, tick // self._length, held, anchor)
         rows = b"".join([claim.held.ljust(self._width, b"\0") for claim in self._claims])
         links, bits = _mutual(rows, self._count, tuple(dead))
         if self._anchored:

@@ -9,9 +9,9 @@ import msgspec
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.mandate import Mandate
 from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
 
 LocalOrder: TypeAlias = Literal["halt", "resume", "land", "home", "arm", "disarm"]
@@ -51,7 +51,7 @@ class LocalOrders:
         The robot's disk.
     """
 
-    def __init__(self, config: AgentConfig, mandate: Mandate, disk: Disk) -> None:
+    def __init__(self, config: AgentConfig, mandate: ActiveOrders, disk: Disk) -> None:
         self._mandate, self._disk = mandate, disk
         stored = self._load()
         self._record = stored if config.start is None else LocalRecord(stored.halted_at)

@@ -17,16 +17,16 @@ from mypy_extensions import i64
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Numbers, Truths, Vector, spatial
-from swarm_consensus.motion.constraints import Constraints
-from swarm_consensus.motion.cylinder import Gap, keep_outside
-from swarm_consensus.motion.link_obstruction import Anchor, LinkObstruction, sight_margin
-from swarm_consensus.motion.links import keep_linked
 from swarm_consensus.motion.potential import Repulsion
-from swarm_consensus.motion.separation import keep_apart
-from swarm_consensus.motion.topology_control import TopologyControl
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.cylinder import Gap, keep_outside
+from swarm_consensus.motion.safety.links import keep_linked
+from swarm_consensus.motion.safety.separation import keep_apart
+from swarm_consensus.motion.topology.link_obstruction import Anchor, LinkObstruction, sight_margin
+from swarm_consensus.motion.topology.topology_control import TopologyControl
+from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, RelayedState
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.network.frame_writer import FrameWriter
-from swarm_consensus.network.said import Claimed, Said, Sighted
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.robot.known_places import FOR_EVER, NEVER, KnownPlaces, View
@@ -36,8 +36,8 @@ from swarm_consensus.robot.stray import most_room
 from swarm_consensus.robot.vehicle import LIFT
 
 if TYPE_CHECKING:
-    from swarm_consensus.motion.obstacles import Prism
-    from swarm_consensus.motion.sight import Sight
+    from swarm_consensus.motion.safety.obstacles import Prism
+    from swarm_consensus.motion.safety.sight import Sight
 
 FIRST_STEPS: Final = 0.5  # s: nobody goes farther than in that time from its start before all know of it (`RollCall`)
 RELAYED: Final = 3  # second-hand news in each frame; the table goes round in n / 3 ticks
@@ -69,8 +69,8 @@ class Neighbours:
         # columns by place in the roster, since each tick looks at all of them
         self._since: vec[i64] = vec[i64]([boot] * count)  # tick of the last news of a robot, for who is presumed dead
         self._since[self._own] = FOR_EVER
-        self._said = [Said()] * count  # last frame of each
-        self._claimed = [Said()] * count  # that which told its links as they are
+        self._said = [DecodedFrame()] * count  # last frame of each
+        self._claimed = [DecodedFrame()] * count  # that which told its links as they are
         self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # in which it did
         self._rooms = [0.0] * count  # m, by which bodies stray farther than they should
         self.holds: vec[bool] = vec[bool]([False] * count)  # whether this robot holds a link to another
@@ -110,7 +110,7 @@ class Neighbours:
         self._note_links()
         self._note_known()
 
-    def update(self, said: Said) -> None:
+    def update(self, said: DecodedFrame) -> None:
         """Take in an accepted frame: the sender's own news, and where it knew others, or itself, to be."""
         sender, tick = said.sender, said.tick
         epoch, known = (tick - 1) // self._max_age, self._claimed[sender]
@@ -135,7 +135,7 @@ class Neighbours:
                     self._follow(seen)
                 self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
 
-    def _follow(self, seen: Sighted) -> None:
+    def _follow(self, seen: RelayedState) -> None:
         """Take in where the body of one that has inertia was."""
         robot = int(seen.robot)
         self.places.trail(robot, seen.u, seen.v, seen.w)
@@ -226,7 +226,7 @@ class Neighbours:
         """Tell whether a robot has reported that it is blocked far from its goal."""
         return self._said[robot].pushing
 
-    def learn(self, tick: int, claims: list[Claimed]) -> None:
+    def learn(self, tick: int, claims: list[LinkAdvertisement]) -> None:
         """Take in what others said that they hold, as the sender of a frame of a tick passes it on.
 
         Who said so lived then. Claims cross a large swarm faster than news of places, which go round the table.
@@ -666,6 +666,6 @@ def bits_of(robots: Iterable[int]) -> int:
 
 def _sight(walls: Sequence[Prism]) -> Sight:
     """Return what keeps lines of sight past walls."""
-    from swarm_consensus.motion.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
+    from swarm_consensus.motion.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
 
     return Sight(walls)

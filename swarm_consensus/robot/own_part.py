@@ -15,7 +15,7 @@ from swarm_consensus.motion.laws import checked, topic_of
 from swarm_consensus.network.frame import Message, Note, packed
 from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.lazy_situation import whole
-from swarm_consensus.robot.part import Errand, Onboard, Part
+from swarm_consensus.robot.part import Override, RobotContext, SystemComponent
 from swarm_consensus.robot.system import RobotPart, System
 from swarm_consensus.robot.tick_context import TickContext
 
@@ -23,7 +23,7 @@ WORDS = 200  # bytes that a part may say in a frame, as msgpack
 _Found = TypeVar("_Found")
 
 
-class OwnPart(Part):
+class OwnPart(SystemComponent):
     """A part of a user's system on one robot: if it fails the robot stands, and says which line it was.
 
     Parameters
@@ -66,7 +66,7 @@ class OwnPart(Part):
         self._raise()
         return reason
 
-    def prefer(self, situation: Situation) -> Errand | None:
+    def prefer(self, situation: Situation) -> Override | None:
         """Return where it wishes to go.
 
         Raises
@@ -77,7 +77,7 @@ class OwnPart(Part):
         seen = whole(situation)
         wish = self._try(lambda: self.own.prefer(seen), None)
         self._raise()
-        return None if wish is None else Errand(checked(wish, situation, f"system {self._name}"))
+        return None if wish is None else Override(checked(wish, situation, f"system {self._name}"))
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Return its words as a message."""
@@ -117,7 +117,7 @@ def _plain(status: Mapping[str, float | str]) -> Mapping[str, float | str]:
     return {str(key): each if isinstance(each, str) else float(each) for key, each in status.items()}
 
 
-def own_part(system: System, robot: Onboard) -> OwnPart | None:
+def own_part(system: System, robot: RobotContext) -> OwnPart | None:
     """Return what a user's system does on one robot.
 
     Raises

@@ -1,6 +1,6 @@
 """What a system does on one robot: the only way in which the robot's tick knows of any system.
 
-A world file names systems, `AgentConfig.systems` has them as this robot knows them, and each adds a `Part`. A part
+A world file names systems, `AgentConfig.systems` has them as this robot knows them, and each adds a part. A part
 hears messages, acts once a tick, speaks within a budget of bytes, proposes a velocity, and gives reasons to stand
 still. Nothing of it gets past the safety filter.
 """
@@ -18,8 +18,8 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
-from swarm_consensus.network.kinds import Taker
-from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.network.kinds import PacketHandler
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.tick_context import TickContext
 
 if TYPE_CHECKING:  # these know of parts
@@ -27,8 +27,8 @@ if TYPE_CHECKING:  # these know of parts
     from swarm_consensus.robot.disk import Disk
     from swarm_consensus.robot.geofence import Geofence
     from swarm_consensus.robot.identity import Secrets
-    from swarm_consensus.robot.parts import Parts
-    from swarm_consensus.robot.path_planner import PathPlanner
+    from swarm_consensus.robot.navigation import PathPlanner
+    from swarm_consensus.robot.parts import Components
     from swarm_consensus.robot.safety import Closed
 
 Switch: TypeAlias = Callable[[bool], tuple[bool, str]]  # on or off: whether it is so now, and words for people
@@ -44,7 +44,7 @@ class Priority(IntEnum):
     REST = 4  # in whatever is left
 
 
-class Errand(msgspec.Struct, frozen=True):
+class Override(msgspec.Struct, frozen=True):
     """What a system would have the robot do instead of what its behaviour says."""
 
     wish: PreferredVelocity
@@ -53,7 +53,7 @@ class Errand(msgspec.Struct, frozen=True):
     hurries: bool = False  # it goes as fast as the robot can, also where the swarm agreed on less
 
 
-class Part:
+class SystemComponent:
     """Does nothing so far: a part overrides what it does. A tick calls its methods in the order in which they stand."""
 
     priority = Priority.OFFERED  # of what it says
@@ -62,7 +62,7 @@ class Part:
     def complete(self) -> None:
         """Take up what other parts of this robot offer: all are there now."""
 
-    def takers(self) -> Mapping[bytes, Taker]:
+    def takers(self) -> Mapping[bytes, PacketHandler]:
         """Return who takes packets that are no frames, by their first bytes (`swarm_consensus.network.kinds`)."""
         return {}
 
@@ -85,7 +85,7 @@ class Part:
         """Return why the robot must stand still, or None."""
         return None
 
-    def prefer(self, situation: Situation) -> Errand | None:
+    def prefer(self, situation: Situation) -> Override | None:
         """Return what to do instead of what the behaviour says, or None."""
         return None
 
@@ -136,11 +136,11 @@ class Part:
 
 
 @dataclass(frozen=True, slots=True)
-class Onboard:
+class RobotContext:
     """A robot as its parts see it while they are made."""
 
     config: AgentConfig
-    mandate: Mandate
+    mandate: ActiveOrders
     geofence: Geofence
     planner: PathPlanner
     situation: Callable[[TickContext], Situation]  # what laws see of a tick
@@ -148,4 +148,4 @@ class Onboard:
     disk: Disk
     storage: Any  # the disk of its log; None: one in memory
     secrets: Secrets | None
-    parts: Parts  # those that are made so far
+    parts: Components  # those that are made so far

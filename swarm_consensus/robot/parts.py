@@ -12,21 +12,21 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.part import Errand, Onboard, Part, Priority, Switch
+from swarm_consensus.robot.part import Override, Priority, RobotContext, Switch, SystemComponent
 from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
 
 _Kind = TypeVar("_Kind")
 
 
-class Parts:
+class Components:
     """In the order of their systems; none where a mission needs none."""
 
     def __init__(self) -> None:
-        self._all: list[Part] = []
+        self._all: list[SystemComponent] = []
         self._kinds: Demultiplexer | None = None  # None: they take no packets beside frames
 
-    def make(self, systems: Iterable[Equipment], robot: Onboard) -> None:
+    def make(self, systems: Iterable[Equipment], robot: RobotContext) -> None:
         """Make the parts of some systems."""
         for system in systems:
             part = system.part(system.orders, robot)
@@ -37,7 +37,7 @@ class Parts:
         takers = {kind: taker for part in self._all for kind, taker in part.takers().items()}
         self._kinds = Demultiplexer(takers) if takers else None
 
-    def add(self, part: Part) -> None:
+    def add(self, part: SystemComponent) -> None:
         """Add one that others share, before theirs."""
         self._all.append(part)
 
@@ -84,7 +84,7 @@ class Parts:
             return None
         return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
 
-    def prefer(self, situation: Situation) -> Errand | None:
+    def prefer(self, situation: Situation) -> Override | None:
         """Return the first errand that one has."""
         for part in self._all:
             errand = part.prefer(situation)
@@ -131,7 +131,7 @@ class Parts:
     @property
     def answers(self) -> bool:
         """Whether there is anybody who answers."""
-        return any(type(part).answer is not Part.answer for part in self._all)
+        return any(type(part).answer is not SystemComponent.answer for part in self._all)
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Answer a person who asks this robot alone; None: no answer."""

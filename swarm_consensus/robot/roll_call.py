@@ -27,7 +27,7 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.network.said import Remark, Said
+from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours, bits_of
 
@@ -84,14 +84,14 @@ class RollCall:
         self._relayers = 0  # robots that have relayed this robot's position, a bit each
         self.out = count == 1
 
-    def meet(self, said: Said, tick: int) -> None:
+    def meet(self, said: DecodedFrame, tick: int) -> None:
         """Note the sender of a frame, and whether the frame proves that it receives this robot's position."""
         self._met[said.sender] = tick
         for seen in said.sighted:
             if seen.robot == self._own and self._due is not None and seen.tick > self._began:
                 self._relayers |= 1 << int(said.sender)
 
-    def hear(self, remark: Remark, tick: int) -> None:
+    def hear(self, remark: DecodedMessage, tick: int) -> None:
         """Take in what another robot says; what is no view changes nothing."""
         told: _Attendance | None = remark.meaning  # others who hear the same one share it
         if told is None or told.count != self._count:

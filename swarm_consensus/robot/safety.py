@@ -11,15 +11,15 @@ import numpy as np
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.constraints import Constraints
-from swarm_consensus.motion.limits import Limit
-from swarm_consensus.motion.obstacles import FreeSpace
-from swarm_consensus.motion.span import RobotPlace
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.motion.safety.obstacles import FreeSpace
+from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours, keep_others
 
 if TYPE_CHECKING:  # most walls let the radio pass
-    from swarm_consensus.motion.sight import Sight
+    from swarm_consensus.motion.safety.sight import Sight
 
 CLEARANCE: Final = 0.02  # m, between a body that strays as far as it may and a wall
 _LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")

@@ -8,6 +8,7 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.arming import Arming
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
@@ -17,9 +18,8 @@ from swarm_consensus.robot.landing import LANDING_PATIENCE_S, NEAR, Landing, Lan
 from swarm_consensus.robot.landing_site import NOISE, LandingSite
 from swarm_consensus.robot.life_cycle import ON_GROUND, Facts, LifeCycle
 from swarm_consensus.robot.local_orders import LocalOrders
-from swarm_consensus.robot.mandate import Mandate
+from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.path_planner import PathPlanner
 from swarm_consensus.robot.states import Descent, Hold, LifeState, Reason
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import takeoff_altitude
@@ -49,7 +49,7 @@ class SortieControl:
     """
 
     def __init__(
-        self, config: AgentConfig, mandate: Mandate, geofence: Geofence, planner: PathPlanner, disk: Disk
+        self, config: AgentConfig, mandate: ActiveOrders, geofence: Geofence, planner: PathPlanner, disk: Disk
     ) -> None:
         self._config, self._mandate, self._geofence = config, mandate, geofence
         me, model = config.roster[config.index], config.vehicle

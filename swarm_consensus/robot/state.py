@@ -98,7 +98,7 @@ class Decided:
 
 
 @dataclass(frozen=True, slots=True)
-class Cargo:
+class BundleStatus:
     """How a mission bundle stands on one robot."""
 
     name: str
@@ -128,7 +128,7 @@ class Status:
     facts: LogStatus | None = None  # of the log that the swarm shares, if it does
     orders: OrdersStatus | None = None  # of people, if there are any who may give some
     decisions: tuple[Decided, ...] = ()  # among liars, in the scenario's order
-    cargo: Cargo | None = None  # the bundle that this robot knows of
+    cargo: BundleStatus | None = None  # the bundle that this robot knows of
     refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause, without causes that there were none of
     charge: float | None = None  # share of its battery's capacity; None: no battery is sensed
     errand: str = ""  # what it does instead of what its behaviour says: "waits for west", "charges at west", ...

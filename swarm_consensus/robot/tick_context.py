@@ -7,7 +7,7 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector
-from swarm_consensus.motion.limits import Limit
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.state import Odometry

@@ -19,8 +19,8 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
-from swarm_consensus.motion.limits import Limit
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
 
 TOPIC: Final = "come"  # of the notes

@@ -21,7 +21,7 @@ from std_msgs.msg import Float64MultiArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FARTHEST, FASTEST
 from swarm_consensus.robot.state import (
-    Cargo,
+    BundleStatus,
     Decided,
     LogStatus,
     Obeyed,
@@ -40,7 +40,7 @@ UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
 _SYSTEM = "system "  # before the name of one of the user's own
 _LOG = "log_"  # before the fields of `LogStatus`
-_BUNDLE = "bundle_"  # before the fields of `Cargo`
+_BUNDLE = "bundle_"  # before the fields of `BundleStatus`
 _SILENT = [math.nan] * 13
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
@@ -333,11 +333,11 @@ def _standing(values: Mapping[str, str]) -> LogStatus | None:
     )
 
 
-def _cargo(values: Mapping[str, str]) -> Cargo | None:
+def _cargo(values: Mapping[str, str]) -> BundleStatus | None:
     told = {key.removeprefix(_BUNDLE): value for key, value in values.items() if key.startswith(_BUNDLE)}
     if not told:
         return None
-    return Cargo(
+    return BundleStatus(
         name=told["name"],
         digest=told["digest"],
         named=tuple(told["named"].split()),

@@ -21,7 +21,7 @@ from rclpy.signals import SignalHandlerOptions
 from rclpy.task import Future
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.run.environment import visiting
+from swarm_consensus.ros.environment import visiting
 
 Visitor = TypeVar("Visitor", bound=Node)
 INTERRUPTED = 130  # exit status

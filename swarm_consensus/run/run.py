@@ -25,19 +25,19 @@ from swarm_consensus.evaluation.series import save_series
 from swarm_consensus.evaluation.verdict import Verdict, judge, table, to_json
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.robot.folder_disk import FOLDER
-from swarm_consensus.run.dds import check_ros, run_dds
+from swarm_consensus.ros.sim.runner import check_ros, run_dds
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.folder import create_folder, logging_to, while_there_is_room
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.scenario.worlds import find_world, load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World

@@ -8,7 +8,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point

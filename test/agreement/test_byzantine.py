@@ -134,8 +134,8 @@ def test_the_runs_are_not_idle() -> None:
 
 
 @pytest.mark.parametrize("play", PLAYS, ids=lambda play: play.__name__)
-def test_the_protocol_stands_each_play(play: Callable[[captured.Parts], None]) -> None:
-    play(captured.Parts())
+def test_the_protocol_stands_each_play(play: Callable[[captured.Components], None]) -> None:
+    play(captured.Components())
 
 
 @pytest.mark.slow
@@ -153,7 +153,7 @@ def test_a_planted_bug_in_broadcasts_is_found(name: str) -> None:
 
 def test_three_liars_among_seven_or_two_among_four_make_the_honest_disagree() -> None:
     """What the refusal is for: forced with one more than n bears, the honest decide differently."""
-    parts = captured.Parts(extra_liars=1)
+    parts = captured.Components(extra_liars=1)
     ways = ("schemes",)
     assert bench.first_violation(lambda seed: captured.run(seed, parts, ways), range(100), "agreement")
 

@@ -7,10 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.agreement.clocks import APART, Clocks
-from swarm_consensus.agreement.commands import Commands, bring, read_line
 from swarm_consensus.agreement.people import Person
-from swarm_consensus.agreement.roles import Body, Grant, Order, Revoke, Ruling, ruling_of, sign
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.systems.operators.commands import Commands, bring, read_line
+from swarm_consensus.systems.operators.roles import Body, Grant, Order, Revoke, Ruling, ruling_of, sign
 
 ALICE, BOB, EVE = (PrivateKey(bytes((letter,)) * 32) for letter in b"abe")
 SWARM = b"clocks"

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 from simulator.cluster import BAD, SETTINGS, Cluster
 from simulator.faults import Faults
-from simulator.host import Host, Parts
+from simulator.host import Components, Host
 from simulator.network import TICK
 
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings, TokenGate
@@ -139,7 +139,7 @@ class Forgetful(Robot):
 
 def sail(seed: int, kind: type[Robot] = Robot, sessions: type[Permits] = Permits) -> tuple[Cluster, Dock]:
     """Let a swarm sail through the bad time and some good time after it."""
-    cluster, dock = Cluster(seed, Parts(sessions=sessions)), Dock()
+    cluster, dock = Cluster(seed, Components(sessions=sessions)), Dock()
     for client in cluster.clients:
         client.resting = True
     for host in cluster.hosts:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from agreement.test_docks import OnePermit
 from simulator.cluster import SETTINGS, Cluster
-from simulator.host import Host, Parts
+from simulator.host import Components, Host
 from simulator.network import TICK
 
 from swarm_consensus.agreement.lease import Grantor, Holder, LeaseSettings, TokenGate
@@ -98,7 +98,7 @@ class Process:
 
 def work(seed: int, *, checks: bool) -> Number:
     """Let the processes add for a minute."""
-    cluster, number = Cluster(seed, Parts(sessions=OnePermit)), Number(checks)
+    cluster, number = Cluster(seed, Components(sessions=OnePermit)), Number(checks)
     for client in cluster.clients:
         client.resting = True
     for host in cluster.hosts:

@@ -6,13 +6,13 @@ from collections.abc import Callable
 
 import mutants
 import pytest
-from simulator.host import Parts
+from simulator.host import Components
 from simulator.scenes import SCENES
 
 
 @pytest.mark.parametrize("scene", SCENES, ids=lambda scene: scene.__name__)
-def test_the_log_as_it_should_be_stands_the_scene(scene: Callable[[Parts], None]) -> None:
-    scene(Parts())
+def test_the_log_as_it_should_be_stands_the_scene(scene: Callable[[Components], None]) -> None:
+    scene(Components())
 
 
 @pytest.mark.parametrize("name", mutants.MUTANTS)

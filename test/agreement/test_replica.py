@@ -11,12 +11,12 @@ from replicas import Robots, wire
 from simulator.counters import Counters, answer_of, pack_add
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.journal import Journal
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Command, Open, Sessions, pack
+from swarm_consensus.systems.operators.merkle_journal import Journal
 
 CONFIG = members([0, 1, 2])
 

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from simulator.cluster import BAD, Cluster
 from simulator.faults import Faults
-from simulator.host import Host, Parts
+from simulator.host import Components, Host
 from simulator.network import TICK
 
 from swarm_consensus.agreement.errors import SettingsError
@@ -355,7 +355,7 @@ class Worker:
 
 def work(seed: int, executor: type[Executor] = Executor, sessions: type[Jobs] = Jobs) -> tuple[Cluster, Office]:
     """Let a swarm do its job through the bad time and some good time after it."""
-    cluster, office = Cluster(seed, Parts(sessions=sessions)), Office(executor())
+    cluster, office = Cluster(seed, Components(sessions=sessions)), Office(executor())
     for client in cluster.clients:
         client.resting = True
     for host in cluster.hosts:

@@ -10,20 +10,20 @@ from typing import Any
 
 import numpy as np
 
-from swarm_consensus.agreement.roles import sign
 from swarm_consensus.arrays import Array
 from swarm_consensus.console.ordering import OrderBook
 from swarm_consensus.console.picture import SwarmPicture
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.worlds import load
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
+from swarm_consensus.systems.operators.roles import sign
 from swarm_consensus.systems.operators.station import desk
 
 

@@ -7,10 +7,10 @@ from itertools import product
 import numpy as np
 import pytest
 
-from swarm_consensus.agreement.roles import Body, Order, Ruling, concerns
 from swarm_consensus.console.ordering import WAITING, OrderBook
 from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
-from swarm_consensus.systems.operators.order_words import Fence, Goto, order
+from swarm_consensus.systems.operators.order_syntax import Fence, Goto, order
+from swarm_consensus.systems.operators.roles import Body, Order, Ruling, concerns
 
 NAMES = "abc"
 

@@ -14,9 +14,9 @@ from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
-from swarm_consensus.run.processes import die_with_parent
 from swarm_consensus.systems.jobs.device import JobExecutor
 
 

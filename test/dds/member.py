@@ -27,12 +27,12 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry
 from swarm_consensus.ros.conversions import odometry_to_ros
 from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.robot_node import RobotNode
-from swarm_consensus.ros.robot_parameters import RobotParameters, load_agent
+from swarm_consensus.ros.robot.robot_node import RobotNode
+from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent
 from swarm_consensus.ros.wire import pack_texts
-from swarm_consensus.run.processes import die_with_parent
-from swarm_consensus.systems.shared_log.part import LogPart
+from swarm_consensus.systems.shared_log.component import LogComponent
 
 KEYS = 2
 MACHINE = "counters"
@@ -87,7 +87,7 @@ class Vehicle(Node):
 
 def equip(agent: Agent, diary: Diary) -> None:
     """Give a robot the client, and the machine that it speaks to."""
-    log = agent.part(LogPart)
+    log = agent.part(LogComponent)
     assert log is not None
     facts = log.facts
     facts._machines._machines[MACHINE] = Counters()
@@ -98,7 +98,7 @@ def watch(node: Node, agent: Agent, diary: Diary) -> None:
     """Write down what the robot knows of the log, four times a second."""
 
     def look() -> None:
-        log = agent.part(LogPart)
+        log = agent.part(LogComponent)
         standing = None if log is None else log.facts.standing(agent.names)
         if standing is not None:
             diary.note("stands", leader=standing.leader, term=standing.term, commit=standing.commit)

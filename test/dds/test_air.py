@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.network.frame import ROOM, SEAL
-from swarm_consensus.run.environment import AIR, PROFILE, local_domain, profile_variable, sends_once
+from swarm_consensus.ros.environment import AIR, PROFILE, local_domain, profile_variable, sends_once
 
 LISTENERS, FRAMES = 3, 20
 PATIENCE_S = 60.0

@@ -14,7 +14,29 @@ import pytest
 from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.agreement.asking import (
+from swarm_consensus.agreement.raft.messages import COMMAND, Entry
+from swarm_consensus.arrays import Array
+from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.ros.environment import local_domain, profile_variable
+from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.qos import QUESTIONS
+from swarm_consensus.ros.sim.composed import Composed
+from swarm_consensus.ros.sim.hosting import host
+from swarm_consensus.ros.sim.process_manager import ProcessManager
+from swarm_consensus.ros.station.queries import QueryNode
+from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.run.disks import Disks
+from swarm_consensus.run.memory import run_in_memory
+from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.overrides import with_duration
+from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.shared_log.live import Call, call, flaw, log_of
+from swarm_consensus.systems.shared_log.queries import (
     Entries,
     Known,
     LogPage,
@@ -23,29 +45,7 @@ from swarm_consensus.agreement.asking import (
     pack_told,
     read_question,
 )
-from swarm_consensus.agreement.raft.messages import COMMAND, Entry
-from swarm_consensus.arrays import Array
-from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.robot.agent import Agent
-from swarm_consensus.ros.asking import AskerNode
-from swarm_consensus.ros.composed import Composed
-from swarm_consensus.ros.executor import EventLoop, session
-from swarm_consensus.ros.hosting import host
-from swarm_consensus.ros.process_manager import ProcessManager
-from swarm_consensus.ros.qos import QUESTIONS
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
-from swarm_consensus.run.disks import Disks
-from swarm_consensus.run.environment import local_domain, profile_variable
-from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.scenario.worlds import load
-from swarm_consensus.simulation.engine import Simulation
-from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.shared_log.asker import Wanted
-from swarm_consensus.systems.shared_log.live import Call, call, flaw, log_of
-from swarm_consensus.systems.shared_log.part import LogPart
+from swarm_consensus.systems.shared_log.query_client import Wanted
 
 BEGIN = 160  # tick at which robots are asked first: 8 s, when orders were ruled on and reports written
 PATIENCE_S = 60.0  # of wall time, for what takes a second or two
@@ -179,7 +179,7 @@ def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_
             return
         calls.append(call(due[0][0], hosted.world, due[0][1], "simulated"))
         due.pop(0)
-        hosted.add(AskerNode(calls[-1], PATIENCE_S, following))
+        hosted.add(QueryNode(calls[-1], PATIENCE_S, following))
 
     def act(tick: int) -> None:
         if tick == BEGIN:
@@ -198,7 +198,7 @@ def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_
     settled = first.asker.known.commit if first.asker.known else 0
     assert settled > 20
     assert entries[0][:settled] == entries[1][:settled]
-    other = hosted.agents[1].part(LogPart)
+    other = hosted.agents[1].part(LogComponent)
     assert other is not None
     assert tuple(other.facts.state.log.between(1, settled)) == entries[0][:settled]
 

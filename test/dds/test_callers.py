@@ -11,7 +11,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from swarm_consensus.run.environment import LOCAL_VISITOR, VISITOR, local_domain, profile_variable
+from swarm_consensus.ros.environment import LOCAL_VISITOR, VISITOR, local_domain, profile_variable
 
 PATIENCE_S = 30.0  # of wall time, for what takes a second or two
 ROBOT = """

@@ -20,7 +20,7 @@ pytest.importorskip("aiohttp")
 
 from console.browser import CHROMIUM, Browser
 
-from swarm_consensus.run.environment import local_domain
+from swarm_consensus.ros.environment import local_domain
 
 pytestmark = [pytest.mark.slow, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 

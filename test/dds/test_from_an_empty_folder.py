@@ -43,7 +43,7 @@ for each in "$@"; do
     set -- "$@" -p "$each"
     shift
 done
-exec python3 -m swarm_consensus.ros.robot_node --ros-args -r __ns:=/$name -r tx:=/swarm/air -r rx:=/swarm/air "$@"
+exec python3 -m swarm_consensus.ros.robot.robot_node --ros-args -r __ns:=/$name -r tx:=/swarm/air -r rx:=/swarm/air "$@"
 """
 
 

@@ -11,9 +11,9 @@ from rclpy.node import Node
 from std_srvs.srv import SetBool
 
 from swarm_consensus.member.member import Member
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.member_topics import TopicTransport, offer_locks
-from swarm_consensus.run.environment import local_domain
 
 NAMES = ("scout", "digger", "hauler")
 PATIENCE_S = 60.0  # of wall time, for what takes a second or two

@@ -21,8 +21,8 @@ import rclpy
 from rclpy.node import Node
 from std_srvs.srv import SetBool
 
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import INTERRUPTED, session
-from swarm_consensus.run.environment import local_domain
 from swarm_consensus.systems.charging.locks import read_locks
 
 DRIVER = Path(__file__).with_name("driver.py")

@@ -47,7 +47,7 @@ def test_every_file_of_a_folder_is_installed(prefix: Path, folder: str, pattern:
 def test_every_node_is_executable_by_all(prefix: Path, node: str) -> None:
     path = prefix / "lib/swarm_consensus" / node
     assert path.stat().st_mode & 0o111 == 0o111
-    assert f"swarm_consensus.ros.{node}" in path.read_text()
+    assert re.search(rf"-m swarm_consensus\.ros\.\w+\.{node} ", path.read_text())
 
 
 def test_what_launch_files_take_from_the_package_is_there() -> None:
@@ -67,7 +67,7 @@ def test_an_executable_takes_the_python_beside_its_installation(prefix: Path) ->
     python.chmod(0o755)
     node = prefix / "lib/swarm_consensus/robot_node"
     result = subprocess.run([node, "a b"], capture_output=True, text=True, check=True)
-    assert result.stdout == "-m swarm_consensus.ros.robot_node a b\n"
+    assert result.stdout == "-m swarm_consensus.ros.robot.robot_node a b\n"
 
 
 def test_colcon_can_read_the_options_back() -> None:

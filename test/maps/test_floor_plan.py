@@ -15,7 +15,7 @@ from PIL import Image
 from swarm_consensus.errors import InputError
 from swarm_consensus.maps.outlines import grown, shrunk, without_holes
 from swarm_consensus.maps.worlds import imported
-from swarm_consensus.motion.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import guidance_among
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
 

@@ -13,11 +13,11 @@ from hypothesis import strategies as st
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.batch import compiled, step
 from swarm_consensus.motion.batch.neighbours import padded, pairs_within
-from swarm_consensus.motion.constraints import Constraints
-from swarm_consensus.motion.flock import FOLLOW, flock_acceleration
-from swarm_consensus.motion.links import keep_linked
+from swarm_consensus.motion.behaviours.common.flock import FOLLOW, flock_acceleration
 from swarm_consensus.motion.potential import saturate
-from swarm_consensus.motion.separation import keep_apart
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.links import keep_linked
+from swarm_consensus.motion.safety.separation import keep_apart
 
 
 def test_nobody_near_and_a_crowd_of_any_size() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from swarm_consensus.network.decoded_frame import DecodedFrame, said_by
 from swarm_consensus.network.frame import (
     FARTHEST,
     Anchor,
@@ -23,7 +24,6 @@ from swarm_consensus.network.frame import (
     read,
 )
 from swarm_consensus.network.frame_reader import FrameReader
-from swarm_consensus.network.said import Said, said_by
 
 metres = st.floats(-FARTHEST, FARTHEST)
 places, robots, ticks = st.tuples(metres, metres, metres), st.integers(0, 255), st.integers(0, 2**53)
@@ -64,7 +64,7 @@ def frames(draw: st.DrawFn) -> bytes:
     )
 
 
-def told(said: Said) -> list[object]:
+def told(said: DecodedFrame) -> list[object]:
     """Spell out all that a frame says."""
     seen = [
         (one.robot, one.tick, one.x, one.y, one.z, *((one.u, one.v, one.w, one.room, one.adrift) if one.trails else ()))

@@ -7,9 +7,9 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from network.test_frame_reader import anchors, claims, sightings, trails
 
+from swarm_consensus.network.decoded_frame import LinkAdvertisement
 from swarm_consensus.network.frame import LinkClaim, LinkClaims, Sighting, Sightings, Trail, Trails, packed
 from swarm_consensus.network.frame_writer import MOST, FrameWriter
-from swarm_consensus.network.said import Claimed
 
 
 @given(st.integers(-(2**63), 2**63 - 1))
@@ -27,7 +27,7 @@ def test_whole_numbers(number: int) -> None:
 @given(anchors)
 def test_anchors(anchor: tuple[int, int, int] | None) -> None:
     writer = FrameWriter()
-    writer.anchor(Claimed(0, 0, b"", anchor))
+    writer.anchor(LinkAdvertisement(0, 0, b"", anchor))
     assert writer.written() == msgspec.msgpack.encode(anchor)
 
 
@@ -54,5 +54,5 @@ def test_claims(entries: list[LinkClaim]) -> None:
     writer = FrameWriter()
     writer.begin(b"claims", len(entries))
     for one in entries:
-        writer.claim(Claimed(one.robot, one.epoch, one.held, one.anchor))
+        writer.claim(LinkAdvertisement(one.robot, one.epoch, one.held, one.anchor))
     assert writer.written() == bytes(packed(LinkClaims(tuple(entries))))

@@ -6,8 +6,6 @@ from pathlib import Path
 
 import msgspec
 
-from swarm_consensus.agreement import asking
-from swarm_consensus.agreement.asking import Entries, Known, LogQuestion, pack_question, pack_told
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry
 from swarm_consensus.consensus.census import Input
 from swarm_consensus.network.channel import Channel, ChannelModel
@@ -24,6 +22,8 @@ from swarm_consensus.network.frame import (
 )
 from swarm_consensus.network.inbox import CAUSES
 from swarm_consensus.systems.estimates.quantities import ToldValue, write
+from swarm_consensus.systems.shared_log import queries as asking
+from swarm_consensus.systems.shared_log.queries import Entries, Known, LogQuestion, pack_question, pack_told
 
 PAGE = (Path(__file__).parents[2] / "docs" / "frames.md").read_text(encoding="utf-8")
 NEWS = Sightings((Sighting(robot=4, tick=1190, x=-2.0, y=0.5, z=0.0625),))

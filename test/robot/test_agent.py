@@ -10,8 +10,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.limits import Kind, Limit
-from swarm_consensus.motion.obstacles import Prism, fence_corners
+from swarm_consensus.motion.safety.limits import Kind, Limit
+from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.network.frame import Frame, Sighting, Sightings, decode, encode, pack_ids, packed, unpack_ids
 from swarm_consensus.robot.agent import Agent, _can_step_aside
 from swarm_consensus.robot.config import AgentConfig

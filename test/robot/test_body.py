@@ -11,9 +11,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.trail import beside_segment
+from swarm_consensus.motion.safety.trail import beside_segment
+from swarm_consensus.network.decoded_frame import said_by
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
-from swarm_consensus.network.said import said_by
 from swarm_consensus.robot import vehicle
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import Peer

@@ -6,8 +6,8 @@ import numpy as np
 import pytest
 from robot.conftest import Orders
 
+from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, said_by
 from swarm_consensus.network.frame import Heard, Sighting, Sightings, pack_ids
-from swarm_consensus.network.said import Claimed, Said, said_by
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.state import Odometry, TickInput
@@ -15,7 +15,7 @@ from swarm_consensus.robot.state import Odometry, TickInput
 HERE = np.array([0.0, 0.0, 1.0])
 
 
-def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = ()) -> Said:
+def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = ()) -> DecodedFrame:
     told, links = (Sightings(sightings),) if sightings else (), pack_ids(held)
     return said_by(Heard(sender, tick, tick, (0.0, 3.0, 1.0), (0.0, 0.0, 0.0), links, False, told, (0, 0, 0)))
 
@@ -40,7 +40,7 @@ def test_news_of_the_dead_that_come_late_count(orders: Orders) -> None:
         table.update(said(2, tick))
         if tick == 200:  # it had let go of the link that would have stopped it soon
             table.update(said(2, tick, sightings=(Sighting(3, 60, 5.0, 5.0, 1.0),)))
-            table.learn(tick, [Claimed(3, 2, pack_ids((4,)), None)])
+            table.learn(tick, [LinkAdvertisement(3, 2, pack_ids((4,)), None)])
         walks.append(table.look(HERE, tick).rho[3])
     assert walks[150] < walks[250] == pytest.approx(102 * 0.05)  # m: for `lost_after` and two ticks, at 1 m/s
 
@@ -53,7 +53,7 @@ def test_who_lived_after_the_last_news_of_its_place_may_be_farther_from_there(or
         table.update(said(1, tick))
         table.update(said(2, tick))
         if tick <= 200 and tick % 20 == 1:
-            table.learn(tick, [Claimed(3, tick // 20, b"", None)])
+            table.learn(tick, [LinkAdvertisement(3, tick // 20, b"", None)])
             table.update(
                 said(2, tick, sightings=(Sighting(3, 11, 0.0, 3.0, 1.0),))
             )  # older than the claim: it goes on living

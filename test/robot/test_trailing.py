@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.deadlock.time_slicing import TURN, TimeSlicing
-from swarm_consensus.motion.limits import Limit
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig, Peer
 from swarm_consensus.robot.odometry_checks import carried_off

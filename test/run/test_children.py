@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.run import children
+from swarm_consensus.ros.sim import children
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="asks the Linux kernel")

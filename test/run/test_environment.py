@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.run import environment
-from swarm_consensus.run.environment import (
+from swarm_consensus.ros import environment
+from swarm_consensus.ros.environment import (
     AIR,
     LOCAL_VISITOR,
     PROFILE,
@@ -25,7 +25,7 @@ from swarm_consensus.run.environment import (
     sends_once,
     visiting,
 )
-from swarm_consensus.run.processes import only_one
+from swarm_consensus.ros.processes import only_one
 
 RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 PROFILES = profile_variable()
@@ -148,8 +148,8 @@ def test_a_domain_that_there_is_not_is_a_sentence(wrong: str, joins: Callable[..
 
 CHILD = """
 import os, sys
-from swarm_consensus.run.environment import profile_variable
-from swarm_consensus.run.processes import die_with_parent
+from swarm_consensus.ros.environment import profile_variable
+from swarm_consensus.ros.processes import die_with_parent
 die_with_parent()
 print(os.getpid(), flush=True)
 sys.stdin.read()

@@ -19,6 +19,7 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.robot.states import LifeState
 from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
+from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     CrazyflieRequest,
@@ -28,7 +29,6 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     SetMotors,
     WorldVelocity,
 )
-from swarm_consensus.vehicles.crazyflie.told import CrazyflieMotion, CrazyflieState, Supervisor
 
 STEP = 0.05  # s
 LAG = 0.2  # s, after which its velocity is most of what it was told

@@ -20,16 +20,16 @@ pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]
 import rclpy
 from geometry_msgs.msg import Twist, TwistStamped
 from nav_msgs.msg import Odometry
-from nodes.fakes import FakeClock
 from rclpy.node import Node
 from rclpy.qos import qos_profile_sensor_data, qos_profile_system_default
+from ros.fakes import FakeClock
 
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.ros.deadman import DeadmanNode
+from swarm_consensus.ros.drivers.deadman import DeadmanNode
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.parameters import check_types
-from swarm_consensus.ros.robot_parameters import TYPES, check_orders
-from swarm_consensus.run.environment import local_domain
+from swarm_consensus.ros.robot.robot_parameters import TYPES, check_orders
 
 CONFIG = Path(__file__).parents[2] / "config"
 STEP = 0.05  # s
@@ -160,12 +160,20 @@ def test_our_node_drives_it(name: str, tmp_path: Path, monkeypatch: pytest.Monke
     with local_domain(), session():
         base = Base(kind)
         robot = subprocess.Popen(
-            [sys.executable, "-m", "swarm_consensus.ros.robot_node", "--ros-args", "-r", "__ns:=/rover_1", *arguments]
+            [
+                sys.executable,
+                "-m",
+                "swarm_consensus.ros.robot.robot_node",
+                "--ros-args",
+                "-r",
+                "__ns:=/rover_1",
+                *arguments,
+            ]
         )
         deadman = None
         if kind.timeout == math.inf:
             deadman = subprocess.Popen(
-                [sys.executable, "-m", "swarm_consensus.ros.deadman", "--ros-args", "-r", "__ns:=/rover_1"]
+                [sys.executable, "-m", "swarm_consensus.ros.drivers.deadman", "--ros-args", "-r", "__ns:=/rover_1"]
             )
         try:
             base.until(lambda: base.x > -2.5)

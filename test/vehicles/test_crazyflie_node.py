@@ -16,20 +16,21 @@ pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]
 from crazyflie_vehicle import STEP, Crazyflie
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from nav_msgs.msg import Odometry
-from nodes.fakes import FakeNode
+from ros.fakes import FakeNode
 from scipy.spatial.transform import Rotation
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.states import LifeState, VehicleState
-from swarm_consensus.ros import crazyflie_node
 from swarm_consensus.ros.conversions import vehicle_state_from_ros
-from swarm_consensus.ros.crazyflie_node import CrazyflieNode, load_flight
-from swarm_consensus.ros.crazyswarm import Crazyswarm, interfaces
+from swarm_consensus.ros.drivers import crazyflie_node
+from swarm_consensus.ros.drivers.crazyflie_node import CrazyflieNode, load_flight
+from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, first_text, pack_stamp, pack_texts, read_numbers, write_numbers
-from swarm_consensus.run.environment import local_domain
 from swarm_consensus.vehicles.crazyflie.pilot import CrazyfliePilot, CrazyflieTask
+from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     HandBack,
@@ -38,7 +39,6 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     SetMotors,
     WorldVelocity,
 )
-from swarm_consensus.vehicles.crazyflie.told import CrazyflieMotion, CrazyflieState, Supervisor
 
 WORLD = """
 file_version: 1
@@ -293,7 +293,7 @@ def test_as_a_program_it_ends_with_a_sentence_and_status_2(world: Path) -> None:
     parameters = {"scenario": world, "robot": "cf5", "connection": "cf5"}
     arguments = [word for name, value in parameters.items() for word in ("-p", f"{name}:={value}")]
     ended = subprocess.run(
-        [sys.executable, "-m", "swarm_consensus.ros.crazyflie_node", "--ros-args", *arguments],
+        [sys.executable, "-m", "swarm_consensus.ros.drivers.crazyflie_node", "--ros-args", *arguments],
         capture_output=True,
         text=True,
         check=False,

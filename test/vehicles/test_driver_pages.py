@@ -12,7 +12,7 @@ pytest.importorskip("rclpy", reason="rclpy is not installed: pip install '.[ros]
 
 from test_bases import KINDS
 
-from swarm_consensus.ros.crazyflie_node import load_flight
+from swarm_consensus.ros.drivers.crazyflie_node import load_flight
 
 DOCS = Path(__file__).parents[2] / "docs"
 

@@ -17,10 +17,10 @@ from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from mavlink_crew import HERE, MODEL, STEP, Vehicle
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.ros.drivers.mavlink_node import MavlinkNode, load_task
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
-from swarm_consensus.ros.mavlink_node import MavlinkNode, load_task
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, pack_texts, read_numbers, write_numbers
-from swarm_consensus.run.environment import local_domain
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.vehicles.mavlink.link import Link
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
@@ -167,7 +167,7 @@ def test_as_a_program_it_ends_with_a_sentence_and_status_2(world: Path) -> None:
     parameters = {"scenario": world, "robot": "drone_1", "connection": "udpn:127.0.0.1:14550"}
     arguments = [word for name, value in parameters.items() for word in ("-p", f"{name}:={value}")]
     ended = subprocess.run(
-        [sys.executable, "-m", "swarm_consensus.ros.mavlink_node", "--ros-args", *arguments],
+        [sys.executable, "-m", "swarm_consensus.ros.drivers.mavlink_node", "--ros-args", *arguments],
         capture_output=True,
         text=True,
         check=False,

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from swarm_consensus.agreement.authority import FreshnessGate
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.systems.operators.part import OperatorsPart
+from swarm_consensus.systems.operators.authority import FreshnessGate
+from swarm_consensus.systems.operators.component import OperatorsComponent
 
 
 class Careless(FreshnessGate):
@@ -18,7 +18,7 @@ class Careless(FreshnessGate):
 def careless(config: AgentConfig, **parts: object) -> Agent:
     agent = Agent(config, **parts)  # type: ignore[arg-type]
     assert config.trust is not None
-    operators = agent.part(OperatorsPart)
+    operators = agent.part(OperatorsComponent)
     assert operators is not None
     operators.desk._gate = Careless(config.trust.freshness, operators.desk.machine.roles)
     return agent

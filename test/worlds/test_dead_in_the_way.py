@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.path_planner import WaysAmongDead
+from swarm_consensus.robot.navigation import PathsAroundFailed
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -45,5 +45,5 @@ def test_all_take_the_other_door(mission: tuple[str, str]) -> None:
 
 @pytest.mark.slow
 def test_where_the_dead_are_no_walls_all_wait_in_front_of_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(WaysAmongDead, "mind", lambda *_: None)
+    monkeypatch.setattr(PathsAroundFailed, "mind", lambda *_: None)
     assert not ran(*GATHER).held

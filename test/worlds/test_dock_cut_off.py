@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.path_planner import WaysAmongDead
+from swarm_consensus.robot.navigation import PathsAroundFailed
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -44,5 +44,5 @@ def test_it_charges_on_its_own_side() -> None:
 
 @pytest.mark.slow
 def test_where_that_is_not_seen_it_waits_for_the_other_dock_until_it_is_dry(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(WaysAmongDead, "cut_off", lambda *_: False)
+    monkeypatch.setattr(PathsAroundFailed, "cut_off", lambda *_: False)
     assert [each.name for each in ran().expectations if not each.held] == ["run_dry"]

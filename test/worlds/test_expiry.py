@@ -7,7 +7,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from swarm_consensus.agreement.commands import read_line
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.memory import run_in_memory
@@ -15,7 +14,8 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.systems.operators.part import OperatorsPart
+from swarm_consensus.systems.operators.commands import read_line
+from swarm_consensus.systems.operators.component import OperatorsComponent
 
 TEXT = (Path(__file__).parents[2] / "worlds" / "dismissed.yaml").read_text(encoding="utf-8")
 HEAD = TEXT[: TEXT.index("operators:")].replace("{from_s: 14, until_s: 40,", "{from_s: 90, until_s: 91,")
@@ -41,7 +41,7 @@ def test_an_order_in_time_is_obeyed_and_one_after_the_expiry_is_denied_by_all_wi
         return agents[-1]
 
     run_in_memory(Simulation(scenario, robots, world, np.random.default_rng(1)), make_agent=make)
-    desks = [agent.part(OperatorsPart).desk for agent in agents]  # type: ignore[union-attr]
+    desks = [agent.part(OperatorsComponent).desk for agent in agents]  # type: ignore[union-attr]
     journals = [desk.machine.lines for desk in desks if desk is not None]
     assert len(journals) == 5
     assert all(lines == journals[0] for lines in journals)

@@ -23,14 +23,14 @@ from swarm_consensus.run.run import run
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Agreement, Scenario, Security
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.scenario.worlds import load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.decisions.ballots import read_decisions
+from swarm_consensus.systems.files.component import FilesComponent
 from swarm_consensus.systems.files.configuration import data_of, manifest_of
-from swarm_consensus.systems.files.part import FilesPart
 
 WORLDS = Path(__file__).parents[2] / "worlds"
 change = msgspec.structs.replace
@@ -137,10 +137,10 @@ class Believing(Transfer):
 @pytest.mark.slow
 def test_robots_that_do_not_check_go_by_an_altered_map() -> None:
     def believing(config: AgentConfig, **parts: Any) -> Agent:
-        bundle = config.orders_of(FilesPart)
+        bundle = config.orders_of(FilesComponent)
         trusting = Believing if bundle.transfer is Transfer and bundle.data is None else bundle.transfer
-        others = [system for system in config.systems if system.part is not FilesPart]
-        mutant = Equipment(FilesPart, replace(bundle, transfer=trusting))
+        others = [system for system in config.systems if system.part is not FilesComponent]
+        mutant = Equipment(FilesComponent, replace(bundle, transfer=trusting))
         return Agent(replace(config, systems=(*others, mutant)), **parts)
 
     world = with_duration(change(small(), faults=[]), 8.0)

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Attacker, Scenario, Security
-from swarm_consensus.scenario.worlds import load
+from swarm_consensus.scenario.find import load
 
 STRANGER = load(Path(__file__).parents[2] / "worlds" / "stranger.yaml")
 # without loss nothing can come to a robot by the attacker's radio alone: a frame that it only passes on is true and new

@@ -9,8 +9,8 @@ from engines import BULLET, MUJOCO
 
 from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.scenario.worlds import load
 
 WORLDS = sorted((Path(__file__).parents[2] / "worlds").glob("*.yaml"))
 WHOLE = "docks"  # with bodies, too, as `test_bodies_follow` does others; `make worlds` runs all so, with many seeds

@@ -12,10 +12,10 @@ from librt.vecs import append, vec
 from mypy_extensions import i64
 
 from swarm_consensus.arrays import Array, norm
-from swarm_consensus.motion.constraints import Constraints
-from swarm_consensus.motion.links import keep_linked
-from swarm_consensus.motion.separation import keep_apart
-from swarm_consensus.motion.span import RobotPlace, Span
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.links import keep_linked
+from swarm_consensus.motion.safety.separation import keep_apart
+from swarm_consensus.motion.safety.span import RobotPlace, Span
 
 _SLOWEST: Final = 1e-9  # m/s: who wishes to stand is held all the same where no direction is left
 _NOBODY: Final = -1

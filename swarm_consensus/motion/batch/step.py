@@ -19,7 +19,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.motion.batch.filtering import filter_all, flocking, squared_lengths
 from swarm_consensus.motion.batch.neighbours import Near, pairs_within
-from swarm_consensus.motion.flock import FOLLOW, SIGHT, pair_weights
+from swarm_consensus.motion.behaviours.common.flock import FOLLOW, SIGHT, pair_weights
 
 
 @dataclass(frozen=True, slots=True)

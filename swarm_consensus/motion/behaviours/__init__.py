@@ -8,7 +8,7 @@ from typing import Any
 
 from swarm_consensus.motion.behaviour import MAKERS, Maker
 
-SHIPPED = frozenset(module.name for module in iter_modules(__path__))
+SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg)
 
 
 def shipped(name: str) -> Maker:

@@ -18,9 +18,9 @@ import math
 import numpy as np
 
 from swarm_consensus.arrays import Array, inner
-from swarm_consensus.motion.assignment import assign
+from swarm_consensus.motion.allocation.assignment import assign
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.partition import density, free_samples, middles, own_cell
+from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, own_cell
 from swarm_consensus.motion.potential import attraction
 
 GAIN = 0.8  # 1/s, towards the middle of the cell

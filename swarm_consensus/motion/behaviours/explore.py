@@ -19,9 +19,9 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, inner, length
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.obstacles import Prism, in_the_way
+from swarm_consensus.motion.behaviours.common.survey import SIGHT, STRAY, AreaSurvey
 from swarm_consensus.motion.potential import attraction
-from swarm_consensus.motion.survey import SIGHT, STRAY, AreaSurvey
+from swarm_consensus.motion.safety.obstacles import Prism, in_the_way
 
 GAIN = 1.0  # 1/s
 LOOK = 0.25  # s, between two looks around

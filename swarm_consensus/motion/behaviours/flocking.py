@@ -17,7 +17,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.flock import (
+from swarm_consensus.motion.behaviours.common.flock import (
     FOLLOW,
     SIGHT,
     flock_acceleration,

@@ -11,7 +11,7 @@ import math
 import numpy as np
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.chase import Chase, is_near
+from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
 from swarm_consensus.motion.potential import attraction
 
 GAIN = 1.0  # 1/s, attraction: full speed from about a metre on

@@ -10,9 +10,9 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.led_formation import LedFormation
-from swarm_consensus.motion.making_way import making_way
-from swarm_consensus.motion.places import Places
+from swarm_consensus.motion.behaviours.common.led_formation import LedFormation
+from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.behaviours.common.slots import Places
 from swarm_consensus.motion.potential import attraction, saturate
 
 GAIN = 1.0  # 1/s, towards the own slot: full speed from about a metre on

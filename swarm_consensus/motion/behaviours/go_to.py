@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.gradient_propagation import GradientPropagation
-from swarm_consensus.motion.making_way import making_way
+from swarm_consensus.motion.behaviours.common.gradient_propagation import GradientPropagation
+from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import attraction, saturate
 
 GAIN = 1.0  # 1/s, attraction: full speed from about a metre on

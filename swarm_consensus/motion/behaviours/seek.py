@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
+from swarm_consensus.motion.behaviours.common.mission_clock import MissionClock
 from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.behaviours.rendezvous import rendezvous
-from swarm_consensus.motion.mission_clock import MissionClock
 
 
 @behaviour("seek")

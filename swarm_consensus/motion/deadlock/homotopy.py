@@ -24,9 +24,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.obstacles import Prism
-from swarm_consensus.motion.path_planner import GRAZED, ShortestWays
-from swarm_consensus.motion.tangents import pieces_of
+from swarm_consensus.motion.planning.path_planner import GRAZED, ShortestPaths
+from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.motion.safety.tangents import pieces_of
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -52,7 +52,7 @@ class HomotopyAlignment:
         Whether the radio passes walls. Then only links count that hold the robot back; else any may be cut.
     """
 
-    def __init__(self, own: int, guidance: ShortestWays, walls: Sequence[Prism], through: bool = False) -> None:
+    def __init__(self, own: int, guidance: ShortestPaths, walls: Sequence[Prism], through: bool = False) -> None:
         self._own = own
         self._through = through
         self.held_back: set[int] = set()  # whose links did so since the newest network was looked at
@@ -109,7 +109,7 @@ class HomotopyAlignment:
         return bool(windings(loop, self._inside[high]).any())
 
 
-def chain_of(network: Network, own: int, guidance: ShortestWays, goal: Array) -> list[int]:
+def chain_of(network: Network, own: int, guidance: ShortestPaths, goal: Array) -> list[int]:
     """Return the robots on the shortest way along links, from a robot to the one of its network nearest to a goal.
 
     Parameters
@@ -136,7 +136,7 @@ def chain_of(network: Network, own: int, guidance: ShortestWays, goal: Array) ->
     return chain[::-1]
 
 
-def _nearest(places: Array, guidance: ShortestWays, goal: Array, robots: Sequence[int]) -> int:
+def _nearest(places: Array, guidance: ShortestPaths, goal: Array, robots: Sequence[int]) -> int:
     """Return which robot is nearest to a goal round the walls; of several the first.
 
     Only those are asked for their way whose straight one is not longer than the best. Ways begin and end where there is

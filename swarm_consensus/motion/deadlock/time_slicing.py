@@ -20,7 +20,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from swarm_consensus.arrays import Vector, dot
-from swarm_consensus.motion.limits import Limit
+from swarm_consensus.motion.safety.limits import Limit
 
 TURN: Final = 1.0  # s
 HELD: Final = 0.05  # of its wish: who gets on by less is held fast

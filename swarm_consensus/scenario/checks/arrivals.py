@@ -17,12 +17,12 @@ import shapely
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.graph import components
-from swarm_consensus.motion.obstacles import fence_corners
-from swarm_consensus.motion.tangents import pieces_of
+from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.motion.safety.tangents import pieces_of
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
+from swarm_consensus.scenario.checks.paths import POCKET, free_ways, start_of
 from swarm_consensus.scenario.checks.starts import nearest_parted
-from swarm_consensus.scenario.checks.ways import POCKET, free_ways, start_of
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, room, separation
 from swarm_consensus.scenario.roster import goal_named, led_by, names_of, shapes_of

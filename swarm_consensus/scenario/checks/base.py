@@ -9,8 +9,8 @@ import shapely
 
 from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.scenario import Mission, Point, Scenario
+from swarm_consensus.scenario.checks.paths import start_of
 from swarm_consensus.scenario.checks.vehicles import rounded_up
-from swarm_consensus.scenario.checks.ways import start_of
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import link_length
 from swarm_consensus.scenario.roster import members, names_of, robot_names

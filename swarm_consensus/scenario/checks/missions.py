@@ -10,7 +10,7 @@ import msgspec
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.laws import maker_of
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.checks.base import role_problems
@@ -112,7 +112,7 @@ def sight_problems(scenario: Scenario) -> Iterator[str]:
     sight = scenario.mission.sight_m
     if sight is None:
         return
-    from swarm_consensus.motion.survey import least_sight  # noqa: PLC0415 - few missions say how far robots see
+    from swarm_consensus.motion.behaviours.common.survey import least_sight  # noqa: PLC0415 - few missions say how far robots see
 
     clearance = max(map(room, models_of(scenario)), default=0.0)
     least = math.ceil(100.0 * least_sight(fence_corners(scenario.bounds_m), clearance)) / 100.0

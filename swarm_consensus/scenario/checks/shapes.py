@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 import shapely
 
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.reading.partly import sure

@@ -11,7 +11,7 @@ from shapely import Polygon
 from shapely.geometry.polygon import orient
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.obstacles import convex_pieces
+from swarm_consensus.motion.safety.obstacles import convex_pieces
 from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import airframe_of, hull_of

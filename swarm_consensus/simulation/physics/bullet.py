@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.body_states import from_poses

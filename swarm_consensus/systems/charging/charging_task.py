@@ -21,10 +21,10 @@ import shapely
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
-from swarm_consensus.motion.limits import Limit
-from swarm_consensus.motion.obstacles import in_the_way
-from swarm_consensus.motion.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import guidance_among
 from swarm_consensus.motion.potential import attraction, repulsion, saturate
+from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.motion.safety.obstacles import in_the_way
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours

@@ -14,12 +14,12 @@ from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours.patrol import NEAR, POINTS
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.devices import dock_device
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.scenario import Agreement, Battery, Claims, Dock, Permits, Scenario
+from swarm_consensus.scenario.checks.paths import leads_to, ways_of_robots
 from swarm_consensus.scenario.checks.references import label_problems
-from swarm_consensus.scenario.checks.ways import leads_to, ways_of_robots
 from swarm_consensus.scenario.configuration import battery_of
 from swarm_consensus.scenario.models import model_of, models_of, widest
 from swarm_consensus.scenario.placement import room

@@ -100,6 +100,6 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     claims = claims_of(scenario)
     has_rights = claims is not None or permits_of(scenario) is not None
     if has_rights and scenario.battery is not None:
-        from swarm_consensus.systems.charging.part import ChargingPart  # noqa: PLC0415 - who only checks needs none
+        from swarm_consensus.systems.charging.component import ChargingComponent  # noqa: PLC0415 - who only checks needs none
 
-        yield Equipment(ChargingPart, claims, keeps_files=False)
+        yield Equipment(ChargingComponent, claims, keeps_files=False)

@@ -21,7 +21,7 @@ from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.turns import LOCKS
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.worlds import load
+from swarm_consensus.scenario.find import load
 from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.charging.permits import PERMITS

@@ -8,7 +8,7 @@ from functools import lru_cache
 
 import numpy as np
 
-from swarm_consensus.motion.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.optimization.cruise import Cruise
 from swarm_consensus.optimization.field import Basis, blended, grid
 from swarm_consensus.optimization.negotiation import Regret
@@ -19,7 +19,7 @@ from swarm_consensus.scenario import Choice, Interest, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.systems.choices import choices
-from swarm_consensus.systems.choices.part import ChoicesPart
+from swarm_consensus.systems.choices.component import ChoicesComponent
 from swarm_consensus.systems.choices.power import Power
 
 EXACT = 1e-6  # m/s: how far apart robots may be on a policy, and how far off, to be content
@@ -131,4 +131,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     found = choices_of(scenario, robot, len(robots))
     if found:
         readings = sum(isinstance(each, choices.Chart) for each in found)
-        yield Equipment(ChoicesPart, found, readings, keeps_files=False)
+        yield Equipment(ChoicesComponent, found, readings, keeps_files=False)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from swarm_consensus.evaluation.diagram import Bars, Curve, Diagram, Part, Threshold
+from swarm_consensus.evaluation.diagram import Bars, Curve, Diagram, SystemComponent, Threshold
 from swarm_consensus.evaluation.plots import BLACK, BLUE, RED, Picture, Series, of_each_robot
 from swarm_consensus.scenario import Choice, Scenario
 
@@ -81,7 +81,9 @@ def _field(choice: Choice, series: Series, which: str) -> Callable[[Axes], None]
 
 
 def _error(scenario: Scenario, choice: Choice, series: Series) -> Diagram:
-    parts: list[Part] = [Curve(series["time"], np.maximum(series[f"choice_error_{choice.name}"], _FLOOR), BLUE)]
+    parts: list[SystemComponent] = [
+        Curve(series["time"], np.maximum(series[f"choice_error_{choice.name}"], _FLOOR), BLUE)
+    ]
     bound = scenario.expect.chosen_within.get(choice.name)
     if bound is not None:
         parts.append(Threshold(bound, RED, label=f"at most {bound:g}"))

@@ -13,8 +13,8 @@ from swarm_consensus.agreement.byzantine.messages import Prepare, Proposal, Prov
 from swarm_consensus.agreement.byzantine.votes import Conflict, SignedVote, digest_of
 from swarm_consensus.systems.decisions.replicas import (
     DecisionRequest,
+    DecodedFrame,
     ReplicaConfig,
-    Said,
     VotingRecord,
     Witness,
     Word,
@@ -78,9 +78,9 @@ class Traitor:
         for face in self._faces:
             face.tick()
 
-    def ready(self) -> tuple[VotingRecord | None, list[Said]]:
+    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
         """Return what each says to its side, and to the accomplices."""
-        said: list[Said] = []
+        said: list[DecodedFrame] = []
         for number, face in enumerate(self._faces):
             for letter in face.ready()[1]:
                 to = self._roster[letter.to]

@@ -15,8 +15,8 @@ from swarm_consensus.scenario.identities import key_ring, swarm_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.decisions.captured import Plot, Traitor
+from swarm_consensus.systems.decisions.component import DecisionsComponent
 from swarm_consensus.systems.decisions.decisions import DecisionsConfig, DecisionTask
-from swarm_consensus.systems.decisions.part import DecisionsPart
 from swarm_consensus.systems.decisions.replicas import ABORT, COMMIT, DecisionConfig, VotingReplica, pack_place
 from swarm_consensus.systems.shared_log.configuration import mesh_of
 
@@ -108,4 +108,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     """Return what a robot is told of decisions; None if there are none."""
     orders = decisions_of(scenario, robot.name)
     if orders is not None:
-        yield Equipment(DecisionsPart, orders)
+        yield Equipment(DecisionsComponent, orders)

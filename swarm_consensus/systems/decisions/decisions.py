@@ -19,7 +19,7 @@ from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.obstacles import Prism
+from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import Disk

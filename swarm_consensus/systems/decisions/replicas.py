@@ -20,7 +20,7 @@ from swarm_consensus.agreement.byzantine.messages import DecisionState, Message,
 from swarm_consensus.agreement.byzantine.votes import Conflict, Poll, Ring, SignedVote, Signer
 from swarm_consensus.agreement.quorum import byzantine_quorum
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.obstacles import Prism
+from swarm_consensus.motion.safety.obstacles import Prism
 
 COMMIT, ABORT = b"commit", b"abort"
 _PLACE = struct.Struct(">2d")
@@ -38,7 +38,7 @@ class Witness(msgspec.Struct, array_like=True, frozen=True, tag="bw"):
 
 
 Word: TypeAlias = Message | DecisionRequest | Witness
-Said: TypeAlias = tuple[tuple[int, ...], Word]  # to whom, by place in the roster, and what
+DecodedFrame: TypeAlias = tuple[tuple[int, ...], Word]  # to whom, by place in the roster, and what
 
 
 class VotingRecord(msgspec.Struct, array_like=True, frozen=True):
@@ -80,7 +80,7 @@ class Participant(Protocol):
     def tick(self) -> None:
         """Let a tick pass."""
 
-    def ready(self) -> tuple[VotingRecord | None, list[Said]]:
+    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
         """Return what is to be stored, or None, and what is to be said after that."""
 
 
@@ -157,10 +157,10 @@ class VotingReplica:
         self._decider.tick()
         self._decided_for += self.decision is not None
 
-    def ready(self) -> tuple[VotingRecord | None, list[Said]]:
+    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
         """Return what is to be stored, or None, and what is to be said after that."""
         saved, letters = self._decider.ready()
-        said: list[Said] = [((self._roster[letter.to],), letter.message) for letter in letters]
+        said: list[DecodedFrame] = [((self._roster[letter.to],), letter.message) for letter in letters]
         if self.decision is not None and self._asked:
             said.append((tuple(sorted(self._asked)), self.decision))
         self._asked = set()
@@ -212,7 +212,7 @@ class ObservingReplica:
         """Let a tick pass."""
         self._wait -= 1
 
-    def ready(self) -> tuple[VotingRecord | None, list[Said]]:
+    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
         """Return what is to be stored, or None, and what is to be said after that."""
         ballot = VotingRecord(DecisionState(decision=self.decision)) if self._is_news else None
         self._is_news = False

@@ -13,7 +13,7 @@ from swarm_consensus.scenario import Field, Quantity, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.systems.estimates import rounds
-from swarm_consensus.systems.estimates.part import EstimatesPart
+from swarm_consensus.systems.estimates.component import EstimatesComponent
 
 EXTREMES = ("maximum", "minimum")  # laws that come to no mean
 SENSED = ("field", "altitude")  # sources that a sensor reads
@@ -99,4 +99,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     quantities = quantities_of(scenario, robot, len(robots))
     if quantities:
         readings = sum(each.reading is not None for each in quantities)
-        yield Equipment(EstimatesPart, quantities, readings, keeps_files=False)
+        yield Equipment(EstimatesComponent, quantities, readings, keeps_files=False)

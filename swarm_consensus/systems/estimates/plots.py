@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from swarm_consensus.evaluation.diagram import Curve, Dash, Diagram, Part, Threshold
+from swarm_consensus.evaluation.diagram import Curve, Dash, Diagram, SystemComponent, Threshold
 from swarm_consensus.evaluation.plots import BLACK, BLUE, MOST_NAMED, PALETTE, RED, Series
 from swarm_consensus.scenario import Quantity, Scenario
 from swarm_consensus.systems.estimates.configuration import EXTREMES
@@ -30,7 +30,7 @@ def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Diagram]
 def _values(quantity: Quantity, series: Series, place: int) -> Diagram:
     """One coordinate of a line for each robot, dashed for one that lies; dotted the mean of the true inputs."""
     names, values = series["names"], series[f"value_{quantity.name}"][:, :, place]
-    lines: list[Part] = []
+    lines: list[SystemComponent] = []
     for index, (name, honest) in enumerate(zip(names, series[f"honest_{quantity.name}"], strict=True)):
         title, colour = f"{name}{'' if honest else ' (lies)'}", PALETTE[index % len(PALETTE)]
         label = title if len(names) <= MOST_NAMED else ""
@@ -44,7 +44,7 @@ def _values(quantity: Quantity, series: Series, place: int) -> Diagram:
 
 def _spread(scenario: Scenario, quantity: Quantity, series: Series) -> Diagram:
     spread = np.maximum(series[f"spread_{quantity.name}"], _FLOOR)
-    parts: list[Part] = [Curve(series["time"], spread, BLUE)]
+    parts: list[SystemComponent] = [Curve(series["time"], spread, BLUE)]
     most, least = (table.get(quantity.name) for table in (scenario.expect.agreed_within, scenario.expect.apart_by))
     if most is not None:
         parts.append(Threshold(most, RED, label=f"at most {most:g}"))

@@ -15,9 +15,9 @@ from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import named
+from swarm_consensus.systems.files.component import FilesComponent
 from swarm_consensus.systems.files.corrupting import Corrupter
 from swarm_consensus.systems.files.distribution import FileConfig
-from swarm_consensus.systems.files.part import FilesPart
 
 AROUND = 150  # bytes of the message of a chunk beside it, about
 SIGNING = ("commander", "administrator")  # roles whose signature vouches for a bundle
@@ -64,4 +64,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     """Return what a robot is told of the bundle; None if there is none, or no log to say when it counts."""
     orders = bundle_of(scenario, robot.name)
     if orders is not None and scenario.agreement is not None:
-        yield Equipment(FilesPart, orders)
+        yield Equipment(FilesComponent, orders)

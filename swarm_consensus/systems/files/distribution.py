@@ -19,7 +19,7 @@ from swarm_consensus.network.gossip import FileChunk, FileOffer, Message, Pace, 
 from swarm_consensus.network.gossip import pack as pack_message
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.state import Cargo
+from swarm_consensus.robot.state import BundleStatus
 
 TOPIC = "bundle"  # of the notes that carry it; also the machine's name
 REFUSED = 64  # manifests that were refused last, which are not looked at again
@@ -203,14 +203,14 @@ class FileDistribution:
                 said.append(note)
         return tuple(said)
 
-    def status(self, names: Sequence[str]) -> Cargo | None:
+    def status(self, names: Sequence[str]) -> BundleStatus | None:
         """Return how the bundle stands, in the names of the roster; None: this robot knows of none."""
         transfer = self.transfer
         if transfer is None:
             return None
         manifest = transfer.manifest
         active = self._activations.active.get(manifest.name)
-        return Cargo(
+        return BundleStatus(
             name=manifest.name,
             number=manifest.number,
             chunks=transfer.chunks,

@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
-from swarm_consensus.robot.state import Cargo
+from swarm_consensus.robot.state import BundleStatus
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
@@ -37,7 +37,7 @@ class BundleJudge(Judge):
         self._names = tuple(robot.name for robot in robots)
         self._corrupting = set(named(scenario.bundle.corrupting, self._names))
         self._digest = digest_of(data_of(scenario.bundle))
-        self._last: dict[int, Cargo] = {}  # as each robot told last
+        self._last: dict[int, BundleStatus] = {}  # as each robot told last
         self._since: dict[int, float] = {}  # s, at which each robot first went by it
         self._whole: dict[int, float] = {}  # s, from which on each robot had all of it
         self.named: dict[str, dict[str, None]] = {}  # by liar: who named it, in order
@@ -56,7 +56,7 @@ class BundleJudge(Judge):
             self._last.pop(robot, None)  # what it says when it is back counts
         self._alive = record.alive
 
-    def _note(self, time: float, robot: int, cargo: Cargo) -> None:
+    def _note(self, time: float, robot: int, cargo: BundleStatus) -> None:
         name, went = self._names[robot], self._goes(robot)
         self._last[robot] = cargo
         if cargo.digest and cargo.digest != self._digest:

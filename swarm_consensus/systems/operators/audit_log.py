@@ -11,12 +11,12 @@ from collections.abc import Sequence
 
 import msgspec
 
-from swarm_consensus.agreement.commands import read_line
 from swarm_consensus.agreement.errors import AgreementError, StorageError
-from swarm_consensus.agreement.journal import Head, Journal, JournalShelf
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.merkle import MerkleTree
+from swarm_consensus.systems.operators.commands import read_line
+from swarm_consensus.systems.operators.merkle_journal import Head, Journal, JournalShelf
 
 PURPOSE = b"swarm journal"
 

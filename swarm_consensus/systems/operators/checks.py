@@ -10,7 +10,7 @@ from swarm_consensus.scenario import Agreement, CommandSpec, Scenario
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.operators.order_words import TO_SOME
+from swarm_consensus.systems.operators.order_syntax import TO_SOME
 from swarm_consensus.systems.operators.scripted import size
 
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{0,63}")

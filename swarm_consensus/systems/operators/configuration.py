@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.systems.operators.part import OperatorConfig, OperatorsPart
+from swarm_consensus.systems.operators.component import OperatorConfig, OperatorsComponent
 from swarm_consensus.systems.operators.places import goals_and_sites
 
 
@@ -21,4 +21,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     may = any(operator.role is not None for operator in scenario.operators)
     obeys = may and scenario.security is not None and scenario.agreement is not None
     if obeys:
-        yield Equipment(OperatorsPart, orders_of(scenario))
+        yield Equipment(OperatorsComponent, orders_of(scenario))

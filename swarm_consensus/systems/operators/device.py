@@ -11,7 +11,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from swarm_consensus.agreement.roles import Ruling, sign
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import CommandSpec, Scenario
@@ -20,6 +19,7 @@ from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.operators.attackers import Attackers
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
+from swarm_consensus.systems.operators.roles import Ruling, sign
 from swarm_consensus.systems.operators.scripted import body_of, expiries
 
 AGAIN_S = 0.5  # between two times that a request is sent

@@ -8,17 +8,17 @@ from pathlib import Path
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.agreement.commands import JournalLine, read_line
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.scenario.worlds import load
 from swarm_consensus.systems.operators.audit_log import fault
+from swarm_consensus.systems.operators.commands import JournalLine, read_line
 from swarm_consensus.systems.operators.journal_gaps import gaps
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 from swarm_consensus.systems.shared_log.reading import SharedLog

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 import msgspec
 
-from swarm_consensus.agreement.commands import MOST, STRANGERS, Brought, JournalLine, read_request
 from swarm_consensus.agreement.machines import unpack
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry
 from swarm_consensus.agreement.sessions import Command
 from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.systems.operators.commands import MOST, STRANGERS, Brought, JournalLine, read_request
 from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.shared_log.reading import SharedLog
 

@@ -16,24 +16,31 @@ from typing import TypeAlias
 import msgspec
 from msgspec import Raw
 
-from swarm_consensus.agreement.authority import FreshnessGate
-from swarm_consensus.agreement.commands import STATE_S, STRANGERS, Commands, bring, halt_of, read_brought, read_request
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import pack
 from swarm_consensus.agreement.raft.messages import Count
-from swarm_consensus.agreement.roles import ALWAYS, Order, Request, Ruling, StandingOrder, body_of, concerns, ruling_of
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.kinds import ORDER
+from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
-from swarm_consensus.robot.mandate import Mandate
 from swarm_consensus.robot.state import Obeyed, OrdersStatus
 from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
-from swarm_consensus.systems.operators.order_words import (
+from swarm_consensus.systems.operators.authority import FreshnessGate
+from swarm_consensus.systems.operators.commands import (
+    STATE_S,
+    STRANGERS,
+    Commands,
+    bring,
+    halt_of,
+    read_brought,
+    read_request,
+)
+from swarm_consensus.systems.operators.order_syntax import (
     WITH_GOAL,
     Behave,
     Fence,
@@ -41,6 +48,16 @@ from swarm_consensus.systems.operators.order_words import (
     OrderValidator,
     changed,
     words_of,
+)
+from swarm_consensus.systems.operators.roles import (
+    ALWAYS,
+    Order,
+    Request,
+    Ruling,
+    StandingOrder,
+    body_of,
+    concerns,
+    ruling_of,
 )
 
 COMMANDS = "commands"  # name of the machine behind the log
@@ -449,7 +466,7 @@ class OrderDesk:
         given = self._obeyed.get("motion")
         return given is not None and given[1].action in _DESCENTS
 
-    def restrain(self, mandate: Mandate) -> None:
+    def restrain(self, mandate: ActiveOrders) -> None:
         """Write the orders on motion and arming into the robot's mandate."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
         mandate.uncertain, mandate.released = self.behind, self.released

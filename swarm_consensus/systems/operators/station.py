@@ -9,7 +9,6 @@ from typing import Literal
 
 import numpy as np
 
-from swarm_consensus.agreement.roles import ROLES, Body, Grant, Order, Revoke, Ruling, sign
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PrivateKey
@@ -19,13 +18,14 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.roster import group_of, members
-from swarm_consensus.scenario.worlds import load
-from swarm_consensus.systems.operators.order_words import TO_SOME, Behave, Fence, Form, Goto, OrderValidator, order
+from swarm_consensus.systems.operators.order_syntax import TO_SOME, Behave, Fence, Form, Goto, OrderValidator, order
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.places import goals_and_sites
+from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, sign
 
 Seal = Literal["identity", "group", "none", "simulated"]
 USAGE = {

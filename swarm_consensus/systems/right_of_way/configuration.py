@@ -8,7 +8,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import widest
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.systems.right_of_way.part import RightOfWay
+from swarm_consensus.systems.right_of_way.component import RightOfWay
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:

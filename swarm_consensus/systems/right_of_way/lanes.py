@@ -13,7 +13,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.path_planner import MAPS, ShortestWays
+from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths
 from swarm_consensus.systems.right_of_way.intents import Place, meant
 
 NOBODY: frozenset[Place] = frozenset()
@@ -49,10 +49,10 @@ class Lanes:
         How far apart two robots stay, m.
     """
 
-    def __init__(self, ways: ShortestWays, need: float) -> None:
+    def __init__(self, ways: ShortestPaths, need: float) -> None:
         self.ways, free = ways, ways.free
         self._need = need
-        self._open: dict[tuple[int | None, frozenset[Place]], ShortestWays] = {(None, NOBODY): ways}
+        self._open: dict[tuple[int | None, frozenset[Place]], ShortestPaths] = {(None, NOBODY): ways}
         opened = shapely.get_parts(free.buffer(-need / 2.0).buffer(need / 2.0 + 0.01).intersection(free))
         # where lanes cross nobody can wait while others pass
         wide = shapely.union_all(opened[shapely.minimum_bounding_radius(opened) >= need])
@@ -74,7 +74,7 @@ class Lanes:
         found = np.concatenate([np.zeros((0, 2)), *places])
         self.places: Array = np.unique(np.round(found, 3), axis=0)  # (k, 2) m, at which one can wait
 
-    def round(self, lane: int | None, parked: frozenset[Place] = NOBODY) -> ShortestWays:
+    def round(self, lane: int | None, parked: frozenset[Place] = NOBODY) -> ShortestPaths:
         """Return the ways that lead round a lane, and past robots that stay where they are."""
         key = lane, parked
         if key not in self._open:
@@ -109,7 +109,7 @@ class Lanes:
 
 
 @lru_cache(maxsize=MAPS)
-def lanes_of(ways: ShortestWays, need: float) -> Lanes | None:
+def lanes_of(ways: ShortestPaths, need: float) -> Lanes | None:
     """Return the lanes of a map, which robots of one process share; None if it has none."""
     lanes = None if ways.open else Lanes(ways, need)
     return lanes if lanes is not None and len(lanes.parts) else None

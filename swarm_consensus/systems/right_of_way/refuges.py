@@ -9,7 +9,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.path_planner import ShortestWays
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.intents import Intent, Other, meant
 from swarm_consensus.systems.right_of_way.lanes import Lanes
 
@@ -21,7 +21,7 @@ SLACK = 0.95  # of the distance that two keep: a way past somebody may be a litt
 _SAME = 1e-6  # m
 
 
-def way_of(other: Other, ways: ShortestWays) -> shapely.LineString:
+def way_of(other: Other, ways: ShortestPaths) -> shapely.LineString:
     """Return the way of another robot, as far as it counts."""
     return shapely.LineString(ways.way(other.at, meant(other.says.aim)))
 

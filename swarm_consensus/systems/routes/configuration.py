@@ -9,7 +9,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import place_for
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import route_named
-from swarm_consensus.systems.routes.part import Route, RoutePart
+from swarm_consensus.systems.routes.component import Route, RouteComponent
 
 
 def route_of(scenario: Scenario, robot: PlacedRobot) -> Route | None:
@@ -24,4 +24,4 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     """Return what a robot is told of its own route; nothing if it has none."""
     route = route_of(scenario, robot)
     if route is not None:
-        yield Equipment(RoutePart, route, keeps_files=False)
+        yield Equipment(RouteComponent, route, keeps_files=False)

@@ -95,6 +95,6 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     """Return what a robot is told of the log; None if the scenario has none."""
     facts = facts_of(scenario)
     if facts is not None and layout_of(scenario).is_one:  # else a part of another system has the log
-        from swarm_consensus.systems.shared_log.part import LogPart  # noqa: PLC0415 - who only checks needs none
+        from swarm_consensus.systems.shared_log.component import LogComponent  # noqa: PLC0415 - who only checks needs none
 
-        yield Equipment(LogPart, facts, keeps_files=False, founders=facts.config(len(robots)))
+        yield Equipment(LogComponent, facts, keeps_files=False, founders=facts.config(len(robots)))

@@ -11,20 +11,20 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from swarm_consensus.agreement.asking import is_told_by
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.errors import UNREADABLE, InputError, SwarmError, nearest
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import KeyFault, PublicKey
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.scenario.worlds import find_world, load
 from swarm_consensus.systems.operators.audit_log import fault
 from swarm_consensus.systems.operators.station import Seal
-from swarm_consensus.systems.shared_log.asker import Asker, Wanted
 from swarm_consensus.systems.shared_log.layout import layout_of
+from swarm_consensus.systems.shared_log.queries import is_told_by
+from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
 FIRST = 2**52  # numbers of first questions
@@ -40,7 +40,7 @@ class Call:
     key: PublicKey | None  # that its pages are signed by; None: they need not be
     signer: PublicKey | None  # by whose key the heads of its journal are signed; None: not known
     swarm: bytes
-    asker: Asker
+    asker: QueryClient
 
     @property
     def topics(self) -> tuple[str, str]:
@@ -103,7 +103,7 @@ def call(
     accept: Callable[[bytes, bytes], bool] = lambda _, __: True  # noqa: E731
     if key is not None:
         accept = lambda data, signature: is_told_by(data, signature, key, of)  # noqa: E731
-    asker = Asker(names.index(robot), wanted, secrets.randbelow(FIRST), accept)
+    asker = QueryClient(names.index(robot), wanted, secrets.randbelow(FIRST), accept)
     return Call(scenario, names, robot, key, signer, of, asker)
 
 

@@ -10,7 +10,13 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from swarm_consensus.agreement.asking import (
+from swarm_consensus.agreement.raft.chunks import Outgoing
+from swarm_consensus.agreement.raft.log import Log
+from swarm_consensus.agreement.raft.messages import Chunk, Entry
+from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.network.frame import FrameError
+from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.systems.shared_log.queries import (
     ROOM,
     Entries,
     Known,
@@ -21,12 +27,6 @@ from swarm_consensus.agreement.asking import (
     read_question,
     size_of,
 )
-from swarm_consensus.agreement.raft.chunks import Outgoing
-from swarm_consensus.agreement.raft.log import Log
-from swarm_consensus.agreement.raft.messages import Chunk, Entry
-from swarm_consensus.agreement.raft.state import State
-from swarm_consensus.network.frame import FrameError
-from swarm_consensus.network.keys import PrivateKey
 
 ANSWERS_S = 40.0  # answers a second, however many ask
 BURST = 8  # answers that may come at once after a silence

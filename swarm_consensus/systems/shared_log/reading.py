@@ -22,8 +22,8 @@ from swarm_consensus.agreement.sessions import Command, Open
 from swarm_consensus.agreement.turns import LOCKS
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
+from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.scenario.worlds import load
 from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.disk_copy import read_disk

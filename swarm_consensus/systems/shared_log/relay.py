@@ -12,13 +12,13 @@ from swarm_consensus.network.frame import Message, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import AROUND, FRAGMENT, WIDEST
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.robot.part import Onboard, Part, Priority
+from swarm_consensus.robot.part import Priority, RobotContext, SystemComponent
 
 PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that a parcel may need
 Reader: TypeAlias = Callable[[int, bytes], bool]  # takes who wrote a message, and its bytes; False: it is for another
 
 
-class Relay(Part):
+class Relay(SystemComponent):
     """One robot's.
 
     Parameters
@@ -56,7 +56,7 @@ class Relay(Part):
         return PARCEL if self.mesh.waits else 0
 
 
-def relay_of(robot: Onboard, settings: MeshSettings) -> Relay:
+def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:
     """Return the relay of a robot; whoever needs it first adds it."""
     found = robot.parts.find(Relay)
     if found is None:

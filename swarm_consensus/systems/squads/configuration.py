@@ -65,7 +65,7 @@ def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRob
     """Return what a robot is told of squads."""
     config = squads_of(scenario, robots)
     if config is not None:
-        from swarm_consensus.systems.squads.part import SquadsPart  # noqa: PLC0415 - who only checks needs none
+        from swarm_consensus.systems.squads.component import SquadsComponent  # noqa: PLC0415 - who only checks needs none
 
         squad = config.first_state().squads[[each.name for each in robots].index(robot.name)]
-        yield Equipment(SquadsPart, config, founders=log_config(config, squad).config(len(robots)))
+        yield Equipment(SquadsComponent, config, founders=log_config(config, squad).config(len(robots)))

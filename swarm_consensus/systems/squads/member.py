@@ -33,10 +33,7 @@ from swarm_consensus.systems.shared_log.log_node import ROUND_TRIPS, LogConfig
 from swarm_consensus.systems.squads import barriers, ledger, logs
 from swarm_consensus.systems.squads.ledger import CommonMachine
 from swarm_consensus.systems.squads.logs import RootLog, SquadLog, log_config, root_config, small
-from swarm_consensus.systems.squads.orders import TERM, GlobalChange, GlobalState, SquadConfig
-from swarm_consensus.systems.squads.permits import SquadPermits
-from swarm_consensus.systems.squads.small_log import SmallLog
-from swarm_consensus.systems.squads.words import (
+from swarm_consensus.systems.squads.messages import (
     MARK,
     ROOT,
     WORDS,
@@ -49,6 +46,9 @@ from swarm_consensus.systems.squads.words import (
     SquadMesh,
     read_word,
 )
+from swarm_consensus.systems.squads.orders import TERM, GlobalChange, GlobalState, SquadConfig
+from swarm_consensus.systems.squads.permits import SquadPermits
+from swarm_consensus.systems.squads.small_log import SmallLog
 
 FILE, ROOT_FILE = "squad", "root"  # on the robot's disk: to which squad it changed, and the root log
 PATIENCE = TERM + 2  # barriers without news after which a robot asks for another squad

@@ -19,8 +19,8 @@ from swarm_consensus.agreement.semaphore import GiveBack, PermitGrant, Place, Re
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.charging.permits import DockPermits
 from swarm_consensus.systems.squads.ledger import SquadLedger
+from swarm_consensus.systems.squads.messages import QueueView
 from swarm_consensus.systems.squads.orders import SquadConfig
-from swarm_consensus.systems.squads.words import QueueView
 
 LOCK = "lock "  # with which the names of their queues begin: no dock is called so
 FAR = 1.0  # robots more in line that make up for asking another squad

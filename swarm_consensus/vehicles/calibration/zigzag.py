@@ -15,7 +15,7 @@ from itertools import cycle, islice
 import numpy as np
 
 from swarm_consensus.arrays import Array, spatial
-from swarm_consensus.motion.trail import beside_segment, pursue
+from swarm_consensus.motion.safety.trail import beside_segment, pursue
 from swarm_consensus.robot.following import Traits, admit, eased, follow, followed_point, rest_point
 from swarm_consensus.robot.vehicle import LEASH, VEHICLES, VehicleModel, pace
 from swarm_consensus.vehicles.calibration.fit import CalibrationError, Data

@@ -25,6 +25,7 @@ from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.robot.states import LifeState, VehicleState
 from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.vehicles.crazyflie.reports import LOW, CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     CrazyflieRequest,
@@ -34,7 +35,6 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     SetMotors,
     WorldVelocity,
 )
-from swarm_consensus.vehicles.crazyflie.told import LOW, CrazyflieMotion, CrazyflieState, Supervisor
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
 OBEYS_S = 0.5  # for which it goes on as told last

@@ -21,7 +21,7 @@ from standin import Body, Traits
 from swarm_consensus.ros.conversions import command_from_ros, odometry_to_ros
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.sim_clock import SimClock
+from swarm_consensus.ros.sim.sim_clock import SimClock
 from swarm_consensus.ros.wire import pack_texts
 
 RATE = 50  # odometry a second

@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from swarm_consensus.cli import main
-from swarm_consensus.run.environment import local_domain
+from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.vehicles.calibration.fit import Data
 from swarm_consensus.vehicles.calibration.plan import Plan, announced, written
 

@@ -1,0 +1,1 @@
+"""Building blocks that several shipped behaviours use."""

@@ -1,0 +1,1 @@
+"""Shortest paths around and over obstacles."""

@@ -1,0 +1,1 @@
+"""Topology control: which radio links a robot maintains."""

@@ -1,0 +1,56 @@
+"""The orders in force for one robot.
+
+The tick reads them without asking who wrote them: the operators' system, or the robot's local services.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.robot.states import Descent, Hold, Motors
+
+
+@dataclass(frozen=True, slots=True)
+class Area:
+    """Where a robot is to stay."""
+
+    index: int  # grows with each order
+    corners: Sequence[tuple[float, float]]  # m
+    altitude: tuple[float, float] | None = None  # m, lowest and highest, if that changes
+
+
+class ActiveOrders:
+    """The orders in force.
+
+    Parameters
+    ----------
+    task
+        At the beginning.
+    """
+
+    def __init__(self, task: Task) -> None:
+        self.task = task
+        self.area: Area | None = None  # None: nobody ordered one
+        self.halted: Hold | None = None  # by an operator
+        self.halt_yields = False  # a `disarm` is newer than that halt, and is carried out
+        self.uncertain = False  # it has restarted, and does not know the orders yet
+        self.released = -1  # tick of the last order that lifted a halt
+        self.disarmed: Hold | None = None
+        self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says
+        self.descent: Descent = Descent.NONE  # by `land` or `home`
+        self.rearmed = False  # an `arm` is newer than that order
+        # written by the life cycle, for systems:
+        self.descends = False  # the robot comes down, or stays down, whatever its behaviour says
+        self.motors: Motors = "disarmed"
+        self._is_new = False
+
+    def change(self, task: Task, area: Area | None) -> None:
+        """Order something else."""
+        self.task, self.area, self._is_new = task, area, True
+
+    def take_up(self) -> bool:
+        """Tell whether task or area were changed since this was asked last."""
+        is_new, self._is_new = self._is_new, False
+        return is_new

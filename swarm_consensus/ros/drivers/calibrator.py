@@ -1,0 +1,190 @@
+"""Calibrating a vehicle over the topics of its driver, for `swarm calibrate`; no robot's node may run beside it.
+
+==================  =================================  ====================================================
+in ``odom``         nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body's
+out ``cmd_vel``     geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
+==================  =================================  ====================================================
+
+Names are relative to the robot's namespace. What it flies is in `swarm_consensus.vehicles.calibration`.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from typing import Any
+
+from geometry_msgs.msg import Twist, TwistStamped
+from nav_msgs.msg import Odometry as OdometryMessage
+from rclpy.clock import Clock, ClockType
+from rclpy.node import Node
+from rclpy.parameter import Parameter
+
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.state import STOP, VelocityCommand
+from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
+from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.processes import only_one
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.ticks import tick_at
+from swarm_consensus.ros.wire import pack_stamp, pack_texts
+from swarm_consensus.vehicles.calibration.flight import Ended, Flight
+from swarm_consensus.vehicles.calibration.plan import Plan
+from swarm_consensus.vehicles.calibration.track import STALE_S, Reading
+
+RATE = 20  # commands a second, as robots give them
+WATCH_S = 0.5  # s, between two looks at whether anything happens at all
+
+
+class Calibrator(Node):
+    """Brings odometry to a flight, and its commands to the vehicle.
+
+    Parameters
+    ----------
+    plan
+        What to calibrate, and where.
+    end
+        Called once, when it is over.
+    tell
+        Called with what the vehicle does, each time that changes.
+    wait
+        s, for its driver.
+    node
+        Further arguments of rclpy's Node.
+    """
+
+    def __init__(
+        self, plan: Plan, end: Callable[[], None], tell: Callable[[str], None], wait: float, **node: Any
+    ) -> None:
+        overrides = [Parameter("use_sim_time", value=plan.sim_time)]
+        super().__init__(
+            "calibrator", namespace=plan.robot, start_parameter_services=False, parameter_overrides=overrides, **node
+        )
+        self.ended: Ended | None = None
+        self.fault = ""  # why it did not begin, or could not go on
+        self._plan, self._end, self._tell, self._wait = plan, end, tell, wait
+        self._flight = Flight(plan.kind, plan.speed, plan.room, plan.radius, 1.0 / RATE)
+        self._doing = ""
+        self._reading: Reading | None = None  # since the last step
+        self._last = b""  # the last message of it
+        self.begun = False  # whether its driver was there
+        self._born = self._stepped = time.monotonic()
+        self._coordinates = pack_texts(f"{plan.robot}/base_link")
+        self._cmd_vel = self.create_publisher(TwistStamped if plan.stamped else Twist, plan.cmd_vel, CLOCK.command)
+        self.create_subscription(OdometryMessage, plan.odom, self._on_odometry, CLOCK.control, raw=True)
+        self.create_timer(1.0 / RATE, self._step)
+        self.create_timer(WATCH_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
+
+    def interrupt(self, end: Callable[[], None]) -> None:
+        """Stop the vehicle; `end` is called once it rests."""
+        self._end = end
+        self._flight.abort("interrupted")
+        self._send(STOP)
+
+    def stop(self) -> None:
+        """Tell the vehicle to stop, as the last thing before this node ends."""
+        self._send(STOP)
+
+    def _now(self) -> float:
+        """Return the time, s: simulated, or of a clock that never jumps."""
+        return float(self.get_clock().now().nanoseconds) * 1e-9 if self._plan.sim_time else time.monotonic()
+
+    def _on_odometry(self, data: bytes) -> None:
+        tick, odometry = odometry_from_ros(data, RATE)
+        late = tick_at(self.get_clock().now().nanoseconds, RATE) - tick
+        if odometry is None or (tick and late >= STALE_S * RATE):
+            return
+        if data != self._last or not tick:  # a driver that repeats its last word measures nothing; some never stamp
+            self._reading = Reading(self._now(), odometry)
+        self._last = data
+
+    def _step(self) -> None:
+        self._stepped = time.monotonic()
+        if self.ended is not None or not self._ready():
+            return
+        reading, self._reading = self._reading, None
+        answer = self._flight.step(self._now(), reading)
+        if self._flight.doing != self._doing:
+            self._doing = self._flight.doing
+            self._tell(self._doing)
+        if isinstance(answer, Ended):
+            self.ended = answer
+            self._end()
+        elif answer is not None:
+            self._send(answer)
+
+    def _ready(self) -> bool:
+        """Tell whether the driver is there; it need be so once only."""
+        self.begun = self.begun or (self._reading is not None and self._cmd_vel.get_subscription_count() > 0)
+        return self.begun
+
+    def _watch(self) -> None:
+        """End it if nothing happens: no driver, simulated time that stands still, or another commander."""
+        now, topic = time.monotonic(), self._cmd_vel.topic_name
+        if self.begun and now - self._stepped > self._wait:
+            self.fault = "simulated time (/clock) stands still: let the simulation run on"
+            self._end()
+        elif not self.begun and now - self._born > self._wait:
+            self.fault = self._missing(topic)
+            self._end()
+        elif not self.fault and self.count_publishers(topic) > 1:
+            self.fault = f"something else commands {self._plan.robot} on {topic}: end its robot_node or joystick first"
+            if self.begun:
+                self._flight.abort(self.fault)  # it is told to stop until it rests
+            else:
+                self._end()
+
+    def _missing(self, topic: str) -> str:
+        """Say what of the driver is not there."""
+        if self._plan.sim_time and not self.get_clock().now().nanoseconds:
+            return f"no simulated time on /clock within {self._wait:g} s: start the simulation, or leave out --sim-time"
+        if self._reading is None:
+            odom = self.resolve_topic_name(self._plan.odom)
+            return (
+                f"no usable odometry on {odom} within {self._wait:g} s: start the vehicle's driver, in the same "
+                f"ROS_DOMAIN_ID and with a clock that agrees, or name its topic with --odom"
+            )
+        kind, other = ("TwistStamped", "--no-stamped") if self._plan.stamped else ("Twist", "--stamped")
+        return f"nothing listens for a {kind} on {topic}: give {other}, or name the driver's topic with --cmd-vel"
+
+    def _send(self, command: VelocityCommand) -> None:
+        head = pack_stamp(self.get_clock().now().nanoseconds) + self._coordinates if self._plan.stamped else b""
+        self._cmd_vel.publish(command_to_ros(command, head))
+
+
+def calibrate(plan: Plan, tell: Callable[[str], None], wait: float) -> Ended:
+    """Calibrate a vehicle and return what became of it; it was told to stop in any case.
+
+    Raises
+    ------
+    SwarmError
+        If its driver is not there, or something else commands it.
+    KeyboardInterrupt
+        On SIGINT or SIGTERM, once the vehicle rests; a second one does not wait for that.
+    """
+    with visiting(), session([]), only_one(plan.robot):
+        loop = EventLoop()
+        node = Calibrator(plan, loop.end, tell, wait)
+        loop.add(node)
+        try:
+            loop.run()
+            interrupted = loop.signal is not None
+            if interrupted and node.begun:
+                tell("interrupted: stops")
+                loop.remove(node)
+                loop.close()
+                loop = EventLoop()
+                node.interrupt(loop.end)
+                loop.add(node)
+                loop.run()
+        finally:
+            node.stop()
+            loop.close()
+            node.destroy_node()
+    if interrupted:
+        raise KeyboardInterrupt
+    if node.fault:
+        raise SwarmError(node.fault)
+    assert node.ended is not None
+    return node.ended

@@ -1,0 +1,161 @@
+"""The driver of a Crazyflie as a ROS 2 node: the topics of `driver_node`, and those of Crazyswarm2.
+
+The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicles.crazyflie.pilot`.
+"""
+
+from __future__ import annotations
+
+import math
+import signal
+import sys
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticStatus
+from sensor_msgs.msg import BatteryState
+
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.ros.conversions import vehicle_state_to_ros
+from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
+from swarm_consensus.ros.drivers.driver_node import DriverNode, own_multirotor, vehicle_to_ros
+from swarm_consensus.ros.executor import ENDINGS, EventLoop, run_main, session
+from swarm_consensus.ros.parameters import read_parameters
+from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, write_numbers
+from swarm_consensus.vehicles.crazyflie.pilot import OBEYS_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
+from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState
+from swarm_consensus.vehicles.crazyflie.requests import CrazyflieRequest
+
+LEAVES_S = 0.1  # between what it is told last
+STAGES = {  # the value `stage` of the topic `vehicle`
+    LifeState.READY: "ground",
+    LifeState.TAKING_OFF: "rising",
+    LifeState.IN_SWARM: "flying",
+    LifeState.LANDING: "landing",
+    LifeState.PILOT: "away",
+}
+TYPES = {
+    "scenario": str,  # the placed scenario, the same that the robot's node has
+    "robot": str,  # its name there; default: the last part of the namespace
+    "connection": str,  # the Crazyflie's name in crazyflies.yaml
+}
+
+
+class CrazyflieNode(DriverNode):
+    """Carries messages between a Crazyflie, its pilot and the robot's node.
+
+    Parameters
+    ----------
+    pilot
+        Decides.
+    crazyflie
+        Its name in crazyflies.yaml.
+    robot
+        Name of the robot, for frames.
+    kinds
+        Messages and services of Crazyswarm2, as `interfaces` returns them.
+    steady
+        Clock that never jumps, s.
+    node
+        Further arguments of rclpy's Node.
+    """
+
+    def __init__(
+        self,
+        pilot: CrazyfliePilot,
+        crazyflie: str,
+        robot: str,
+        kinds: tuple[Any, Any],
+        steady: Callable[[], float] = time.monotonic,
+        **node: Any,
+    ) -> None:
+        super().__init__("crazyflie", pilot, steady, **node)
+        self._flight, self._crazyflie, self._robot = pilot, crazyflie, robot
+        self._link = Crazyswarm(self, crazyflie, kinds, self._take_state, self._take_motion, pilot.take_controller)
+
+    def send(self, request: CrazyflieRequest) -> None:
+        """Ask something of the Crazyflie."""
+        self._link.send(request)
+
+    def leave(self) -> None:
+        """Let it land by itself, as the last thing before this node ends."""
+        for requests in self._flight.leave():
+            for request in requests:
+                self.send(request)
+            time.sleep(LEAVES_S)
+
+    def state(self, report: CrazyflieReport) -> DiagnosticStatus:
+        """Return how the vehicle stands, as it is published."""
+        values = {"armed": str(report.armed).lower(), "stage": STAGES[report.stage]}
+        values |= vehicle_state_to_ros(report.vehicle)
+        return vehicle_to_ros(self._robot, report.why, f"Crazyflie {self._crazyflie}", values)
+
+    def _take_state(self, state: CrazyflieState) -> None:
+        self._flight.take_state(state, self._steady())
+        # Crazyswarm2 reports only the voltage, which depends on the load too much to give a state of charge.
+        message = BatteryState(voltage=state.voltage, present=True)
+        message.percentage = message.charge = message.capacity = math.nan
+        message.header.stamp = self.get_clock().now().to_msg()
+        self._battery.publish(message)
+
+    def _take_motion(self, motion: CrazyflieMotion, stamp: int, frame: str) -> None:
+        self._flight.take_motion(motion, self._steady())
+        head = pack_stamp(stamp) + pack_texts(frame, f"{self._robot}/base_link")
+        numbers = (*motion.position.tolist(), *motion.orientation.tolist(), *motion.velocity.tolist(), 0.0, 0.0, 0.0)
+        self._odometry.publish(write_numbers(head, numbers, ODOMETRY))
+
+
+def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, CrazyflieTask]:
+    """Return the robot's name, and what its pilot is told.
+
+    Raises
+    ------
+    SwarmError
+        If a parameter is missing, the scenario is bad, or what it says of the robot does not hold for a Crazyflie.
+    """
+    scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, as cf231")
+    crazyflie = given["connection"].strip("/")
+    if crazyflie == own.name:
+        raise SwarmError(
+            f"the robot and its Crazyflie are both named '{crazyflie}', so that both would have the topics"
+            f" /{crazyflie}/odom and /{crazyflie}/status: name the robot otherwise in the world file"
+        )
+    if own.model.silence < OBEYS_S:
+        raise SwarmError(
+            f"{given['scenario']}: silence_s of {own.name}'s vehicle '{own.vehicle}' is {own.model.silence:g}, must be"
+            f" {OBEYS_S:g} or more: so long a Crazyflie goes on as told last. The vehicle 'crazyflie' has that"
+        )
+    altitude = takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2]))
+    return own.name, CrazyflieTask(own.model, own.speed, altitude)
+
+
+def run(arguments: list[str]) -> None:
+    """Drive one Crazyflie until a signal ends it; it lands by itself then."""
+    with session(arguments):
+        given, namespace = read_parameters(arguments, "crazyflie_node", TYPES)
+        robot, task = load_flight(given, namespace)
+        kinds = interfaces()
+        with only_one(f"the driver of {robot}"):
+            node = CrazyflieNode(CrazyfliePilot(task), given["connection"].strip("/"), robot, kinds, namespace=robot)
+            loop = EventLoop()
+            loop.add(node)
+            try:
+                loop.run()
+            finally:
+                for number in ENDINGS:  # a second one would drop it
+                    signal.signal(number, signal.SIG_IGN)
+                node.leave()
+                loop.close()
+
+
+def main() -> int:
+    """Console script ``crazyflie_node``."""
+    die_with_parent()
+    return run_main(run, sys.argv)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

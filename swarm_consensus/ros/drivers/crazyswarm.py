@@ -1,0 +1,178 @@
+"""One Crazyflie's topics and services, as Crazyswarm2 has them in the namespace that is the Crazyflie's name.
+
+=============================  =========================================  ========================================
+in ``status``                  crazyflie_interfaces/Status                whether it flies, is armed, fell; battery
+in ``odom``                    nav_msgs/Odometry                          where it is
+out ``cmd_velocity_world``     crazyflie_interfaces/VelocityWorld         m/s east, north, up
+service ``takeoff``, ``land``  crazyflie_interfaces/Takeoff, Land         by itself
+``notify_setpoints_stop``      crazyflie_interfaces/NotifySetpointsStop   heed those again after velocities
+``arm``                        crazyflie_interfaces/Arm
+``set_parameters``             rcl_interfaces/SetParameters               of its server: obey velocities
+=============================  =========================================  ========================================
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from importlib import import_module
+from typing import Any
+
+import numpy as np
+from nav_msgs.msg import Odometry
+from rcl_interfaces.msg import Parameter, ParameterType, ParameterValue
+from rcl_interfaces.srv import SetParameters
+from rclpy.node import Node
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.following import in_world
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.wire import WORLD_FRAME
+from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState, Supervisor
+from swarm_consensus.vehicles.crazyflie.requests import (
+    Ascend,
+    CrazyflieRequest,
+    HandBack,
+    HeedVelocities,
+    Land,
+    SetMotors,
+    WorldVelocity,
+)
+
+INTERFACES = "crazyflie_interfaces"
+SERVICES = {
+    Ascend: ("Takeoff", "takeoff"),
+    Land: ("Land", "land"),
+    HandBack: ("NotifySetpointsStop", "notify_setpoints_stop"),
+    SetMotors: ("Arm", "arm"),
+}
+SERVER = "/crazyflie_server"
+CONTROLLER = "stabilizer.controller"
+PID = 1  # of those the only one that obeys velocities
+_KNOWN = sum(Supervisor)
+
+
+def interfaces() -> tuple[Any, Any]:
+    """Return the messages and the services of Crazyswarm2.
+
+    Raises
+    ------
+    SwarmError
+        If they are not installed.
+    """
+    try:
+        return import_module(f"{INTERFACES}.msg"), import_module(f"{INTERFACES}.srv")
+    except ImportError as error:
+        raise SwarmError(
+            f"{INTERFACES} can't be imported ({error}): it comes with Crazyswarm2, so source the workspace"
+            " in which that was built (. install/setup.sh) before this node starts"
+        ) from error
+
+
+def _pitch_inverted(orientation: Array) -> Array:
+    """Return the quaternion (x, y, z, w) with the same roll and yaw and the opposite pitch, in the Z-Y-X convention."""
+    x, y, z, w = orientation.tolist()
+    yaw = math.atan2(2.0 * (w * z + x * y), w * w + x * x - y * y - z * z)
+    pitch = math.asin(min(max(2.0 * (w * y - x * z), -1.0), 1.0))
+    # Rotate by -2 pitch about the pitch axis, which is the world's y axis turned by the yaw.
+    a, b, c = math.sin(pitch) * math.sin(yaw), -math.sin(pitch) * math.cos(yaw), math.cos(pitch)
+    return np.array([c * x + a * w + b * z, c * y + b * w - a * z, c * z + a * y - b * x, c * w - a * x - b * y])
+
+
+class Crazyswarm:
+    """Carries messages to and from one Crazyflie.
+
+    Parameters
+    ----------
+    node
+        Has the topics and services.
+    name
+        Of the Crazyflie, in crazyflies.yaml.
+    kinds
+        Messages and services, as `interfaces` returns them.
+    take_state
+        Called with how it is.
+    take_motion
+        Called with where it is, the time of that, ns, and the name of its world's frame.
+    take_controller
+        Called when it flies by the controller that obeys velocities.
+    """
+
+    def __init__(
+        self,
+        node: Node,
+        name: str,
+        kinds: tuple[Any, Any],
+        take_state: Callable[[CrazyflieState], None],
+        take_motion: Callable[[CrazyflieMotion, int, str], None],
+        take_controller: Callable[[], None],
+    ) -> None:
+        messages, self._services = kinds
+        self._kind, self._take_state, self._take_motion = messages.VelocityWorld, take_state, take_motion
+        self._velocity = node.create_publisher(self._kind, f"/{name}/cmd_velocity_world", CLOCK.command)
+        self._clients = {
+            request: node.create_client(getattr(self._services, kind), f"/{name}/{service}")
+            for request, (kind, service) in SERVICES.items()
+        }
+        self._clients[HeedVelocities] = node.create_client(SetParameters, f"{SERVER}/set_parameters")
+        self._take_controller = take_controller
+        value = ParameterValue(type=ParameterType.PARAMETER_INTEGER, integer_value=PID)
+        self._controller = Parameter(name=f"{name}.params.{CONTROLLER}", value=value)
+        self._asked: dict[type, Any] = {}  # the last call of each
+        node.create_subscription(messages.Status, f"/{name}/status", self._on_status, CLOCK.report)
+        node.create_subscription(Odometry, f"/{name}/odom", self._on_odometry, CLOCK.control)
+
+    def send(self, request: CrazyflieRequest) -> None:
+        """Ask something of it."""
+        if isinstance(request, WorldVelocity):
+            message = self._kind()
+            message.vel.x, message.vel.y, message.vel.z = request.east, request.north, request.up
+            self._velocity.publish(message)
+            return
+        kind = type(request)
+        client = self._clients[kind]
+        if kind in self._asked:  # a server that was not there does not answer
+            client.remove_pending_request(self._asked[kind])
+        self._asked[kind] = client.call_async(self._call(request))
+        if kind is HeedVelocities:
+            self._asked[kind].add_done_callback(self._on_parameter)
+
+    def _call(self, request: CrazyflieRequest) -> Any:
+        """Return a request as its service takes it."""
+        if isinstance(request, HeedVelocities):
+            return SetParameters.Request(parameters=[self._controller])
+        call = getattr(self._services, SERVICES[type(request)][0]).Request()
+        match request:
+            case Ascend(height, duration) | Land(height, duration):
+                call.height = height
+                call.duration.sec, call.duration.nanosec = int(duration), int(duration % 1.0 * 1e9)
+            case SetMotors(on):
+                call.arm = on
+        return call
+
+    def _on_parameter(self, asked: Any) -> None:
+        if all(each.successful for each in asked.result().results):
+            self._take_controller()
+
+    def _on_status(self, message: Any) -> None:
+        info = Supervisor(message.supervisor_info & _KNOWN)
+        self._take_state(CrazyflieState(info, message.pm_state, message.battery_voltage))
+
+    def _on_odometry(self, message: Odometry) -> None:
+        place, turn, speed = message.pose.pose.position, message.pose.pose.orientation, message.twist.twist.linear
+        position, velocity = np.array([place.x, place.y, place.z]), np.array([speed.x, speed.y, speed.z])
+        orientation = np.array([turn.x, turn.y, turn.z, turn.w])
+        if not math.isfinite(sum(position) + sum(velocity) + sum(orientation)):
+            return
+        stamp, frame = message.header.stamp, message.header.frame_id
+        if not message.child_frame_id:
+            # The C++ back end uses the Crazyflie's name as the frame, and gives the velocity in the world frame.
+            velocity, frame = in_world(orientation * [-1.0, -1.0, -1.0, 1.0], velocity), WORLD_FRAME
+        else:
+            # The cflib back end builds its quaternion from the firmware's `stabilizer.pitch`, which is positive nose
+            # up, without changing the sign (`_log_odom_data_callback`). Its velocity is in the body frame.
+            orientation = _pitch_inverted(orientation)
+        self._take_motion(
+            CrazyflieMotion(position, orientation, velocity), stamp.sec * 1_000_000_000 + stamp.nanosec, frame
+        )

@@ -1,0 +1,166 @@
+"""The driver of an ArduPilot or PX4 multirotor as a ROS 2 node: topics as in `swarm_consensus.ros.drivers.driver_node`.
+
+The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicles.mavlink.pilot`.
+"""
+
+from __future__ import annotations
+
+import math
+import sys
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticStatus
+from sensor_msgs.msg import BatteryState
+
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.robot.vehicle import takeoff_altitude
+from swarm_consensus.ros.conversions import vehicle_state_to_ros
+from swarm_consensus.ros.drivers.driver_node import DriverNode, own_multirotor, vehicle_to_ros
+from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.parameters import read_parameters
+from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.wire import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
+from swarm_consensus.vehicles.mavlink.frames import GeoPlace
+from swarm_consensus.vehicles.mavlink.link import Link, dialect
+from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
+from swarm_consensus.vehicles.mavlink.place import Seen
+from swarm_consensus.vehicles.mavlink.requests import Request, Write
+from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
+
+LOOK_S = 0.01  # between two looks at the link
+TYPES = {
+    "scenario": str,  # the placed scenario, the same that the robot's node has
+    "robot": str,  # its name there; default: the last part of the namespace
+    "connection": str,  # to the autopilot, see `swarm_consensus.vehicles.mavlink.transport`
+    "system": int,  # its MAVLink system; default: the first autopilot that is heard
+    "configure": bool,  # correct autopilot parameters that contradict the scenario's vehicle data
+    "level": bool,  # default true: altitude counts from the ground under the vehicle; false: from sea level
+}
+
+
+class MavlinkNode(DriverNode):
+    """Carries messages between a link, a pilot and topics.
+
+    Parameters
+    ----------
+    pilot
+        The driver's state machine.
+    link
+        To the autopilot.
+    robot
+        Name of the robot, for frames.
+    steady
+        Clock that never jumps, s.
+    node
+        Further arguments of rclpy's Node.
+    """
+
+    def __init__(
+        self, pilot: Pilot, link: Link, robot: str, steady: Callable[[], float] = time.monotonic, **node: Any
+    ) -> None:
+        super().__init__("mavlink", pilot, steady, LOOK_S, **node)
+        self._flight, self._link, self._robot = pilot, link, robot
+        self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
+
+    def send(self, request: Request) -> None:
+        """Send a request to the autopilot."""
+        self._link.send(request)
+        if isinstance(request, Write):
+            self.get_logger().info(f"sets the autopilot's {request.name} to {request.value:g}")
+
+    def listen(self, now: float) -> None:
+        """Read the autopilot's messages, and publish odometry and battery state."""
+        heard = set()
+        for message in self._link.poll(now):
+            self._flight.take_message(message, now)
+            heard.add(message.get_type())
+        self._flight.others = tuple(sorted(self._link.others))
+        if "LOCAL_POSITION_NED" in heard:
+            seen = self._flight.see()
+            if seen is not None:
+                self._odometry.publish(self._as_odometry(seen, now))
+        if "SYS_STATUS" in heard:
+            self._battery.publish(self._as_battery())
+
+    def state(self, report: FlightReport) -> DiagnosticStatus:
+        """Return the message for the topic ``vehicle``."""
+        values = {
+            "armed": str(report.armed).lower(),
+            "mode": report.mode,
+            "landed": report.landed,
+            "autopilot": report.autopilot,
+            "parameters": "; ".join(report.wrong),
+            **vehicle_state_to_ros(report.vehicle),
+        }
+        hardware = f"MAVLink system {self._link.system}" if self._link.system else ""
+        return vehicle_to_ros(self._robot, report.why, hardware, values)
+
+    def _as_odometry(self, seen: Seen, now: float) -> bytes:
+        measured = self.get_clock().now().nanoseconds - round(max(now - seen.time, 0.0) * 1e9)
+        numbers = (*seen.position, *seen.orientation, *seen.velocity, *seen.rates)
+        return write_numbers(pack_stamp(max(measured, 0)) + self._frames, numbers, ODOMETRY)
+
+    def _as_battery(self) -> BatteryState:
+        heard = self._flight.heard
+        message = BatteryState()
+        message.header.stamp = self.get_clock().now().to_msg()
+        message.percentage, message.voltage, message.current = heard.charge, heard.voltage, -heard.current
+        message.present = True
+        return message
+
+
+def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask]:
+    """Return the robot's name, and its pilot's configuration.
+
+    Raises
+    ------
+    SwarmError
+        If a parameter is missing, the scenario is bad or has no such robot, or that is not a multirotor.
+    """
+    scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, as {EXAMPLES}")
+    system = given.get("system", 0)
+    if not 0 <= system <= 255:
+        raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first that is heard")
+    origin = scenario.origin
+    farthest = max(math.dist(corner, own.position[:2]) for corner in fence_corners(scenario.bounds_m))
+    task = FlightTask(
+        model=own.model,
+        speed=own.speed,
+        altitude=takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2])),
+        origin=None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m),
+        level=given.get("level", True),
+        configure=given.get("configure", False),
+        extent=(farthest, scenario.altitude_m[1]),
+    )
+    return own.name, task
+
+
+def run(arguments: list[str]) -> None:
+    """Drive one vehicle until a signal ends it; its autopilot stops by itself then."""
+    with session(arguments):
+        given, namespace = read_parameters(arguments, "mavlink_node", TYPES)
+        dialect()
+        robot, task = load_task(given, namespace)
+        with only_one(f"the driver of {robot}"):
+            link = Link(connect(given["connection"]), given.get("system", 0))
+            node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
+            loop = EventLoop()
+            loop.add(node)
+            try:
+                loop.run()
+            finally:
+                loop.close()
+                link.close()
+
+
+def main() -> int:
+    """Console script ``mavlink_node``."""
+    die_with_parent()
+    return run_main(run, sys.argv)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,1 @@
+"""A robot's node and its inputs and outputs."""

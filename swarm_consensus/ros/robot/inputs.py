@@ -1,0 +1,294 @@
+"""How a robot's node comes by its stimuli: handed out by a simulated world tick by tick, or at its own clock's pace."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import Protocol
+
+from diagnostic_msgs.msg import DiagnosticStatus
+from nav_msgs.msg import Odometry as OdometryMessage
+from rclpy.node import Node
+from sensor_msgs.msg import BatteryState
+from std_msgs.msg import Float64MultiArray, UInt8MultiArray
+
+from swarm_consensus.network.frame import FrameError
+from swarm_consensus.network.tick_batch import is_bundle, unbundle
+from swarm_consensus.robot.odometry_checks import DEADMAN_S
+from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.states import VehicleState
+from swarm_consensus.ros.conversions import (
+    charge_from_ros,
+    odometry_from_ros,
+    readings_from_ros,
+    vehicle_state_from_ros,
+)
+from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.odometry import OdometryReader
+from swarm_consensus.ros.robot.tf import listen
+from swarm_consensus.ros.ticks import read_stamp, tick_at
+from swarm_consensus.ros.wire import frame_from_ros
+
+OLD_CHARGE_S = 5.0  # s, likewise of a charge: batteries are slow, and so are their drivers
+LOOKS = 4  # at the clock in each period, so that a tick begins at most a quarter of a period late
+DOUBTS_S = 5.0  # s, between two looks at how sure the driver is of its odometry
+_BACKLOG = 1024  # frames kept for a tick
+_DIGITS = str.maketrans("", "", "0123456789")
+
+
+@dataclass(frozen=True, slots=True)
+class DriverFacts:
+    """What a person knows of a robot's drivers."""
+
+    world_frame: str = ""  # a further name of the world's frame, in which odometry is told
+    battery_full: float = 0.0  # the percentage of a full battery, 1 or 100; 0: that is found out
+    bound: float = math.inf  # m, how far a body is counted on to be from where its odometry has it
+    simulated: bool = False  # a world in lockstep flies it through a simulated driver
+
+
+USUAL = DriverFacts()
+
+
+class Source(Protocol):
+    """Brings stimuli."""
+
+    tick: int  # of the last one
+
+
+class FromWorld:
+    """Lockstep: a stimulus is complete once odometry, bundle, and readings and charge, if any, of one tick are there.
+
+    The newest of each is kept, in whatever order they come; what is no bundle is not heard.
+
+    Parameters
+    ----------
+    node
+        Subscribes to ``odom`` and ``rx``, to ``readings`` if there are any, and to ``battery`` if there is one.
+    rate
+        Ticks a second.
+    qualities
+        Quality of service, the same as the world's.
+    tick
+        Called with each stimulus.
+    readings
+        How many the robot is to be told.
+    battery
+        Whether it is told its charge.
+    driver
+        Whether a simulated driver reports on ``vehicle``, and with it on ``battery``.
+    """
+
+    def __init__(
+        self,
+        node: Node,
+        rate: int,
+        qualities: Qualities,
+        tick: Callable[[TickInput], None],
+        readings: int = 0,
+        battery: bool = False,
+        driver: bool = False,
+    ) -> None:
+        self.tick = -1  # of the last stimulus
+        self._rate = rate
+        self._give = tick
+        self._sensed: tuple[int, Odometry | None] = (-1, None)
+        self._heard: tuple[int, tuple[bytes, ...]] = (-1, ())
+        self._read: tuple[int, tuple[float, ...]] | None = None  # None: nothing is to be read
+        if readings:
+            self._read = (-1, ())
+            node.create_subscription(Float64MultiArray, "readings", self._on_readings, qualities.control)
+        self._charged: tuple[int, float | None] | None = None  # likewise
+        self._driven: tuple[int, str, VehicleState | None] | None = None  # likewise
+        if driver:
+            self._driven = (-1, "", None)
+            node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, qualities.control)
+        if battery or driver:
+            self._charged = (-1, None)
+            node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
+        node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
+        node.create_subscription(UInt8MultiArray, "rx", self._on_bundle, qualities.air, raw=True)
+
+    def _on_odometry(self, data: bytes) -> None:
+        sensed = odometry_from_ros(data, self._rate)
+        if sensed[0] > self._sensed[0]:
+            self._sensed = sensed
+            self._complete()
+
+    def _on_bundle(self, data: bytes) -> None:
+        try:
+            tick, frames = unbundle(frame_from_ros(data))
+        except FrameError:
+            return
+        if tick > self._heard[0]:
+            self._heard = (tick, frames)
+            self._complete()
+
+    def _on_readings(self, message: Float64MultiArray) -> None:
+        tick, readings = readings_from_ros(message)
+        if tick is not None and self._read is not None and tick > self._read[0]:
+            self._read = (tick, readings)
+            self._complete()
+
+    def _on_battery(self, message: BatteryState) -> None:
+        tick = read_stamp(message.header.stamp, self._rate)
+        if self._charged is not None and tick > self._charged[0]:
+            self._charged = (tick, charge_from_ros(message))
+            self._complete()
+
+    def _on_vehicle(self, message: DiagnosticStatus) -> None:
+        tick = next((int(pair.value) for pair in message.values if pair.key == "tick" and pair.value.isdecimal()), -1)
+        if self._driven is not None and tick > self._driven[0]:
+            self._driven = (tick, message.message, vehicle_state_from_ros(message))
+            self._complete()
+
+    def _complete(self) -> None:
+        tick, odometry = self._sensed
+        heard_at, frames = self._heard
+        read_at, readings = (tick, ()) if self._read is None else self._read
+        charged_at, charge = (tick, None) if self._charged is None else self._charged
+        driven_at, away, vehicle = self._driven or (tick, "", None)
+        if tick == heard_at == read_at == charged_at == driven_at and tick > self.tick:
+            self.tick = tick
+            self._give(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle))
+
+
+class FromClock:
+    """Real time: one stimulus each period of ROS time, with the newest odometry and all frames since the last.
+
+    The tick is the number of whole periods since the zero of ROS time, so robots agree on it as well as their clocks
+    agree. Guarantees allow for half a period of difference between any two clocks (chrony or PTP keep far less).
+
+    Parameters
+    ----------
+    node
+        Subscribes to ``odom`` and ``rx``, to ``readings`` and ``battery`` if there are any, and has the clock.
+    rate
+        Ticks a second.
+    qualities
+        Quality of service.
+    tick
+        Called with each stimulus.
+    steady
+        Clock that never jumps, s, for the age of odometry and readings.
+    readings
+        How many the robot is to be told.
+    battery
+        Whether it is told its charge.
+    drivers
+        What a person knows of them.
+    """
+
+    def __init__(
+        self,
+        node: Node,
+        rate: int,
+        qualities: Qualities,
+        tick: Callable[[TickInput], None],
+        steady: Callable[[], float] = time.monotonic,
+        readings: int = 0,
+        battery: bool = False,
+        drivers: DriverFacts = USUAL,
+    ) -> None:
+        self.tick = 0
+        self._rate = rate
+        self._give = tick
+        self._steady = steady
+        self._clock, self._logger = node.get_clock(), node.get_logger()
+        self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
+        self._batteries = BatteryReader(drivers.battery_full)
+        self._odometry: Odometry | None = None
+        self._fault = ""  # what was wrong with the last message that was of no use
+        self._faulty = -DEADMAN_S  # when that came
+        self._doubts = -DOUBTS_S  # when they were looked at last
+        self._warned: set[str] = set()
+        self._told = b""  # the last message of it
+        self._measured = -DEADMAN_S
+        self._frames: deque[bytes] = deque(maxlen=_BACKLOG)
+        self._bundled: deque[bytes] = deque(maxlen=_BACKLOG)  # of a simulated world: no frame gives way to a bundle's
+        self._readings: tuple[float, ...] = ()
+        self._read = -DEADMAN_S
+        self._charge: float | None = None
+        self._charged = -DEADMAN_S
+        self._away = ""  # why the vehicle does not do what it is told, as its driver says it; not every driver does
+        self._vehicle: VehicleState | None = None
+        if battery:
+            node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
+        if readings:
+            node.create_subscription(Float64MultiArray, "readings", self._on_readings, qualities.control)
+        node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, qualities.control)
+        node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
+        node.create_subscription(UInt8MultiArray, "rx", self._on_frame, qualities.air, raw=True)
+        node.create_timer(1.0 / (LOOKS * rate), self._look)
+
+    def _on_odometry(self, data: bytes) -> None:
+        now = self._steady()
+        late = self._reader.untimely(data, self._clock.now().nanoseconds)
+        if late:
+            self._fault, self._faulty = late, now
+            return
+        found = self._reader.read(data)
+        self._odometry = None if isinstance(found, str) else found
+        if isinstance(found, str):
+            self._fault, self._faulty = found, now
+        if data != self._told or not self._reader.stamped:  # who repeats its last word measures nothing
+            self._measured = now
+        self._told = data
+        if now - self._doubts >= DOUBTS_S:
+            self._doubts = now
+            self._warn(self._reader.doubt(data))
+
+    def _warn(self, words: str) -> None:
+        """Say once what a person should know, whatever its numbers."""
+        kind = without_numbers(words)
+        if words and kind not in self._warned:
+            self._warned.add(kind)
+            self._logger.warning(words)
+
+    def _on_readings(self, message: Float64MultiArray) -> None:
+        self._readings = readings_from_ros(message)[1]
+        self._read = self._steady()
+
+    def _on_battery(self, message: BatteryState) -> None:
+        self._charge = self._batteries.read(message)
+        self._charged = self._steady()
+        self._warn(self._batteries.words)
+
+    def _on_vehicle(self, message: DiagnosticStatus) -> None:
+        obeys = message.level == DiagnosticStatus.OK
+        self._away = "" if obeys else message.message or "its driver says that it does not obey"
+        self._vehicle = vehicle_state_from_ros(message)
+
+    def _on_frame(self, data: bytes) -> None:
+        frame = frame_from_ros(data)
+        if not is_bundle(frame):
+            self._frames.append(frame)
+            return
+        try:
+            self._bundled.extend(unbundle(frame)[1])
+        except FrameError:
+            self._frames.append(frame)  # garbage, which the agent counts
+
+    def _look(self) -> None:
+        tick = tick_at(self._clock.now().nanoseconds, self._rate)
+        if tick <= self.tick:  # the same period still, or simulated time has not begun
+            return
+        self.tick = tick
+        now = self._steady()
+        odometry = self._odometry if now - self._measured < DEADMAN_S else None
+        fault = self._fault if odometry is None and now - self._faulty < DEADMAN_S else ""
+        readings = self._readings if now - self._read < DEADMAN_S else ()
+        charge = self._charge if now - self._charged < OLD_CHARGE_S else None
+        frames = (*self._frames, *self._bundled)
+        self._frames.clear()
+        self._bundled.clear()
+        self._give(TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle))
+
+
+def without_numbers(words: str) -> str:
+    """Return a sentence without its digits, to tell whether it was said before with other ones."""
+    return words.translate(_DIGITS)

@@ -1,0 +1,199 @@
+"""What a robot's node measures before it sets out, and tells whoever asks.
+
+====================  =================================  ====================================================
+in ``odom``           nav_msgs/Odometry                  as the robot's node takes it
+in ``rx``             std_msgs/UInt8MultiArray           likewise
+in ``battery``        sensor_msgs/BatteryState           likewise
+in ``vehicle``        diagnostic_msgs/DiagnosticStatus   likewise; with ``parameters`` of the autopilot that are wrong
+out ``preflight``     diagnostic_msgs/DiagnosticArray    each two seconds, if anybody listens: the checks, and
+                                                         what they rest on as JSON (`preflight.readiness`)
+====================  =================================  ====================================================
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
+from nav_msgs.msg import Odometry
+from rclpy.clock import Clock, ClockType
+from rclpy.node import Node
+from sensor_msgs.msg import BatteryState
+from std_msgs.msg import UInt8MultiArray
+
+from swarm_consensus import __version__
+from swarm_consensus.preflight.checks import CHECKS, agreed, digest, problems, reason_to_wait
+from swarm_consensus.preflight.computer import free_bytes, store_time, synchronised
+from swarm_consensus.preflight.meter import WINDOW_S, AirMeter, OdometryMeter
+from swarm_consensus.preflight.readiness import Readiness, encode
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.folder_disk import FOLDER
+from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.states import LifeState
+from swarm_consensus.ros.drivers import deadman
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.commands import driver_types
+from swarm_consensus.ros.robot.robot_parameters import RobotParameters
+from swarm_consensus.ros.wire import frame_from_ros
+
+TOPIC, MEASURED = "preflight", "measured"
+LOOK_S = 0.5  # between two looks
+TELL_S = 2.0  # between two messages: of a hundred robots each has twelve kilobytes
+BATTERY_WAIT_S = 12.0  # for the first message of a battery publisher: a TurtleBot 4 reports every 10 s
+FIRST = "looks whether all is ready"  # status until the first of them
+
+
+class PreflightProbe:
+    """Keeps a robot from setting out until all is ready that it alone can see.
+
+    Afterwards it measures only while somebody asks: `swarm preflight`, or ``ros2 topic echo``.
+
+    Parameters
+    ----------
+    node
+        The robot's.
+    agent
+        The robot.
+    orders
+        Its parameters.
+    steady
+        Clock that never jumps, s.
+    """
+
+    def __init__(
+        self, node: Node, agent: Agent, orders: RobotParameters, steady: Callable[[], float] = time.monotonic
+    ) -> None:
+        self._node, self._agent, self._steady = node, agent, steady
+        self._name = orders.robot
+        self._folder = orders.storage or orders.scenario.parent / FOLDER
+        self._store = store_time(self._folder)
+        self._text, self._world = digest(orders.scenario.read_bytes()), agreed(agent.config)
+        self._set_out = agent.config.start is None
+        self._batteries = BatteryReader(orders.battery_full)
+        self._charge: float | None = None
+        self._battery_due: float | None = None  # s, until when its first message is awaited; None: no publisher seen
+        self._battery_topic = node.resolve_topic_name("battery")
+        # Subscribed for good, unlike the other topics: a battery may report less often than once in `WINDOW_S`.
+        node.create_subscription(BatteryState, "battery", self._on_battery, CLOCK.control)
+        self._driver, self._vehicle, self._parameters = False, "", tuple[str, ...]()
+        self._subscriptions: list[Any] = []
+        self._since = 0.0  # s, when it began to listen
+        self._next = 0.0  # s, when it may tell something again
+        self._ready = False
+        self._commands = node.resolve_topic_name("cmd_vel")
+        self._told = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
+        agent.unready = FIRST
+        self._listen()
+        node.create_timer(LOOK_S, self.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+
+    def _listen(self) -> None:
+        config, node = self._agent.config, self._node
+        self._since = self._steady()
+        self._odometry = OdometryMeter(config.roster[config.index].speed)
+        self._air = AirMeter(config.index, config.names, config.rate)
+        self._subscriptions = [
+            node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
+            node.create_subscription(UInt8MultiArray, "rx", self._on_frame, CLOCK.air, raw=True),
+            node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, CLOCK.control),
+        ]
+
+    def _rest(self) -> None:
+        for subscription in self._subscriptions:
+            self._node.destroy_subscription(subscription)
+        self._subscriptions = []
+
+    def look(self) -> None:
+        """Look whether the robot may set out, and tell who listens."""
+        asked = self._told.get_subscription_count() > 0
+        if self._battery_due is None and self._node.count_publishers(self._battery_topic):
+            self._battery_due = self._steady() + BATTERY_WAIT_S
+        if not self._subscriptions:
+            if asked:
+                self._listen()
+            return
+        measured, early = self._measured(), self._steady() - self._since < WINDOW_S
+        if not self._ready:
+            reason = reason_to_wait(measured, self._agent.config)
+            self._agent.unready = FIRST if reason and early else reason  # its driver may not have been found so far
+            self._ready = not reason
+            self._set_out = self._set_out or self._ready
+        if asked and not early and self._steady() >= self._next:
+            self._next = self._steady() + TELL_S
+            self._tell(measured)
+        if self._ready and not asked and not early:
+            self._rest()
+
+    def _measured(self) -> Readiness:
+        node, agent = self._node, self._agent
+        now, own = self._now(), (node.get_name(), node.get_namespace())
+        givers = [each for each in node.get_publishers_info_by_topic(self._commands) if each.node_name != deadman.NAME]
+        mine = [each.topic_type for each in givers if (each.node_name, each.node_namespace) == own]
+        others = [each for each in givers if (each.node_name, each.node_namespace) != own]
+        sensed, heard = agent.sensed, () if agent.neighbours is None else agent.neighbours.heard
+        return Readiness(
+            robot=self._name,
+            version=__version__,
+            text=self._text,
+            world=self._world,
+            set_out=self._set_out,
+            odometer=self._odometry.measured(now),
+            blind=agent.blind,
+            place=None if sensed is None else tuple(sensed.position.tolist()),
+            heading=0.0 if sensed is None else heading_of(sensed.orientation),
+            commands=mine[0] if mine else "",
+            takers=tuple(sorted(set(driver_types(node, self._commands)))),
+            rivals=tuple(sorted(f"{each.node_namespace.rstrip('/')}/{each.node_name}" for each in others)),
+            charge=self._charge,
+            battery_pending=self._battery_due is not None and self._steady() < self._battery_due,
+            driver=self._driver,
+            vehicle=self._vehicle,
+            parameters=self._parameters,
+            air=self._air.measured(now, heard),
+            refused=dict(agent.refused()),
+            free=free_bytes(self._folder),
+            store=self._store,
+            synchronised=synchronised(),
+        )
+
+    def _tell(self, measured: Readiness) -> None:
+        found = problems(measured, self._agent.config)
+        values = {check: "; ".join(each.words for each in found if each.check == check) or "ok" for check in CHECKS}
+        values[MEASURED] = encode(measured).decode()
+        red = [each for each in found if each.red]
+        message = DiagnosticArray()
+        message.header.stamp = self._node.get_clock().now().to_msg()
+        message.status = [
+            DiagnosticStatus(
+                level=DiagnosticStatus.ERROR if red else DiagnosticStatus.WARN if found else DiagnosticStatus.OK,
+                name=f"{self._name}: {TOPIC}",
+                message=red[0].words if red else "ready",
+                hardware_id=self._name,
+                values=[KeyValue(key=key, value=value) for key, value in values.items()],
+            )
+        ]
+        self._told.publish(message)
+
+    def _now(self) -> float:
+        """Return the time of the robot's clock, s since 1970."""
+        return float(self._node.get_clock().now().nanoseconds) * 1e-9
+
+    def _on_odometry(self, message: Odometry) -> None:
+        stamp, place = message.header.stamp, message.pose.pose.position
+        self._odometry.take(self._now(), stamp.sec + 1e-9 * stamp.nanosec, (place.x, place.y, place.z))
+
+    def _on_frame(self, data: bytes) -> None:
+        self._air.take(frame_from_ros(data), self._now())
+
+    def _on_battery(self, message: BatteryState) -> None:
+        self._charge, self._battery_due = self._batteries.read(message), -math.inf
+
+    def _on_vehicle(self, message: DiagnosticStatus) -> None:
+        values = {pair.key: pair.value for pair in message.values}
+        self._driver = True
+        is_fit = message.level == DiagnosticStatus.OK or values.get("state") == LifeState.READY
+        self._vehicle = "" if is_fit else message.message
+        self._parameters = tuple(filter(None, values.get("parameters", "").split("; ")))

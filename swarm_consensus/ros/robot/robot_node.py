@@ -1,0 +1,356 @@
+"""One robot's ROS 2 node: topics, time and parameters for `swarm_consensus.robot.agent.Agent`, and nothing else.
+
+Names are relative to the namespace, ``/<robot>``.
+
+===================  =================================  ====================================================
+in ``odom``          nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body's
+in ``rx``            std_msgs/UInt8MultiArray           a frame each, or a bundle of frames (docs/frames.md)
+in ``readings``      std_msgs/Float64MultiArray         of the sensors of quantities, in their units, if there are any
+in ``battery``       sensor_msgs/BatteryState           its ``percentage``, 0 to 1, if there is a battery
+in ``vehicle``         diagnostic_msgs/DiagnosticStatus   level OK: it does what it is told; else it says why not
+in ``asked``         std_msgs/UInt8MultiArray           what a person asks of its log, if the swarm shares one
+out ``told``         std_msgs/UInt8MultiArray           a page of it for each question (docs/frames.md)
+out ``cmd_vel``      geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
+out ``tx``           std_msgs/UInt8MultiArray           one frame each tick
+out ``status``       diagnostic_msgs/DiagnosticArray    twice a second
+out ``markers``      visualization_msgs/MarkerArray     reference and velocities, twice a second if anybody looks
+out ``neighbours``   visualization_msgs/MarkerArray     held links, twice a second if anybody looks
+out                  visualization_msgs/MarkerArray     both, and its body, of all robots on one topic: for RViz
+``/swarm/markers``
+out                  diagnostic_msgs/DiagnosticArray    the same as ``status``, of all robots on one topic
+``/diagnostics``
+service ``halt``     std_srvs/Trigger                   stop, and stay so
+service ``resume``   std_srvs/Trigger                   move on after that; where people have roles their order does it
+service ``arm``      std_srvs/Trigger                   likewise ``disarm``, ``land`` and ``home``
+service ``lock/*``   std_srvs/SetBool                   take a lock of ``agreement.locks``, or give it back
+===================  =================================  ====================================================
+
+The parameters are the fields of `swarm_consensus.ros.robot.robot_parameters.RobotParameters`.
+"""
+
+from __future__ import annotations
+
+import gc
+import math
+import sys
+import time
+from functools import partial
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticArray
+from geometry_msgs.msg import Twist, TwistStamped
+from rclpy.clock import Clock, ClockType
+from rclpy.node import Node
+from std_msgs.msg import UInt8MultiArray
+from std_srvs.srv import Trigger
+from visualization_msgs.msg import MarkerArray
+
+from swarm_consensus import __version__
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.local_orders import LocalOrder
+from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
+from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.ros.conversions import status_to_ros
+from swarm_consensus.ros.environment import on_air
+from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
+from swarm_consensus.ros.parameters import read_parameters
+from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUESTIONS, Qualities
+from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.inputs import USUAL, DriverFacts, FromClock, FromWorld, Source, without_numbers
+from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
+from swarm_consensus.ros.robot.robot_parameters import (
+    TYPES,
+    Pace,
+    RobotParameters,
+    check_orders,
+    load_agent,
+    read_scenario,
+    warning,
+    with_start_checks,
+)
+from swarm_consensus.ros.switches import offer_switch
+from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.scenario.checks.sortie import has_autopilot
+
+MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # of all robots
+REPORTS_S = 2  # status and markers a second
+SHOWN_S = 30  # messages a second by which all robots together show themselves, at most
+UNHEARD = 10  # looks, 5 s: so long it takes at most until listeners are known
+DISBELIEVED = {"forged", "stranger", "kind", "expired"}  # causes of refusals for which keys are to blame
+SLOW = 2.0  # periods: a tick that takes longer is told of
+_ANSWERS: dict[LocalOrder, str] = {  # to the orders that only an operator may give where there are operators
+    "resume": "moves on",
+    "arm": "arms as soon as its checks pass",
+    "disarm": "comes down and disarms",
+    "land": "lands",
+    "home": "returns to its take-off point and lands",
+}
+
+
+class RobotNode(Node):
+    """Brings stimuli to an agent and publishes its responses.
+
+    Parameters
+    ----------
+    agent
+        The robot.
+    pace
+        ``lockstep``: a tick for each stimulus of the world node; ``clock``: a tick for each period of ROS time.
+    stamped
+        Whether ``cmd_vel`` is a TwistStamped; None: as whoever listens takes it.
+    cmd_vel_frame
+        The ``frame_id`` of that; '': the robot's own.
+    drivers
+        What a person knows of the vehicle's drivers.
+    node
+        Further arguments of rclpy's Node.
+    """
+
+    def __init__(
+        self,
+        agent: Agent,
+        pace: Pace,
+        stamped: bool | None = True,
+        cmd_vel_frame: str = "",
+        drivers: DriverFacts = USUAL,
+        **node: Any,
+    ) -> None:
+        super().__init__("robot", start_parameter_services=False, **node)
+        self._agent = agent
+        self._rate = agent.config.rate
+        self._name = agent.config.roster[agent.config.index].name
+        self._due = 0  # tick of the next status
+        qualities = LOCKSTEP if pace == "lockstep" else CLOCK
+        frame, usual = cmd_vel_frame or f"{self._name}/base_link", agent.config.vehicle.dims == 3
+        self._commands = CommandPublisher(self, stamped, qualities.command, frame, self._rate, usual)
+        self._heading = 0.0  # rad, by the last odometry
+        self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air)
+        self._status = self.create_publisher(DiagnosticArray, "status", qualities.report)
+        self._markers = self.create_publisher(MarkerArray, "markers", 1)
+        self._neighbours = self.create_publisher(MarkerArray, "neighbours", 1)
+        self._all_markers = self.create_publisher(MarkerArray, "/swarm/markers", CLOCK.report)
+        self._diagnostics = self.create_publisher(DiagnosticArray, "/diagnostics", CLOCK.report)
+        self.create_service(Trigger, "halt", self._halt)
+        for order in _ANSWERS:
+            self.create_service(Trigger, order, partial(self._order, order))
+        for name, switch in agent.switches().items():
+            offer_switch(self, name, switch)
+        if agent.answers:
+            self._told = self.create_publisher(UInt8MultiArray, "told", QUESTIONS)
+            self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUESTIONS, raw=True)
+        self._real, self._drivers = pace == "clock", drivers
+        self._unheard = 0  # looks in a row at which nobody took its commands
+        self._stimuli = self._source(qualities)
+        self._seen = -1  # tick at the last look at the clock
+        self._mode = ""  # as it was reported last
+        self._told_of: set[str] = set()  # why it refused frames, as far as the log has it
+        if self._real:
+            self.create_timer(DEADMAN_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
+
+    def _source(self, qualities: Qualities) -> Source:
+        """Return what brings stimuli, and subscribe to them."""
+        config = self._agent.config
+        needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
+        if not self._real:
+            return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
+        needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns before it is empty
+        return FromClock(self, self._rate, qualities, self._tick, drivers=self._drivers, **needs)
+
+    def _wants(self, publisher: Any) -> bool:
+        """Tell whether a topic that others may rest on is to be published."""
+        return True
+
+    def _watch(self) -> None:
+        """Stop the vehicle if no tick came: after a clock was set back none comes until it has caught up."""
+        if self._stimuli.tick == self._seen:
+            self.stop()
+            if self.get_parameter("use_sim_time").value:  # as it is before a world starts, and once it has ended
+                self.get_logger().info("waiting: simulated time (/clock) stands still", throttle_duration_sec=5.0)
+            else:
+                self.get_logger().warning("stopped: no tick came, the clock was set back", throttle_duration_sec=5.0)
+        self._seen = self._stimuli.tick
+        unheard = self._commands.look()
+        self._unheard = self._unheard + 1 if unheard else 0
+        if self._unheard == UNHEARD:
+            self.get_logger().warning(unheard)
+
+    def stop(self) -> None:
+        """Tell the vehicle to stop, as the last thing before this node ends."""
+        self._send_command(STOP, self._stimuli.tick)
+
+    def _tick(self, stimulus: TickInput) -> None:
+        began = time.monotonic()
+        if stimulus.odometry is not None:
+            self._heading = heading_of(stimulus.odometry.orientation)
+        stage = self._agent.stage
+        response = self._agent.tick(stimulus, report=stimulus.tick >= self._due)
+        took = time.monotonic() - began
+        if self._real and took * self._rate > SLOW:  # the vehicle goes on as it was told last meanwhile
+            words = f"a tick took {took:.2f} s, has {1.0 / self._rate:g}: a slow disk or a busy computer"
+            self.get_logger().warning(words, throttle_duration_sec=5.0)
+        if response.status is not None:
+            self._report(response.status, stimulus.tick)
+        elif self._agent.stage != stage:  # the driver waits for that: the next tick reports
+            self._due = stimulus.tick
+        self._send(response, stimulus.tick)
+
+    def _send(self, response: TickOutput, tick: int) -> None:
+        if self._wants(self._commands.publisher):
+            self._send_command(response.command, tick)
+        # who has nothing to say yet is silent; in lockstep the world waits for it
+        if (response.frame or not self._real) and self._wants(self._tx):
+            self._tx.publish(frame_to_ros(response.frame))
+
+    def _send_command(self, command: VelocityCommand, tick: int) -> None:
+        self._commands.send(command, tick, self._heading)
+
+    def _report(self, status: Status, tick: int) -> None:
+        self._due = next_report(tick, self._rate)
+        unused = status.mode.startswith(UNUSED)
+        mode = without_numbers(status.mode) if unused else status.mode
+        if mode != self._mode:
+            if status.faulty or unused:  # two calls: rclpy lets none change its severity
+                self.get_logger().warning(status.mode)
+            else:
+                self.get_logger().info(status.mode)
+            self._mode = mode
+        disbelieved = {cause for cause, _ in status.refused} & DISBELIEVED - self._told_of
+        if self._real and disbelieved:
+            self._told_of |= disbelieved
+            causes = ", ".join(sorted(disbelieved))
+            self.get_logger().warning(
+                f"refuses frames of others ({causes}): 'swarm preflight' says whose, and which key to copy from whom"
+            )
+        looked_at = self._diagnostics.get_subscription_count() > 0
+        if self._wants(self._status) or looked_at:
+            message = status_to_ros(status, tick, self._rate, self._name)
+            self._status.publish(message)
+            if looked_at:
+                self._diagnostics.publish(message)
+        self._show(status, tick)
+
+    def _show(self, status: Status, tick: int) -> None:
+        """Publish markers, each for who looks at them."""
+        rate, table, config = self._rate, self._agent.neighbours, self._agent.config
+        turn, fades = turn_of(config.index, len(config.roster), tick // _reports_every(rate))
+        all_of_it = turn and self._all_markers.get_subscription_count() > 0
+        shown = []
+        if all_of_it or self._markers.get_subscription_count():
+            motion = motion_markers(self._name, status, tick, rate)
+            self._markers.publish(motion)
+            shown += motion.markers
+        if table is not None and self._neighbours.get_subscription_count():
+            held = table.positions(table.held)
+            self._neighbours.publish(link_markers(self._name, status.reference, held, tick, rate))
+        if all_of_it:
+            if table is not None:  # each link once: the other end may know this one elsewhere
+                later = table.positions([robot for robot in table.held if robot > config.index])
+                shown += link_markers(self._name, status.reference, later, tick, rate).markers
+            shown += body_markers(config.roster[config.index], status, tick, rate).markers
+            for marker in shown:
+                marker.lifetime.sec = fades
+            self._all_markers.publish(MarkerArray(markers=shown))
+
+    def _on_question(self, data: bytes) -> None:
+        page = self._agent.answer(frame_from_ros(data), time.monotonic())
+        if page is not None:
+            self._told.publish(frame_to_ros(page))
+
+    def _halt(self, _: Any, answer: Any) -> Any:
+        if self._real:  # at once, before the halt is written to the disk
+            self.stop()
+        self._agent.halt()
+        answer.success = True
+        answer.message = f"{self._name} stops and stays so"
+        return answer
+
+    def _order(self, order: LocalOrder, _: Any, answer: Any) -> Any:
+        trust = self._agent.config.trust
+        if trust is not None and trust.people:  # who calls a service is not known
+            answer.success = False
+            answer.message = f"an operator has to order it: swarm command {order} --to {self._name}"
+            return answer
+        self._agent.order(order)
+        answer.success, answer.message = True, f"{self._name} {_ANSWERS[order]}"
+        return answer
+
+
+def next_report(tick: int, rate: int) -> int:
+    """Return the tick of the first status after that of `tick`: all robots report at the same ticks."""
+    every = _reports_every(rate)
+    return tick - tick % every + every
+
+
+def _reports_every(rate: int) -> int:
+    """Return the ticks between two reports."""
+    return max(1, rate // REPORTS_S)
+
+
+def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
+    """Tell whether a robot shows itself to all viewers with a report, and for how long that is seen, s.
+
+    RViz takes one message a frame. Of what comes faster some is never shown, so robots take turns, and are seen for
+    longer than until the next one.
+    """
+    turns = math.ceil(count * REPORTS_S / SHOWN_S)
+    return (report + robot) % turns == 0, 3 + math.ceil(2 * turns / REPORTS_S)
+
+
+def run(arguments: list[str]) -> None:
+    """Run one robot's node until a signal ends it."""
+    with on_air(), session(arguments):
+        orders = check_orders(*read_parameters(arguments, "robot", TYPES))
+        with only_one(orders.robot):  # before it takes the next epoch
+            _serve(with_start_checks(orders))
+
+
+def _serve(orders: RobotParameters) -> None:
+    agent = load_agent(orders)
+    model = agent.config.vehicle
+    simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
+    drivers = DriverFacts(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
+    node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
+    if orders.pace == "clock" and orders.seal != "simulated":
+        PreflightProbe(node, agent, orders)
+    serve(node, agent, orders)
+
+
+def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
+    """Serve a robot's node until a signal ends it, and then let go of the agent."""
+    node.get_logger().info(f"swarm_consensus {__version__}")
+    for words in notes(orders, agent.config):
+        node.get_logger().warning(words)
+    loop = EventLoop()
+    loop.add(node)
+    gc.freeze()  # what was made so far stays for good, and need not be looked at again
+    try:
+        loop.run()
+    finally:
+        if orders.pace == "clock":
+            node.stop()
+        loop.close()
+        agent.close()
+
+
+def notes(orders: RobotParameters, config: AgentConfig) -> list[str]:
+    """Return what a person should know of a robot that starts: of its seal, and of an even number of voters."""
+    words = [warning(orders)]
+    if config.founders is not None:
+        from swarm_consensus.agreement.raft.membership import advice  # noqa: PLC0415 - not all robots share a log
+
+        words.append(advice(config.founders))
+    return [each for each in words if each]
+
+
+def main() -> int:
+    """Console script ``robot_node``."""
+    die_with_parent()
+    return run_main(run, sys.argv)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,57 @@
+"""The world's side of a robot that `swarm run` has started itself: one message each way for a tick."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from rclpy.node import Node
+from std_msgs.msg import UInt8MultiArray
+
+from swarm_consensus.robot.state import TickInput
+from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.sim.audience import Audience
+from swarm_consensus.ros.sim.exchange import pack_input, unpack_output
+from swarm_consensus.ros.sim.port import Port
+from swarm_consensus.ros.sim.simulated_robot import ANSWER, TICK
+from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+
+
+class DirectPort(Port):
+    """A port to a `swarm_consensus.ros.sim.simulated_robot.SimulatedRobot`.
+
+    The topics of a `Port` are there as well, for who listens to them. Parameters are those of `Port`.
+    """
+
+    def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
+        self._audience = Audience(rate)
+        super().__init__(node, name, rate, qualities, heard)
+        self._tick = node.create_publisher(UInt8MultiArray, f"/{name}/{TICK}", qualities.control)
+
+    def _listen(self) -> list[Any]:
+        topic = f"/{self.name}/{ANSWER}"
+        return [self._node.create_subscription(UInt8MultiArray, topic, self._on_answer, self._qualities.air, raw=True)]
+
+    def _wants(self, publisher: Any) -> bool:
+        return self._audience.of(publisher)
+
+    def send(self, stimulus: TickInput) -> None:
+        """Tell the robot what reaches it at a tick."""
+        self._tick.publish(frame_to_ros(pack_input(stimulus)))
+        self._audience.begin(stimulus.tick)
+        super().send(stimulus)
+
+    def close(self) -> None:
+        """Leave all topics."""
+        super().close()
+        self._node.destroy_publisher(self._tick)
+
+    def _on_answer(self, data: bytes) -> None:
+        answer = unpack_output(frame_from_ros(data))
+        if answer is None:
+            return
+        self.command = (answer.tick, answer.command)
+        self.frames.append(answer.heard)
+        if answer.status is not None:
+            self.status = (answer.tick, answer.status)
+        self._heard()

@@ -1,0 +1,158 @@
+"""The world's side of one robot's topics: what it senses and hears out, command, frame and status back."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus
+from geometry_msgs.msg import TwistStamped
+from nav_msgs.msg import Odometry
+from rclpy.node import Node
+from sensor_msgs.msg import BatteryState
+from std_msgs.msg import Float64MultiArray, UInt8MultiArray
+
+from swarm_consensus.network.frame import MTU
+from swarm_consensus.network.tick_batch import bundle
+from swarm_consensus.robot.state import STOP, Status, TickInput, VelocityCommand
+from swarm_consensus.robot.states import VehicleState
+from swarm_consensus.ros.conversions import (
+    charge_to_ros,
+    command_from_ros,
+    odometry_to_ros,
+    readings_to_ros,
+    status_from_ros,
+    vehicle_state_to_ros,
+)
+from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
+from swarm_consensus.ros.qos import LOCKSTEP, Qualities
+from swarm_consensus.ros.ticks import read_stamp
+from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
+
+_BACKLOG = 4  # newest frames kept of a robot; one enters the radio each tick
+
+
+class Port:
+    """All topics of one robot, from when its node starts until it ends.
+
+    A robot that starts again gets a new port, so that nothing its predecessor sent or was sent lives on. A robot may
+    send anything at all: a command that is none stops its vehicle, the radio sends nothing of a frame that is too long
+    for it, and a status that can't be read is not heard.
+
+    Parameters
+    ----------
+    node
+        The world's node.
+    name
+        The robot's name, which is its namespace.
+    rate
+        Ticks a second.
+    qualities
+        Quality of service, the same as the robot's.
+    heard
+        Called after each message from the robot.
+    """
+
+    def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
+        self.name = name
+        self.command: tuple[int, VelocityCommand] | None = None  # the newest, with the tick of its stamp
+        self.frames: deque[bytes] = deque(maxlen=_BACKLOG)  # since they were last taken away
+        self.status: tuple[int, Status] | None = None  # the newest, with the tick of its stamp
+        self._rate = rate
+        self._heard = heard
+        self._node = node
+        self._coordinates = pack_texts(WORLD_FRAME, f"{name}/base_link")
+        self._odom = node.create_publisher(Odometry, f"/{name}/odom", qualities.control)
+        self._readings = Float64MultiArray()
+        self._senses: Any = None  # publisher of readings, once there are any
+        self._battery = BatteryState()
+        self._charges: Any = None  # publisher of the charge, likewise
+        self._vehicle: Any = None  # publisher of a simulated driver's report, likewise
+        self._qualities = qualities
+        self._rx = node.create_publisher(UInt8MultiArray, f"/{name}/rx", qualities.air)
+        self._subscriptions = self._listen()
+
+    def _listen(self) -> list[Any]:
+        """Subscribe to what the robot answers."""
+        node, name, qualities = self._node, self.name, self._qualities
+        return [
+            node.create_subscription(TwistStamped, f"/{name}/cmd_vel", self._on_command, qualities.control, raw=True),
+            node.create_subscription(UInt8MultiArray, f"/{name}/tx", self._on_frame, qualities.air, raw=True),
+            node.create_subscription(DiagnosticArray, f"/{name}/status", self._on_status, qualities.report),
+        ]
+
+    def _wants(self, publisher: Any) -> bool:
+        """Tell whether a topic is to be published."""
+        return True
+
+    def send(self, stimulus: TickInput) -> None:
+        """Tell the robot what it senses and hears at a tick."""
+        if stimulus.readings:
+            self._sense(stimulus)
+        if stimulus.vehicle is not None:
+            self._tell_vehicle(stimulus, stimulus.vehicle)
+        # A driver publishes only what it knows, but in lockstep a robot waits for each topic.
+        silent = stimulus.vehicle is not None and self._qualities is not LOCKSTEP
+        if stimulus.charge is not None or (stimulus.vehicle is not None and not silent):
+            self._tell_charge(math.nan if stimulus.charge is None else stimulus.charge, stimulus.tick)
+        if self._wants(self._odom) and not (silent and stimulus.odometry is None):
+            self._odom.publish(odometry_to_ros(stimulus.odometry, stimulus.tick, self._rate, self._coordinates))
+        if self._wants(self._rx):
+            self._rx.publish(frame_to_ros(bundle(stimulus.tick, stimulus.frames)))
+
+    def _sense(self, stimulus: TickInput) -> None:
+        if self._senses is None:
+            topic = f"/{self.name}/readings"
+            self._senses = self._node.create_publisher(Float64MultiArray, topic, self._qualities.control)
+        if self._wants(self._senses):
+            readings_to_ros(stimulus.readings, stimulus.tick, self._readings)
+            self._senses.publish(self._readings)
+
+    def _tell_vehicle(self, stimulus: TickInput, vehicle: VehicleState) -> None:
+        if self._vehicle is None:
+            topic = f"/{self.name}/vehicle"
+            self._vehicle = self._node.create_publisher(DiagnosticStatus, topic, self._qualities.control)
+        if self._wants(self._vehicle):
+            values = {**vehicle_state_to_ros(vehicle), "tick": str(stimulus.tick)}  # the message has no stamp
+            self._vehicle.publish(vehicle_to_ros(self.name, stimulus.away, "simulation", values))
+
+    def _tell_charge(self, charge: float, tick: int) -> None:
+        if self._charges is None:
+            topic = f"/{self.name}/battery"
+            self._charges = self._node.create_publisher(BatteryState, topic, self._qualities.control)
+        if self._wants(self._charges):
+            charge_to_ros(charge, tick, self._rate, self._battery)
+            self._charges.publish(self._battery)
+
+    def matched(self) -> bool:
+        """Return whether a robot's node is at the other end of all topics."""
+        ends = (self._odom.get_subscription_count(), self._rx.get_subscription_count())
+        topics = (f"/{self.name}/cmd_vel", f"/{self.name}/tx")
+        return all(ends) and all(self._node.count_publishers(topic) for topic in topics)
+
+    def close(self) -> None:
+        """Leave all topics."""
+        for subscription in self._subscriptions:
+            self._node.destroy_subscription(subscription)
+        self._node.destroy_publisher(self._odom)
+        self._node.destroy_publisher(self._rx)
+        for publisher in filter(None, (self._senses, self._charges, self._vehicle)):
+            self._node.destroy_publisher(publisher)
+
+    def _on_command(self, data: bytes) -> None:
+        tick, command = command_from_ros(data, self._rate)
+        self.command = (tick, command or STOP)
+        self._heard()
+
+    def _on_frame(self, data: bytes) -> None:
+        frame = frame_from_ros(data)
+        self.frames.append(frame if len(frame) <= MTU else b"")
+        self._heard()
+
+    def _on_status(self, message: DiagnosticArray) -> None:
+        status = status_from_ros(message)
+        if status is not None:
+            self.status = (read_stamp(message.header.stamp, self._rate), status)
+            self._heard()

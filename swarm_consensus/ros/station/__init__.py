@@ -1,0 +1,1 @@
+"""Nodes on an operator's computer."""

@@ -1,0 +1,239 @@
+"""The operator's map over ROS: a ground station that hears all, and a page that shows it.
+
+===========================  ==============================  =======================================================
+in ``/goal_pose``            geometry_msgs/PoseStamped       a place that somebody proposes; the page asks for it
+in ``/<robot>/status``       diagnostic_msgs/DiagnosticArray what each robot tells of itself
+out, in ``asked``, ``told``  std_msgs/UInt8MultiArray        of one robot at a time: its journal
+in, out ``/swarm/air``       std_msgs/UInt8MultiArray        frames, and signed requests; in a simulated world ``rx``
+                                                             and ``tx`` of each robot
+===========================  ==============================  =======================================================
+
+ROS runs in the main thread and the page's server in another; one lock guards what both use.
+"""
+
+from __future__ import annotations
+
+import secrets
+import threading
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from diagnostic_msgs.msg import DiagnosticArray
+
+from swarm_consensus.console.ordering import OrderBook
+from swarm_consensus.console.picture import SILENT_S, SwarmPicture
+from swarm_consensus.console.server import ConsoleServer, new_code
+from swarm_consensus.console.server_thread import ServerThread
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.ros.conversions import status_from_ros
+from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.scenery import show_ground
+from swarm_consensus.ros.station.ground_station import GroundStation
+from swarm_consensus.ros.station.journal_reader import JournalReader
+from swarm_consensus.ros.wire import WORLD_FRAME
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.systems.operators.roles import Order, Ruling
+from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, listener
+from swarm_consensus.systems.shared_log.live import Call
+from swarm_consensus.systems.shared_log.live import call as journal_call
+
+LATE_TICKS = 50  # by which a frame may be older than another: robots' clocks differ, and frames overtake each other
+LOOK_S = 0.02  # s, between two looks for an order: a halt is on the air within that
+
+
+class ConsoleNode(GroundStation):
+    """A ground station that notes what it hears, and sends what a page asks for.
+
+    Parameters
+    ----------
+    side
+        Who speaks, and how it knows the robots.
+    picture
+        Of the swarm.
+    book
+        Of orders.
+    call
+        Returns what it takes to ask a robot for its journal.
+    listen
+        Returns what opens frames without knowing any so far: a simulated world that is started again counts from 0.
+        None: robots are real, and what they said before is never new again.
+    topics
+        Robots by whose topics it talks; empty: over the air.
+    node
+        Further arguments of rclpy's Node.
+    """
+
+    def __init__(
+        self,
+        side: OperatorStation,
+        picture: SwarmPicture,
+        book: OrderBook,
+        call: Callable[[str], Call],
+        listen: Callable[[], FrameVerifier] | None = None,
+        topics: Sequence[str] = (),
+        **node: Any,
+    ) -> None:
+        self.lock = threading.Lock()
+        self.picture, self.book = picture, book
+        self.proposal: tuple[float, float] | None = None
+        self._tick = 0  # of the newest frame
+        self._wanted = ""  # robot whose journal somebody wants to see
+        self.journal = JournalReader(self, call)
+        super().__init__(side, topics or "", self._on_ruling, self._note, **node)
+        for name in picture.names:
+            report = partial(self._on_status, name)
+            self.create_subscription(DiagnosticArray, f"/{name}/status", report, CLOCK.report)
+        self.create_timer(LOOK_S, self._look)
+        if listen is not None:
+            self.create_timer(SILENT_S, lambda: self._listen_anew(listen))
+
+    def _listen_anew(self, listen: Callable[[], FrameVerifier]) -> None:
+        if self.picture.is_silent(time.monotonic()):
+            self._side = replace(self._side, ears=listen())
+
+    def _note(self, frame: Any) -> None:
+        with self.lock:
+            if frame.tick < self._tick - LATE_TICKS:
+                self.book.forget()  # another run
+            self._tick = frame.tick
+            self.picture.take_frame(frame, time.monotonic())
+
+    def _on_status(self, name: str, message: DiagnosticArray) -> None:
+        status = status_from_ros(message)
+        if status is not None:
+            with self.lock:
+                self.picture.take_status(name, status, time.monotonic())
+                self.book.look(self.picture.status)
+
+    def _on_ruling(self, ruling: Ruling) -> None:
+        with self.lock:
+            self.book.answer(ruling)
+
+    def _on_goal(self, message: Any) -> None:
+        """Propose a goal: who published it is not known, so that a person has to ask for it at the page."""
+        if message.header.frame_id in ("", WORLD_FRAME):
+            place = message.pose.position
+            with self.lock:
+                self.proposal = round(float(place.x), 2), round(float(place.y), 2)
+
+    def _look(self) -> None:
+        with self.lock:
+            body, wanted, self._wanted = self.book.due(), self._wanted, ""
+        if body is not None:
+            self.ask(body)
+        if wanted:
+            self.journal.ask(wanted)
+        self.journal.look()
+
+    # called by the server, in its thread
+
+    def moment(self) -> Mapping[str, Any]:
+        """Return where all are."""
+        with self.lock:
+            return self.picture.moment(time.monotonic())
+
+    def lists(self) -> Mapping[str, Any]:
+        """Return what stands beside the map."""
+        now = time.monotonic()
+        with self.lock:
+            orders = self.book.lines(self.picture.names, self.picture.status, now)
+            told = {"status": self.picture.told(now), "orders": orders, "proposal": self.proposal}
+            return told | ({} if self.journal.told is None else {"journal": self.journal.told})
+
+    def give(self, words: Sequence[str], to: Sequence[str]) -> str:
+        """Take an order; return why it can't be given, or ''."""
+        try:
+            body = self._side.asked(words, to)
+        except SwarmError as error:
+            return str(error)
+        told = " ".join([*words, *(["for", ", ".join(to)] if to else [])])
+        with self.lock:
+            return self.book.give(told, body, time.monotonic())
+
+    def dismiss(self, place: Sequence[float]) -> None:
+        """Forget a proposal, if there is no newer one."""
+        with self.lock:
+            if self.proposal is not None and [*self.proposal] == place:
+                self.proposal = None
+
+    def read_journal(self, robot: str) -> None:
+        """Begin to read a robot's journal; of the one that was heard last if none is named."""
+        with self.lock:
+            self._wanted = robot or self.picture.heard_last()
+
+
+@dataclass(frozen=True, slots=True)
+class ConsoleOptions:
+    """Where the page is, and who speaks."""
+
+    scenario: Path  # placed, the same that the robots have
+    operator: str = ""  # who signs, with his private key; '': nobody, the page only shows
+    seal: Seal = "identity"  # how robots prove their frames; ``simulated``: a world's that runs here, in real time
+    keys: Path | None = None  # folder of keys
+    swarm: str = ""  # for which signatures are
+    address: str = "127.0.0.1"  # at which the server listens
+    port: int = 8765
+
+
+def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
+    """Serve the page of a swarm until SIGINT or SIGTERM.
+
+    Parameters
+    ----------
+    options
+        Which, and where.
+    tell
+        Takes lines for the terminal, once the page is there.
+
+    Raises
+    ------
+    SwarmError
+        If a key is missing, the scenario is none, or nobody can listen there.
+    """
+    scenario = load(options.scenario)
+    robots = place(scenario, np.random.default_rng(0))
+    picture = SwarmPicture(scenario, robots)
+    side = _side(options, scenario, picture.names)
+    simulated = options.seal == "simulated"
+    listen = partial(listener, scenario, picture.names, "simulated", None) if simulated else None
+    topics = picture.names if simulated else ()
+    code = new_code() if options.operator else ""
+
+    def call(robot: str) -> Call:
+        where = options.seal, options.keys, options.swarm
+        return journal_call(robot, options.scenario, "journal", *where, int(time.time()))
+
+    with visiting(), session([]):
+        node = ConsoleNode(side, picture, OrderBook(options.operator, len(robots)), call, listen, topics)
+        show_ground(node, scenario)
+        console = ConsoleServer(picture.map, node, code)
+        server = ServerThread(console.app(), options.address, options.port)
+        loop = EventLoop()
+        loop.add(node)
+        try:
+            tell(f"http://{options.address}:{server.start()}")
+            if options.operator:
+                tell(f"To give orders as {options.operator} log in with {code}")
+            loop.run()
+        finally:
+            server.stop()
+            loop.close()
+
+
+def _side(options: ConsoleOptions, scenario: Scenario, names: Sequence[str]) -> OperatorStation:
+    if options.operator:
+        return desk(options.scenario, options.operator, (), options.seal, options.keys, options.swarm)
+    ears = listener(scenario, names, options.seal, options.keys, options.swarm)
+    unused = PrivateKey(secrets.token_bytes(32))  # it sends nothing
+    return OperatorStation(unused, b"", ears, None, lambda *_: Order("look"))

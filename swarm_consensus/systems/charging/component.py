@@ -1,0 +1,111 @@
+"""Charging at docks, as a part of one robot: its battery sends it there, and it goes onto none without a right."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from msgspec import Raw
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.network.kinds import DOCK, PacketHandler
+from swarm_consensus.robot.devices import Devices
+from swarm_consensus.robot.frame_builder import note
+from swarm_consensus.robot.part import Override, Priority, RobotContext, SystemComponent
+from swarm_consensus.robot.safety import Closed
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
+from swarm_consensus.systems.charging.dock_claims import DockClaims
+from swarm_consensus.systems.charging.docks import DockConfig, Rights
+from swarm_consensus.systems.shared_log.component import LogComponent
+
+
+class ChargingComponent(SystemComponent):
+    """One robot's errands to docks.
+
+    Parameters
+    ----------
+    orders
+        Docks that arbitrate alone; None: permits are in the log.
+    robot
+        Which; it has a battery.
+    """
+
+    priority = Priority.ALWAYS
+
+    def __init__(self, orders: DockConfig | None, robot: RobotContext) -> None:
+        config = robot.config
+        self._robot, self._devices = robot, Devices(config.trust)
+        self.claims = None if orders is None else DockClaims(config.index, orders, self._devices)
+        self.errand = ChargingTask()
+        self._tick = 0
+        self._place: Array | None = None  # (2,) m, where the robot is
+
+    def complete(self) -> None:
+        """Take the rights from wherever they are given."""
+        robot, log = self._robot, self._robot.parts.find(LogComponent)
+        rights: Rights | None = self.claims if log is None or self.claims is not None else log.facts.permits
+        assert rights is not None
+        planner = robot.planner
+        self.charging = ChargingPlanner(
+            robot.config, rights, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
+        )
+        self._fence = robot.geofence.corners
+
+    def takers(self) -> Mapping[bytes, PacketHandler]:
+        """Hear docks that arbitrate alone."""
+        claims, rate = self.claims, self._robot.config.rate
+        return {} if claims is None else {DOCK: lambda packet: claims.take_answer(packet, self._tick // rate)}
+
+    def begin(self, tick: int) -> None:
+        """Go on to a tick."""
+        self._tick = tick
+        if self.claims is not None:
+            self.claims.begin(tick)
+
+    def attend(self, context: TickContext) -> None:
+        """Decide on an errand."""
+        fence, stays = self._robot.geofence.corners, self._robot.mandate.task.base == self._robot.config.index
+        charge = 1.0 if stays else context.charge  # the base has power of its own, and goes to no dock
+        if fence is not self._fence:
+            self._fence = fence
+            self.charging.keep_to(fence)
+        self._place = context.reference[:2]
+        self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
+
+    def reason_to_hold(self) -> str | None:
+        """Wait for the battery: the robot would take itself for full, and run dry."""
+        return None if self.charging.knows else "charge not known"
+
+    def prefer(self, situation: Situation) -> Override | None:
+        """Go to a dock, wait for one or leave it; who stands on one neither calls nor comes."""
+        errand = self.errand
+        if not errand.what:
+            return None
+        wish, turn = self.charging.wish(errand, situation), errand.turn if errand.token is None else None
+        return Override(wish, turn, waits=errand.target is None, hurries=True)
+
+    def aim(self) -> Array | None:
+        """Return the place on a dock, or beside it, to which it goes; of one that waits for a dock where it stands."""
+        if not self.errand.what:
+            return None
+        return self._place if self.errand.target is None else self.errand.target
+
+    def closed(self) -> Sequence[Closed]:
+        """Return the docks onto which the robot must not go now."""
+        return [self.charging.closed[dock] for dock in self.errand.closed]
+
+    def say(self, room: int) -> tuple[Raw, ...]:
+        """Show the token to a dock, and ask docks that arbitrate alone."""
+        token = self.errand.token
+        shown = () if token is None else note(TOPIC, packed_token(token))
+        return shown if self.claims is None else (*shown, *self.claims.due())
+
+    def status(self) -> Mapping[str, Any]:
+        """Tell the errand, and which permits the robot knows of."""
+        return {"errand": self.errand.what, "permits": self.charging.told(), "out": self.charging.rights.out()}
+
+    def refused(self) -> Mapping[str, int]:
+        """Count what docks said."""
+        return self._devices.refused

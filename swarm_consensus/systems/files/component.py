@@ -1,0 +1,70 @@
+"""Files that spread from robot to robot, as a part of one robot."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from msgspec import Raw
+
+from swarm_consensus.agreement.activation import Activations
+from swarm_consensus.agreement.machines import pack
+from swarm_consensus.arrays import Array
+from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.part import Priority, RobotContext, SystemComponent
+from swarm_consensus.systems.files.distribution import TOPIC, FileConfig, FileDistribution
+from swarm_consensus.systems.operators.component import OperatorsComponent
+from swarm_consensus.systems.shared_log.component import LogComponent
+
+
+class FilesComponent(SystemComponent):
+    """One robot's part in it.
+
+    Parameters
+    ----------
+    orders
+        Its own.
+    robot
+        Which; it shares a log, and knows operators if there are any.
+    """
+
+    priority = Priority.REST
+
+    def __init__(self, orders: FileConfig, robot: RobotContext) -> None:
+        log, operators, config = robot.parts.find(LogComponent), robot.parts.find(OperatorsComponent), robot.config
+        assert log is not None
+        commands = None if operators is None else operators.desk.machine
+        activations = Activations(commands.roles.commanders, commands.bundle) if commands else Activations(tuple)
+        log.machines[TOPIC] = activations
+        self.bundles = FileDistribution(
+            config.index,
+            len(config.roster),
+            orders,
+            config.rate,
+            robot.disk,
+            activations,
+            lambda data: log.facts.ask(pack(TOPIC, data)),
+        )
+        self._names = config.names
+        self._tick = 0
+
+    def begin(self, tick: int) -> None:
+        """Go on to a tick."""
+        self._tick = tick
+
+    def hear(self, sender: int, tick: int, message: Message) -> None:
+        """Take in what a neighbour offers, asks for or hands on."""
+        if isinstance(message, Note) and message.topic == TOPIC:
+            self.bundles.take_note(sender, message)
+
+    def act(self, position: Array | None) -> None:
+        """Say in the log what is to be said there."""
+        self.bundles.act(self._tick)
+
+    def say(self, room: int) -> tuple[Raw, ...]:
+        """Hand on pieces."""
+        return self.bundles.take(room)
+
+    def status(self) -> Mapping[str, Any]:
+        """Tell how the bundle stands."""
+        return {"cargo": self.bundles.status(self._names)}

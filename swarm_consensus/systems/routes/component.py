@@ -1,0 +1,55 @@
+"""A route, as a part of one robot: its goal is always the next place. A robot that starts again begins anew."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.robot.part import RobotContext, SystemComponent
+
+THERE = 0.3  # m, counts as at a place
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    """One robot's."""
+
+    places: tuple[Array, ...]  # (3,) m each
+    stay: int  # ticks, at each of them
+    repeats: bool  # the last is followed by the first
+
+
+class RouteComponent(SystemComponent):
+    """Where one robot is on its route.
+
+    Parameters
+    ----------
+    route
+        Its own.
+    robot
+        Which.
+    """
+
+    def __init__(self, route: Route, robot: RobotContext) -> None:
+        self._route, self._mandate, self._dims = route, robot.mandate, robot.config.vehicle.dims
+        self._mission = robot.mandate.task
+        self._next, self._stayed = 0, 0  # the place that it goes to, and for how many ticks it was there
+
+    def act(self, position: Array | None) -> None:
+        """Go on to the next place after the time to stay; while people order something else the route waits."""
+        mandate, places = self._mandate, self._route.places
+        if position is None or not self._is_in_force(mandate.task):
+            return
+        if length((position - places[self._next])[: self._dims]) < THERE:
+            self._stayed += 1
+            is_last = self._next == len(places) - 1 and not self._route.repeats
+            if self._stayed > self._route.stay and not is_last:
+                self._next, self._stayed = (self._next + 1) % len(places), 0
+        if mandate.task.goal is not places[self._next]:
+            mandate.change(replace(mandate.task, goal=places[self._next]), mandate.area)
+
+    def _is_in_force(self, task: Task) -> bool:
+        """Tell whether nobody ordered another goal or behaviour; who takes such an order back restores the mission."""
+        ours = (self._mission.goal, *self._route.places)
+        return task.behaviour == self._mission.behaviour and any(task.goal is goal for goal in ours)

@@ -1,0 +1,92 @@
+"""Squads as a part of one robot: in place of the log that all share."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any, cast
+
+from swarm_consensus.agreement.turns import GIVEN, told
+from swarm_consensus.arrays import Array
+from swarm_consensus.robot.part import RobotContext, Switch
+from swarm_consensus.systems.shared_log.component import LogComponent
+from swarm_consensus.systems.squads.ledger import CommonMachine
+from swarm_consensus.systems.squads.logs import log_config
+from swarm_consensus.systems.squads.member import SquadMember
+from swarm_consensus.systems.squads.orders import SquadConfig
+from swarm_consensus.systems.squads.permits import LOCK
+
+
+class SquadsComponent(LogComponent):
+    """One robot's.
+
+    Parameters
+    ----------
+    orders
+        The same for all.
+    robot
+        Which.
+
+    Raises
+    ------
+    StorageError
+        If what a disk holds can't be read.
+    """
+
+    def __init__(self, orders: SquadConfig, robot: RobotContext) -> None:
+        self.squads = orders
+        super().__init__(log_config(orders, orders.first_state().squads[robot.config.index]), robot)
+
+    def _join(self, alone: int) -> None:
+        robot, config, mesh = self._robot, self._robot.config, self._relay.mesh
+        own, rate, machines = config.index, config.rate, cast("dict[str, CommonMachine]", self.machines)
+        more = self._devices, alone, machines
+        self._member = SquadMember(own, self.squads, rate, mesh, self.storage, robot.disk, *more)
+        self._changes = 0  # that were in force when the log was surely fresh last
+        self.facts = self._member.log
+        self._relay.readers.append(self._member.take_in)
+
+    def begin(self, tick: int) -> None:
+        """Go on to a tick."""
+        self._tick = tick
+        self._member.begin(tick)
+
+    def act(self, position: Array | None) -> None:
+        """Let the logs do what is due."""
+        reader, value = self.reader, self._robot.parts.value
+        if reader is None:
+            self._member.act(value)
+            self.facts = self._member.log  # it may have changed squads
+            return
+        self.facts.want(*reader.wanted(self._tick))
+        self._member.act(value)
+        if self._member.log is not self.facts:
+            self.facts = self._member.log
+            reader.begin_anew()
+        ledger = self._member.log.ledger
+        for change in self._member.hurried():
+            reader.overhear(change.data, self._tick)
+        if ledger.changes == ledger.state.changes >= self._changes:  # else another squad knew more than this one
+            self._changes = ledger.changes
+            reader.served(self.facts.reads)
+
+    def switches(self) -> Mapping[str, Switch]:
+        """Let programs take locks."""
+        locks = [name.removeprefix(LOCK) for name in self.squads.docks if name.startswith(LOCK)]
+        return {f"lock/{name}": partial(self._switch_lock, name) for name in locks}
+
+    def _switch_lock(self, name: str, on: bool) -> tuple[bool, str]:
+        permits = self._member.permits
+        assert permits is not None
+        if on:
+            return told(permits.take_lock(name))
+        permits.give_lock_back(name)
+        return True, GIVEN
+
+    def status(self) -> Mapping[str, Any]:
+        """Tell how the squad's log stands, and by which global state it goes."""
+        return {**super().status(), "systems": {"squads": self._member.told()}}
+
+    def close(self) -> None:
+        """Let go of the disks."""
+        self._member.close()

@@ -1,0 +1,209 @@
+"""Explore: surveys merge in any order, walls hide, and a robot goes where nobody has looked, then home."""
+
+from __future__ import annotations
+
+import msgspec
+import numpy as np
+import pytest
+import shapely
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from msgspec import Raw
+from msgspec.structs import replace
+from situations import SQUARE, brief, seen
+
+from swarm_consensus.evaluation.exploration import Exploration
+from swarm_consensus.motion.behaviour import PreferredVelocity, Task
+from swarm_consensus.motion.behaviours.common.survey import SIGHT, AreaSurvey, in_sight
+from swarm_consensus.motion.behaviours.explore import HOME, Explore
+from swarm_consensus.motion.planning.path_planner import guidance_among
+from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.robot.frame_builder import WORDS
+from swarm_consensus.scenario import Mission
+from swarm_consensus.scenario.reading.loading import parse
+
+WALL = Prism(np.array([[0.9, -4.0], [1.1, -4.0], [1.1, 4.0], [0.9, 4.0]]), 2.0)
+TASK = Task("explore", base=0)
+PLAIN = """
+file_version: 1
+name: plain
+bounds_m: [[-5, -5], [5, 5]]
+radio: {range_m: 9}
+robots: [{name: a, vehicle: rover, position_m: [0, 0]}]
+duration_s: 1
+"""
+
+
+def note(words: object) -> tuple[int, Raw]:
+    return 3, Raw(msgspec.msgpack.encode(words))
+
+
+def everything() -> tuple[int, Raw]:
+    survey = AreaSurvey(SQUARE, (), 0.3)
+    survey.seen[:] = True
+    return note(survey.words())
+
+
+def asked(law: Explore, position: np.ndarray, places: np.ndarray, **changes: object) -> PreferredVelocity:
+    """Ask at a tick at which a robot with index 1 looks and plans."""
+    return law(seen(position, places, own=1, tick=19, **changes))  # type: ignore[arg-type]
+
+
+def test_what_is_behind_a_wall_is_not_in_sight() -> None:
+    wall = shapely.Polygon(WALL.polygon)
+    places = np.array([[0.5, 0.0], [1.5, 0.0], [-3.0, 0.0]])
+    np.testing.assert_array_equal(in_sight(np.zeros(2), places, 2.0, wall), [True, False, False])
+
+
+@pytest.mark.slow
+@given(st.permutations(list(range(4))), st.lists(st.integers(0, 3), max_size=6))
+@settings(max_examples=30, deadline=None)
+def test_words_merge_alike_in_any_order_and_number(order: list[int], again: list[int]) -> None:
+    spots = np.array([[-3.0, -3.0], [3.0, 3.0], [0.0, 0.0], [3.0, -3.0]])
+    words = []
+    for spot in spots:
+        survey = AreaSurvey(SQUARE, (), 0.3)
+        survey.look(spot, SIGHT)
+        words.append(survey.words())
+    whole = AreaSurvey(SQUARE, (), 0.3)
+    for spot in spots:
+        whole.look(spot, SIGHT)
+    merged = AreaSurvey(SQUARE, (), 0.3)
+    for index in [*again, *order]:
+        assert merged.merge(words[index])
+    np.testing.assert_array_equal(merged.seen, whole.seen)
+
+
+@pytest.mark.parametrize("words", [b"", b"\xff", b"\xff" * 900])
+def test_words_of_another_grid_change_nothing(words: bytes) -> None:
+    survey = AreaSurvey(SQUARE, (), 0.3)
+    assert not survey.merge(words)
+    assert not survey.seen.any()
+
+
+def test_the_survey_of_a_large_area_fits_into_a_note() -> None:
+    # 5600 cells at most are 700 bytes; msgpack adds 3
+    survey = AreaSurvey(60.0 * SQUARE, (), 0.3)
+    assert len(msgspec.msgpack.encode(survey.words())) <= WORDS
+
+
+def test_how_far_it_is_counts_walls() -> None:
+    survey = AreaSurvey(SQUARE, (WALL,), 0.3)
+    cell = survey.nearest_way(np.array([3.0, 0.0]))
+    # the wall's end, (1, 4), and back: at least 2 sqrt(1 + 16) less what the grid's middles differ
+    assert survey.distances(np.zeros((1, 2)))[0, cell] > 8.0
+
+
+def test_who_explores_gets_through_a_door_that_is_narrower_than_cells() -> None:
+    """It is wider than the robot by a centimetre, and lies between the cells' middles."""
+    walls = [Prism(np.array([[1.0, a], [1.2, a], [1.2, b], [1.0, b]]), 2.0) for a, b in ((-5, 0.0), (0.61, 5))]
+    ways = guidance_among([wall.polygon for wall in walls], SQUARE, 0.3)
+    briefing = replace(brief(TASK, index=1, obstacles=tuple(walls)), guidance=ways, way=ways.waypoint)
+    survey = AreaSurvey(SQUARE, walls, 0.3)
+    survey.seen[survey.centres[:, 0] < 1.2] = True
+    here = np.array([-3.0, 4.0])
+    assert np.isinf(survey.distances(here[None], survey.viewpoints())[0, survey.viewpoints()]).all()
+    wish = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.words()),))
+    door = np.array([1.1, 0.305]) - here
+    assert wish.velocity @ door > 0.99 * np.linalg.norm(wish.velocity) * np.linalg.norm(door) > 0.1
+
+
+def test_the_base_stays_and_says_what_it_sees() -> None:
+    wish = Explore(brief(TASK))(seen(np.zeros(2), np.zeros((0, 2))))
+    assert not wish.velocity.any()
+    assert wish.note is not None
+    survey = AreaSurvey(SQUARE, (), 0.3)
+    assert survey.merge(msgspec.msgpack.decode(wish.note, type=bytes))
+    assert survey.seen.any()
+
+
+def test_all_seen_it_goes_back_to_the_base_and_stays_there() -> None:
+    law = Explore(brief(TASK, index=1))
+    away = asked(law, np.array([4.0, 0.0]), np.array([[-4.0, 0.0]]), notes=(everything(),))
+    assert away.velocity[0] < -0.5
+    home = asked(law, np.array([-4.0 + 0.9 * HOME, 0.0]), np.array([[-4.0, 0.0]]))
+    assert home.arrived
+    assert not home.velocity.any()
+
+
+@pytest.mark.parametrize(("speed", "stays"), [(0.0, True), (0.5, False)])
+def test_all_seen_it_stays_behind_one_that_stands_nearer_to_the_base(speed: float, stays: bool) -> None:
+    base, other = [-4.0, 0.0], [-1.2, 0.0]
+    moves = np.array([[0.0, 0.0], [-speed, 0.0]])
+    wish = asked(
+        Explore(brief(TASK, index=1)),
+        np.array([-0.4, 0.0]),
+        np.array([base, other]),
+        notes=(everything(),),
+        other_velocity=moves,
+    )
+    assert wish.arrived == stays
+    assert wish.velocity.any() != stays
+
+
+def test_all_seen_and_the_base_dead_it_stays() -> None:
+    wish = asked(Explore(brief(TASK, index=1)), np.zeros(2), np.zeros((0, 2)), notes=(everything(),))
+    assert not wish.velocity.any()
+
+
+def test_two_part_to_the_sides_that_are_nearer_to_each() -> None:
+    base = np.array([0.0, -4.0])
+    left, right = np.array([-1.0, 0.0]), np.array([1.0, 0.0])
+    survey = AreaSurvey(SQUARE, (), 0.3)
+    survey.look(np.zeros(2), 3.5)
+    known = note(survey.words())
+    west = asked(Explore(brief(TASK, index=1)), left, np.array([base, right]), notes=(known,))
+    east = asked(Explore(brief(TASK, index=1)), right, np.array([base, left]), notes=(known,))
+    assert west.velocity[0] < 0 < east.velocity[0]
+
+
+def test_a_place_that_cannot_be_reached_is_left_for_a_while() -> None:
+    law = Explore(brief(TASK, index=1))
+    here, base = np.zeros(2), np.array([[0.0, -4.0]])
+    wishes = [law(seen(here, base, own=1, tick=tick)).velocity for tick in range(400)]  # it is never let through
+    directions = {tuple(np.round(wish / np.linalg.norm(wish), 1)) for wish in wishes if wish.any()}
+    assert len(directions) > 1
+
+
+@pytest.mark.parametrize("dims", [2, 3])
+@pytest.mark.parametrize("words", [None, b"\x01", "no bytes", 7])
+def test_the_wish_is_finite_and_at_most_the_speed_whatever_is_said(dims: int, words: object) -> None:
+    law = Explore(brief(TASK, index=1, dims=dims, obstacles=(WALL,)))
+    for places in (np.zeros((0, dims)), np.zeros((4, dims)), np.full((2, dims), 40.0)):
+        wish = asked(law, np.zeros(dims), places, notes=(note(words),))
+        assert wish.velocity.shape == (dims,)
+        assert np.linalg.norm(wish.velocity) <= 0.6 + 1e-9
+        assert wish.note is None or len(wish.note) <= WORDS
+
+
+def test_who_explores_heads_where_the_planner_leads() -> None:
+    law = Explore(replace(brief(TASK, index=1), way=lambda position, _: position + np.array([0.0, 1.0])))
+    wish = asked(law, np.zeros(2), np.zeros((0, 2)))
+    assert wish.velocity[0] == 0.0
+    assert wish.velocity[1] > 0.1
+
+
+def test_ways_lead_round_the_dead_unless_there_is_none() -> None:
+    """Two doors in a wall, and somebody lies in the nearer one."""
+    walls = [Prism(np.array([[0, a], [0.2, a], [0.2, b], [0, b]]), 2.0) for a, b in ((-5, -4), (-2.5, 2.5), (4, 5))]
+    survey, places = AreaSurvey(SQUARE, walls, 0.3), np.array([[-2.0, 3.0]])
+    cell = np.array([survey.nearest_way(np.array([2.0, 3.0]))])
+    straight = survey.distances(places, cell)[0, cell[0]]
+    doors = [Prism(np.array([[-1, y], [1, y], [1, y + 2.5], [-1, y + 2.5]], dtype=float), 2.0) for y in (2.0, -4.5)]
+    survey.bury(doors[:1])
+    assert survey.distances(places, cell)[0, cell[0]] > straight + 5.0
+    survey.bury(doors)
+    assert survey.distances(places, cell)[0, cell[0]] == straight
+
+
+@pytest.mark.parametrize("sight", [1.2, 2.0, 4.0])
+def test_a_robot_has_seen_what_its_sight_reaches_and_the_judge_agrees(sight: float) -> None:
+    words = Explore(brief(Task("explore", base=0, sight=sight)))(seen(np.zeros(2), np.zeros((0, 2)))).note
+    assert words is not None
+    survey = AreaSurvey(SQUARE, (), 0.3)
+    assert survey.merge(msgspec.msgpack.decode(words, type=bytes))
+    # of 100 m^2 in cells of 0.4 m, less the 0.25 m by which its body may stray
+    assert survey.seen.mean() == pytest.approx(np.pi * (sight - 0.25) ** 2 / 100.0, abs=0.015)
+    judge = Exploration(replace(parse(PLAIN, "plain"), mission=Mission(behaviour="explore", base="a", sight_m=sight)))
+    judge.see(np.zeros((1, 3)))
+    assert judge.share == pytest.approx(np.pi * sight**2 / 100.0, abs=0.005)

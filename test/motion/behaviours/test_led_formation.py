@@ -1,0 +1,149 @@
+"""Formations about a leader that moves, and those that change: what is known of it, and what each robot does."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from msgspec import Raw
+from msgspec.structs import replace
+from situations import brief, seen
+
+from swarm_consensus.motion.behaviour import PreferredVelocity, Shape, Situation, Task
+from swarm_consensus.motion.behaviours.common.leader_track import LeaderNews, LeaderTrack
+from swarm_consensus.motion.behaviours.common.mission_clock import MissionClock
+from swarm_consensus.motion.behaviours.common.slots import Places
+from swarm_consensus.motion.behaviours.formation import formation
+
+PERIOD = 0.05  # s
+SLOTS = np.array([[-1.0, 1.0, 0.0], [-1.0, -1.0, 0.0], [1.0, 0.0, 0.0]])
+LINE = np.array([[-1.0, 0.0, 0.0], [-2.0, 0.0, 0.0], [-3.0, 0.0, 0.0]])
+LED = Task("formation", slots=SLOTS, centre=0)
+DAY = 35 * 10**9  # a tick of a clock that counts from 1970
+
+
+# --- where the leader is ----------------------------------------------------------------------------------------------
+
+
+def test_of_a_leader_that_nobody_heard_of_nothing_is_known() -> None:
+    assert LeaderTrack(PERIOD).at(7) is None
+
+
+def test_late_news_tell_where_the_leader_is_by_now() -> None:
+    track = LeaderTrack(PERIOD)
+    track.hear(LeaderNews(10, (1000, 0), (500, 0)), 14)
+    track.hear(LeaderNews(8, (0, 0), (0, 0)), 15)  # overtaken
+    place, velocity = track.at(20) or (None, None)
+    assert place == pytest.approx([1.25, 0.0])  # 10 ticks of 0.05 s at 0.5 m/s
+    assert velocity == pytest.approx([0.5, 0.0])
+
+
+def test_a_leader_that_is_silent_is_taken_to_stand_after_a_second() -> None:
+    track = LeaderTrack(PERIOD)
+    track.hear(LeaderNews(10, (1000, 0), (500, 0)), 10)
+    place, velocity = track.at(90) or (None, None)
+    assert place == pytest.approx([1.5, 0.0])  # so nobody has to turn back who went on meanwhile
+    assert velocity == pytest.approx([0.0, 0.0])
+
+
+@pytest.mark.parametrize("news", [LeaderNews(99, (5, 5), (0, 0)), LeaderNews(9, (5, 5), (0, 0, 0)), None])
+def test_news_that_can_not_be_are_passed_over(news: LeaderNews | None) -> None:
+    track = LeaderTrack(PERIOD)
+    track.hear(news, 10)
+    assert track.news is None
+
+
+# --- the hour ---------------------------------------------------------------------------------------------------------
+
+
+def test_a_simulated_mission_begins_with_the_clock_and_a_real_one_when_the_first_robot_does() -> None:
+    assert MissionClock(PERIOD).begun(400) == 0
+    clock = MissionClock(PERIOD)
+    assert clock.begun(DAY + 400) == DAY + 400
+    clock.hear(DAY, DAY + 401)
+    clock.hear(DAY + 300, DAY + 402)
+    clock.hear(0, DAY + 403)  # of no clock of the day
+    assert clock.begun(DAY + 500) == DAY
+
+
+def places(index: int) -> Places:
+    return Places(brief(Task("formation", slots=LINE, shapes=(Shape(2.0, SLOTS),)), index=index, count=3))
+
+
+def at(tick: int, index: int, *notes: bytes | None) -> Situation:
+    spots = np.array([[0.0, 0.0], [1.0, 0.0], [2.0, 0.0]])
+    situation = seen(spots[index], np.delete(spots, index, axis=0), own=index, tick=tick)
+    return replace(situation, notes=tuple((0, Raw(note)) for note in notes if note))
+
+
+@pytest.mark.parametrize("start", [0, DAY])
+def test_the_shape_changes_at_its_tick_and_who_starts_again_takes_up_the_one_of_the_hour(start: int) -> None:
+    one, late = places(0), places(1)
+    one.trade(at(start, 0))
+    note = one.trade(at(start + 39, 0))
+    assert one.slots.tolist() == LINE[:, :2].tolist()
+    note = one.trade(at(start + 40, 0)) or note
+    assert one.slots.tolist() == SLOTS[:, :2].tolist()
+    late.trade(at(start + 41, 1, note))
+    assert late.slots.tolist() == SLOTS[:, :2].tolist()
+
+
+def test_late_notes_of_the_shape_before_decide_nothing() -> None:
+    """Robot 0 held a place at a high price; heard again later, that must not take the place from who has it now."""
+    before, one, fresh = places(0), places(1), places(1)
+    old = before.trade(at(0, 0))
+    assert one.trade(at(41, 1, old)) == fresh.trade(at(41, 1))
+    assert one.taken.tolist() == fresh.taken.tolist()
+    assert (one.taken >= 0).sum() == 1  # its own
+
+
+def test_notes_of_another_kind_are_passed_over() -> None:
+    one = places(1)
+    one.trade(at(0, 1, b"\xc0", b"\x92\x01\xc4\x00", b"\x94\x00\x00\x01\x05"))
+    assert (one.taken >= 0).sum() == 1
+
+
+# --- who moves how ----------------------------------------------------------------------------------------------------
+
+
+def drive(spots: np.ndarray, ticks: int, delay: int = 4) -> tuple[np.ndarray, list[PreferredVelocity]]:
+    """Point robots about robot 0, which goes east, over a radio that is late by some ticks."""
+    speeds = tuple([0.6] * len(spots))
+    laws = [formation(replace(brief(LED, index=index, count=4), speeds=speeds)) for index in range(len(spots))]
+    velocity, wishes = np.zeros_like(spots), []
+    sent: list[tuple[tuple[int, Raw], ...]] = []
+    for tick in range(ticks):
+        notes = sent[-delay] if len(sent) >= delay else ()
+        wishes = []
+        for index, law in enumerate(laws):
+            situation = seen(spots[index], np.delete(spots, index, axis=0), own=index, tick=tick, notes=notes)
+            others = np.array([other for other in range(len(spots)) if other != index])
+            goal = np.array([50.0, 0.0]) if index == 0 else None
+            wishes.append(law(replace(situation, others=others, velocity=velocity[index], goal=goal)))
+        velocity = np.array([wish.velocity for wish in wishes])
+        spots = spots + PERIOD * velocity
+        sent.append(tuple((index, Raw(wish.note)) for index, wish in enumerate(wishes) if wish.note))
+    return spots, wishes
+
+
+def test_the_others_keep_their_places_at_speed() -> None:
+    start = np.array([[0.0, 0.0], [-2.0, 0.5], [-2.0, -0.5], [-3.0, 0.0]])
+    spots, wishes = drive(start, 600)
+    assert wishes[0].velocity == pytest.approx([0.48, 0.0])  # 0.8 of what the others could do
+    off = np.linalg.norm((spots[1:] - spots[0])[:, None] - SLOTS[None, :, :2], axis=-1)
+    assert sorted(off.argmin(axis=1).tolist()) == [0, 1, 2]
+    assert off.min(axis=1).max() < 0.03  # by position alone they would be 0.48 m behind, by late news another 0.1
+
+
+def test_the_leader_goes_slowly_while_somebody_is_far_from_its_place() -> None:
+    start = np.array([[0.0, 0.0], [-2.0, 0.5], [-2.0, -0.5], [-9.0, 0.0]])
+    _, wishes = drive(start, 60)
+    assert wishes[0].velocity == pytest.approx([0.12, 0.0])  # a quarter of 0.48
+
+
+def test_without_news_of_the_leader_or_a_goal_they_stay() -> None:
+    follower, leader = (formation(brief(LED, index=index, count=4)) for index in (1, 0))
+    spots = np.array([[0.0, 0.0], [1.0, 0.0]])
+    assert not follower(seen(spots[1], spots[:1], own=1)).velocity.any()
+    wish = leader(seen(spots[0], spots[1:]))
+    assert wish.arrived
+    assert not wish.velocity.any()

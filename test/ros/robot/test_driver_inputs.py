@@ -1,0 +1,231 @@
+"""What drivers really send: frames of their own, no orientation, foreign clocks, batteries in percent, other types."""
+
+from __future__ import annotations
+
+import math
+import sys
+from collections.abc import Callable
+from functools import partial
+from types import SimpleNamespace
+from typing import Any
+
+import numpy as np
+import pytest
+from fakes import RATE, FakeClock, FakeNode
+from geometry_msgs.msg import Twist, TwistStamped
+from nav_msgs.msg import Odometry as OdometryMessage
+from rclpy.serialization import deserialize_message, serialize_message
+from sensor_msgs.msg import BatteryState
+
+from swarm_consensus.robot.state import TickInput, VelocityCommand
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.robot import tf
+from swarm_consensus.ros.robot.battery import BatteryReader
+from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.inputs import DOUBTS_S, DriverFacts, FromClock
+from swarm_consensus.ros.robot.odometry import OdometryReader
+from swarm_consensus.ros.robot.transforms import OLD_S, Pose, Transforms
+
+LEVEL = np.array([0.0, 0.0, 0.0, 1.0])
+WEST = np.array([0.0, 0.0, 1.0, 0.0])  # turned by half a turn
+
+
+def message(frame: str = "map", x: float = 1.0, w: float = 1.0, deviation: float = 0.0) -> bytes:
+    told = OdometryMessage()
+    told.header.frame_id = frame
+    told.pose.pose.position.x, told.pose.pose.orientation.w = x, w
+    told.pose.covariance[0] = deviation**2
+    return serialize_message(told)
+
+
+def reader(transforms: Callable[[Transforms], None] = lambda _: None, **given: Any) -> tuple[OdometryReader, FakeClock]:
+    steady = FakeClock()
+    return OdometryReader(RATE, steady, lambda learnt, _: transforms(learnt), **given), steady
+
+
+@pytest.mark.parametrize("frame", ["map", "/map", "world", "", "site"])
+def test_the_worlds_frame_has_many_names(frame: str) -> None:
+    found = reader(world="site")[0].read(message(frame))
+    assert not isinstance(found, str)
+    assert found.position.tolist() == [1.0, 0.0, 0.0]
+
+
+def test_odometry_in_a_frame_of_its_own_is_none_until_tf_places_it() -> None:
+    learnt: list[Transforms] = []
+    read, steady = reader(learnt.append)
+    assert read.read(message("odom")) == (
+        "it is in frame 'odom', not in 'map', and no tf says where 'odom' is."
+        " If it counts from the scenario's zero: world_frame:=odom"
+    )
+    (transforms,) = learnt
+    transforms.learn("map", "site", Pose(np.array([10.0, 0.0, 0.0]), LEVEL), math.inf)
+    transforms.learn("site", "odom", Pose(np.array([0.0, 5.0, 0.0]), WEST), OLD_S)
+    found = read.read(message("odom"))
+    assert not isinstance(found, str)
+    assert found.position == pytest.approx([9.0, 5.0, 0.0])
+    assert found.orientation == pytest.approx(WEST)
+    steady.pass_s(OLD_S + 3.0)
+    assert "tf from 'site' to 'odom' is 5 s old" in str(read.read(message("odom")))
+
+
+def test_frames_in_a_ring_lead_nowhere() -> None:
+    transforms = Transforms()
+    for parent, child in (("a", "b"), ("b", "a")):
+        transforms.learn(parent, child, Pose(np.zeros(3), LEVEL), math.inf)
+    assert str(transforms.place("a", {"map"}, 0.0)).endswith("in itself")
+
+
+def test_missing_tf2_msgs_is_named_instead_of_a_missing_transform(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "tf2_msgs.msg", None)
+    read = OdometryReader(RATE, FakeClock(), partial(tf.listen, FakeNode()))
+    assert "not in 'map', and tf cannot be read: install the ROS package tf2_msgs" in str(read.read(message("odom")))
+    assert not isinstance(read.read(message("map")), str)
+
+
+def test_tf_is_listened_to_where_its_messages_are_installed(monkeypatch: pytest.MonkeyPatch) -> None:
+    node, transforms, steady = FakeNode(), Transforms(), FakeClock()
+    monkeypatch.setattr(tf, "import_module", lambda _: SimpleNamespace(TFMessage=object))
+    tf.listen(node, transforms, steady)
+    where = SimpleNamespace(
+        translation=SimpleNamespace(x=1.0, y=2.0, z=0.0), rotation=SimpleNamespace(x=0, y=0, z=0, w=1)
+    )
+    told = SimpleNamespace(header=SimpleNamespace(frame_id="map"), child_frame_id="odom", transform=where)
+    node.hear("/tf", SimpleNamespace(transforms=[told]))
+    pose = transforms.place("odom", {"map"}, OLD_S)
+    assert not isinstance(pose, str)
+    assert pose.position.tolist() == [1.0, 2.0, 0.0]
+    node.hear("/tf_static", SimpleNamespace(transforms=[told]))
+    assert not isinstance(transforms.place("odom", {"map"}, 1e9), str)
+
+
+@pytest.mark.parametrize(
+    ("sent", "words"),
+    [
+        (message(w=0.0), "it has no orientation: its quaternion is 0, 0, 0, 0. A position alone does not say where"),
+        (message(w=0.5), "its quaternion has the length 0.50, must be 1"),
+        (message(x=math.nan), "not all of its numbers are finite"),
+        (message(x=3e7), "its position is 30000000 m from zero, must be at most 1e+07"),
+    ],
+)
+def test_what_is_no_odometry_is_said(sent: bytes, words: str) -> None:
+    assert str(reader()[0].read(sent)).startswith(words)
+
+
+def test_a_clock_that_is_ahead_is_none_of_the_swarms() -> None:
+    told = deserialize_message(message(), OdometryMessage)
+    told.header.stamp.sec = 100
+    read = reader()[0]
+    assert read.untimely(serialize_message(told), 40 * 10**9) == "its stamp is 60.0 s ahead of this computer's ROS time"
+    assert read.untimely(serialize_message(told), 100 * 10**9) == ""
+
+
+def test_a_driver_that_is_less_sure_than_distances_allow_for_is_told_of_once() -> None:
+    node, steady = FakeNode(), FakeClock()
+    steady.pass_s(100.0)
+    FromClock(node, RATE, CLOCK, lambda _: None, steady, drivers=DriverFacts(bound=0.2))
+    for deviation in (0.1, 0.8, 0.9):
+        node.hear("odom", message(deviation=deviation))
+        steady.pass_s(DOUBTS_S)
+    assert len(node.warned) == 1
+    assert "may be off by 0.80 m (its covariance): distances allow for 0.20 m" in node.warned[0]
+
+
+def test_a_robot_says_what_is_wrong_with_its_odometry() -> None:
+    node, steady, stimuli = FakeNode(), FakeClock(), list[TickInput]()
+    steady.pass_s(100.0)
+    FromClock(node, RATE, CLOCK, stimuli.append, steady)
+    node.hear("odom", message("utm"))
+    node.clock.nanoseconds = 10**9
+    node.timers[0]()
+    assert stimuli[-1].odometry is None
+    assert stimuli[-1].fault.startswith("it is in frame 'utm'")
+
+
+def battery(percentage: float, *, present: bool = True, **more: float) -> BatteryState:
+    return BatteryState(percentage=percentage, present=present, **more)
+
+
+@pytest.mark.parametrize(
+    ("sent", "charge", "words"),
+    [
+        ([battery(0.5)], 0.5, ""),
+        ([battery(0.5, present=False)], 0.5, ""),  # many drivers leave out that there is one
+        ([battery(87.0)], 0.87, "battery: its percentage is taken from 0 to 100"),
+        ([battery(2.0), battery(1.0)], 0.01, "battery: its percentage is taken from 0 to 100"),
+        (
+            [battery(1.0)],
+            1.0,
+            "battery: a percentage of 1 is taken for full. If its driver counts to 100: battery_full",
+        ),
+        ([battery(math.nan)], None, "battery: its percentage is nan: its charge is not known"),
+        ([battery(math.nan, charge=2.0, capacity=4.0)], 0.5, ""),
+        ([battery(0.0, present=False)], None, "battery: its driver says that there is none: its charge is not known"),
+        ([battery(0.0)], 0.0, ""),
+        ([battery(-1.0)], None, "battery: its percentage is -1, must be from 0 to 1: its charge is not known"),
+        ([battery(300.0)], None, "battery: its percentage is 300, must be from 0 to 1: its charge is not known"),
+    ],
+)
+def test_a_charge_is_read_as_it_was_meant(sent: list[BatteryState], charge: float | None, words: str) -> None:
+    batteries = BatteryReader()
+    assert [batteries.read(each) for each in sent][-1] == (None if charge is None else pytest.approx(charge))
+    assert batteries.words.startswith(words)
+    assert bool(batteries.words) == bool(words)
+
+
+def test_a_person_can_say_how_a_driver_counts() -> None:
+    assert BatteryReader(100.0).read(battery(1.0)) == pytest.approx(0.01)
+    assert BatteryReader(1.0).read(battery(87.0)) is None
+
+
+class Base(FakeNode):
+    """A node whose commands somebody may take, in a type of his own."""
+
+    def __init__(self, *kinds: str) -> None:
+        super().__init__()
+        self.kinds = kinds
+
+    def resolve_topic_name(self, name: str) -> str:
+        return f"/r0/{name}"
+
+    def get_subscriptions_info_by_topic(self, _: str) -> list[SimpleNamespace]:
+        deadman = SimpleNamespace(node_name="deadman", topic_type="geometry_msgs/msg/TwistStamped")  # it is no base
+        bases = [SimpleNamespace(node_name="base", topic_type=f"geometry_msgs/msg/{kind}") for kind in self.kinds]
+        return [deadman, *bases]
+
+
+def commands(base: Base, stamped: bool | None, frame: str = "r0/base_link") -> CommandPublisher:
+    return CommandPublisher(base, stamped, CLOCK.command, frame, RATE, usual=False)
+
+
+def test_commands_come_in_the_type_that_the_base_takes() -> None:
+    base = Base("TwistStamped")
+    publisher = commands(base, None)
+    command = VelocityCommand(np.array([0.5, 0.0, 0.0]), 0.1)
+    publisher.send(command, 0)
+    assert deserialize_message(base.sent["cmd_vel"][0], Twist).linear.x == 0.5
+    assert publisher.look() == ""
+    publisher.send(command, RATE)
+    told = deserialize_message(base.sent["cmd_vel"][1], TwistStamped)
+    assert (told.header.stamp.sec, told.header.frame_id, told.twist.angular.z) == (1, "r0/base_link", 0.1)
+
+
+@pytest.mark.parametrize(
+    ("kinds", "stamped", "words"),
+    [
+        (("TwistStamped",), False, "takes a TwistStamped, and gets a Twist: set stamped:=true, or leave it out"),
+        (("Twist",), True, "takes a Twist, and gets a TwistStamped: set stamped:=false, or leave it out"),
+        (("Twist", "TwistStamped"), False, ""),
+        ((), None, "nobody takes a Twist on /r0/cmd_vel"),
+        (("Accel",), None, "nobody takes a Twist on /r0/cmd_vel, but geometry_msgs/msg/Accel"),
+    ],
+)
+def test_who_is_not_heard_says_so(kinds: tuple[str, ...], stamped: bool | None, words: str) -> None:
+    assert commands(Base(*kinds), stamped).look().endswith(words)
+
+
+def test_in_the_worlds_frame_commands_are_east_and_north() -> None:
+    base = Base()
+    commands(base, True, "map").send(VelocityCommand(np.array([1.0, 0.5, 0.2]), 0.0), 0, heading=math.pi / 2.0)
+    told = deserialize_message(base.sent["cmd_vel"][0], TwistStamped)
+    assert told.header.frame_id == "map"
+    assert (told.twist.linear.x, told.twist.linear.y, told.twist.linear.z) == pytest.approx((-0.5, 1.0, 0.2))

@@ -1,0 +1,90 @@
+"""A ground station: what it signs, and signs again where an earlier one was ahead of its time."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+import pytest
+from geometry_msgs.msg import PoseStamped
+from msgspec import Raw
+
+from swarm_consensus.network.frame import Frame, Note, encode, packed
+from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.network.replay import MemoryMarks
+from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.ros.station import ground_station
+from swarm_consensus.ros.station.ground_station import AHEAD, GroundStation
+from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.systems.operators.commands import read_request
+from swarm_consensus.systems.operators.order_syntax import order
+from swarm_consensus.systems.operators.orders import MAGIC, RULING, OrderReply
+from swarm_consensus.systems.operators.roles import Ruling
+from swarm_consensus.systems.operators.station import OperatorStation
+
+ADA = PrivateKey(b"a" * 32)
+
+
+def answer(number: int, newest: int, index: int = 0) -> bytes:
+    ruling = msgspec.msgpack.encode(Ruling(index, "ada", "halt", bool(index), ""))
+    said = msgspec.msgpack.encode(OrderReply(ADA.public.raw, number, ruling, newest))
+    note = packed(Note(RULING, Raw(said)))
+    return frame_to_ros(encode(Frame(0, 1, 1, (0.0,) * 3, (0.0,) * 3, b"", False, (note,))))
+
+
+def number_of(station: GroundStation) -> int:
+    request = read_request(frame_from_ros(station._packet)[len(MAGIC) :])
+    assert request is not None
+    return request.number
+
+
+@pytest.mark.parametrize(
+    ("ahead", "what", "signs_again"),
+    [
+        (3_600_000, "resume", True),
+        (-5, "halt", False),
+        (5, "resume", False),  # ms: signed since at another station, and maybe a halt
+        (5, "halt", True),
+        (5, "disarm", True),  # a later order, such as a halt for one robot, must not cancel it
+        (5, "land", False),  # it would lift a later halt
+        (2 * AHEAD, "halt", False),
+    ],
+)
+def test_it_signs_again_above_what_was_signed_at_a_station_that_was_ahead(
+    ros: Any, monkeypatch: pytest.MonkeyPatch, ahead: int, what: str, signs_again: bool
+) -> None:
+    heard: list[Ruling] = []
+    clock = [1.8e9]
+    monkeypatch.setattr(ground_station.time, "time", lambda: clock[0])
+    side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), order(what))
+    station = GroundStation(side, told=heard.append, enable_rosout=False)
+    first = number_of(station)
+    clock[0] += 1.0
+    station._on_frame(answer(first, first + ahead))
+    assert number_of(station) == (max(first + ahead + 1, first + 1000) if signs_again else first)
+    assert len(heard) == (not signs_again)
+    station._on_frame(answer(number_of(station), number_of(station), index=7))
+    assert heard[-1].index == 7
+    station.destroy_node()
+
+
+def test_a_robot_that_lies_does_not_make_it_sign_for_ever(ros: Any) -> None:
+    side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), order("halt"))
+    station = GroundStation(side, enable_rosout=False)
+    signed = set()
+    for _ in range(10):
+        number = number_of(station)
+        signed.add(number)
+        station._on_frame(answer(number, number + 5000))
+    assert len(signed) == 2
+    station.destroy_node()
+
+
+def test_a_goal_in_another_frame_than_the_worlds_is_not_signed(ros: Any) -> None:
+    side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), None)
+    station, goal = GroundStation(side, enable_rosout=False), PoseStamped()
+    for frame, number in (("base_link", 0), ("map", 1)):
+        goal.header.frame_id = frame
+        station._on_goal(goal)
+        assert bool(station._number) == number
+    station.destroy_node()

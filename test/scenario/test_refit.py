@@ -1,0 +1,167 @@
+"""Another vehicle in any world: large ones get the room they need, small ones change nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+import pytest
+from msgspec import inspect
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.scenario import Mission, Scenario, Vehicle
+from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.find import find_world, load
+from swarm_consensus.scenario.models import model_of, speed_of_rest
+from swarm_consensus.scenario.placement import separation
+from swarm_consensus.scenario.reading.growth import ENDS, KEPT, TIMES, grown
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.reading.refit import with_vehicle
+
+WORLDS = [path.stem for path in sorted(find_world("swap").parent.glob("*.yaml"))]
+LARGE = {"multirotor": "copter_450", "rover": "outdoor_rover"}
+# how long messages, elections, votes and vehicles take does not depend on how large the world is
+STEADY = {
+    *(
+        "delay_s",
+        "jitter_s",
+        "max_age_s",
+        "lost_after_s",
+        "absent_after_s",
+        "election_s",
+        "heartbeat_s",
+        "report_s",
+        "replace_s",
+    ),
+    *("renew_s", "every_s", "quiet_s", "patience_s", "loan_s", "period_s", "lag_s", "silence_s"),
+    *("jobs_within_s", "resumes_within_s", "dismissed_obeyed_s"),
+    *("drift_s", "jump_every_s", "gap_s", "gap_every_s", "barrier_s", "wait_s"),
+    *("boot_s", "wander_s", "land_after_s"),
+}
+
+
+def fields(kind: inspect.Type) -> Iterator[tuple[type, str]]:
+    """Return all fields of a type, however deep."""
+    match kind:
+        case inspect.StructType(cls=cls, fields=found):
+            for field in found:
+                yield cls, field.name
+                yield from fields(field.type)
+        case inspect.UnionType(types=types):
+            for each in types:
+                yield from fields(each)
+        case inspect.ListType(item_type=each) | inspect.DictType(value_type=each):
+            yield from fields(each)
+
+
+@pytest.mark.parametrize("name", WORLDS)
+def test_every_world_takes_large_vehicles(name: str) -> None:
+    scenario = load(find_world(name))
+    for kind in {model_of(scenario, entry.vehicle).kind for entry in scenario.robots}:
+        refit = with_vehicle(scenario, LARGE[kind])
+        # two copters keep 1.72 m instead of 0.54, an outdoor rover strays 0.65 instead of 0.18; `sortie` has copters
+        assert refit.size == (1.0 if name == "sortie" else 4.0)
+        assert refit.scenario.duration_s >= scenario.duration_s
+        assert check(refit.scenario) == []
+
+
+def test_each_time_of_a_scenario_is_known_to_grow_or_not_to() -> None:
+    times = {
+        name for _, name in fields(inspect.type_info(Scenario)) if name.endswith(("_s", "_s2")) and "_m_" not in name
+    }
+    rates = {name for name in times if name.endswith(("_1_s", "_1_s2", "_w_s", "_bytes_s", "_rad_s", "per_s"))}
+    assert times - rates == TIMES | ENDS.keys() | STEADY
+
+
+def test_lengths_grow_and_what_belongs_to_robots_stays() -> None:
+    scenario = load(find_world("formation"))
+    larger = grown(scenario, 2.0, 3.0, upwards=True)
+    assert larger.bounds_m == [[-24, -16], [24, 16]]
+    assert larger.altitude_m == (0.6, 6.0)
+    assert larger.mission.slots_m[1] == [2, 2]
+    assert larger.robots[0].spawn is not None
+    assert (larger.robots[0].spawn.spacing_m, larger.robots[0].spawn.altitude_m) == (2.0, 2.4)
+    assert larger.robots[0].sensors == scenario.robots[0].sensors
+    assert (larger.duration_s, larger.expect.by_s) == (180, 165)
+    assert (larger.radio.range_m, larger.radio.delay_s) == (18, 0.05)
+    assert "position_std_m" in KEPT
+
+
+def test_a_short_outage_stays_short_and_a_long_one_grows() -> None:
+    # a robot is taken for dead after 5 s: to be away for less is another matter than to be away for more
+    assert [
+        (each.from_s, each.until_s) for each in grown(load(find_world("outage")), 2, 2, upwards=True).radio.partitions
+    ] == [(12, 15), (30, 33)]
+    assert [
+        (each.from_s, each.until_s)
+        for each in grown(load(find_world("partition")), 2, 2, upwards=True).radio.partitions
+    ] == [(30, 48), (68, 86)]
+
+
+def test_a_vehicle_as_large_as_the_old_one_leaves_the_world_as_it_is() -> None:
+    scenario = load(find_world("swap"))
+    refit = with_vehicle(scenario, "crazyflie")
+    assert refit.size == 1.0
+    assert refit.scenario.bounds_m == scenario.bounds_m
+    assert [entry.vehicle for entry in refit.scenario.robots] == ["rover", "rover", "crazyflie", "crazyflie"]
+
+
+def test_a_vehicle_of_the_world_file_can_be_named() -> None:
+    scenario = load(find_world("swap"))
+    mine = Vehicle(kind="rover", like="turtlebot", radius_m=0.5)
+    refit = with_vehicle(msgspec.structs.replace(scenario, vehicles={"mine": mine}), "mine")
+    new = model_of(refit.scenario, "mine")
+    old = model_of(scenario, "rover")
+    assert refit.size >= separation(new, new) / separation(old, old) / 1.05
+    assert refit.scenario.vehicles == {"mine": mine}
+
+
+def test_a_robot_slower_than_it_could_be_stays_so() -> None:
+    scenario = load(find_world("alone"))
+    slow = msgspec.structs.replace(scenario, robots=[msgspec.structs.replace(scenario.robots[0], speed_m_s=0.3)])
+    assert with_vehicle(slow, "outdoor_rover").scenario.robots[0].speed_m_s == 0.5  # half of 1.0, as 0.3 of 0.6
+
+
+@pytest.mark.parametrize(
+    ("world", "vehicle", "sentence"),
+    [
+        ("swap", "Copter450", "--vehicle is 'Copter450', must be .* did you mean 'copter_450'"),
+        ("alone", "copter_450", "--vehicle is copter_450, a multirotor, but all robots of 'alone' are rovers"),
+    ],
+)
+def test_what_can_not_be_is_refused(world: str, vehicle: str, sentence: str) -> None:
+    with pytest.raises(InputError, match=sentence):
+        with_vehicle(load(find_world(world)), vehicle)
+
+
+def test_real_ground_does_not_grow() -> None:
+    text = find_world("swap").read_text() + "\norigin: {latitude_deg: 52, longitude_deg: 4}\n"
+    with pytest.raises(InputError, match="needs 4 times the room, but origin ties the world to real ground"):
+        with_vehicle(parse(text, "swap"), "copter_450")
+
+
+def test_no_size_mends_what_room_does_not() -> None:
+    text = find_world("swap").read_text() + "\nvehicles: {deaf: {kind: rover, silence_s: 4}}\n"
+    with pytest.raises(InputError, match=r"--vehicle is deaf, but then control\.max_age_s is 1, must be at least 4"):
+        with_vehicle(parse(text, "swap"), "deaf")
+
+
+@pytest.mark.parametrize("vehicle", ["crazyflie", "copter_450", "outdoor_rover"])
+def test_the_speed_of_a_way_to_rest_has_that_way(vehicle: str) -> None:
+    model = model_of(load(find_world("swap")), vehicle)
+    assert model.stopping(speed_of_rest(model, 0.7)) == pytest.approx(0.7)
+
+
+def test_times_grow_with_distance_over_speed() -> None:
+    alone = load(find_world("alone"))  # 35 s, at 0.6 m/s
+    assert with_vehicle(alone, "outdoor_rover").scenario.duration_s == 35 * 2.5  # 4 times the way at 1 m/s: 2.4
+    explore = load(find_world("explore"))  # of an area 16 times as large robots see strips as wide as before
+    assert with_vehicle(explore, "outdoor_rover").scenario.duration_s == 60 * 9.75
+
+
+def test_a_flock_of_slower_robots_cruises_in_proportion() -> None:
+    mission = Mission(behaviour="flocking", cruise_m_s=0.5)
+    flock = msgspec.structs.replace(load(find_world("flock")), mission=mission)
+    slow = Vehicle(kind="multirotor", like="multirotor", speed_m_s=0.4)
+    fitted = with_vehicle(msgspec.structs.replace(flock, vehicles={"slow": slow}), "slow").scenario
+    assert fitted.mission.cruise_m_s == pytest.approx(0.2)  # half of the limit, as before

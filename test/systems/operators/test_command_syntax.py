@@ -1,0 +1,77 @@
+"""What `swarm command` makes of a person's words, before anything is signed."""
+
+from __future__ import annotations
+
+import re
+from contextlib import nullcontext
+from pathlib import Path
+
+import pytest
+
+from swarm_consensus.cli.program import build_parser
+from swarm_consensus.errors import InputError
+from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.network.seal import Identity
+from swarm_consensus.systems.operators.commands import read_request
+from swarm_consensus.systems.operators.order_syntax import Fence, order, words_of
+from swarm_consensus.systems.operators.roles import Order, body_of, sign
+from swarm_consensus.systems.operators.station import body_from, desk
+
+
+def asked(words: str) -> Order:
+    body = body_from(words.split(), ["a"], lambda _: Identity(PrivateKey(bytes(32)).public))
+    assert isinstance(body, Order)
+    return body
+
+
+def test_arm_disarm_and_fence() -> None:
+    assert asked("arm") == order("arm")
+    assert asked("disarm") == order("disarm")
+    corners = [(0.0, -5.0), (8.0, -5.0), (8.0, 5.5)]
+    assert words_of(asked("fence 0,-5 8,-5 8,5.5")) == Fence(corners)
+    assert words_of(asked("fence 0,-5 8,-5 8,5.5 0.3..1.6")) == Fence(corners, (0.3, 1.6))
+
+
+@pytest.mark.parametrize(
+    ("words", "why"),
+    [
+        ("disram", "there is no order 'disram'; did you mean 'disarm'?"),
+        ("disarm now", "'disarm' takes no words, and got 'now'"),
+        ("fence", "'fence' takes X,Y of each corner, m, and then maybe LOW..HIGH, altitudes in m"),
+        ("fence 0,0 1,0 1,1,1", "'1,1,1' must be X,Y: a corner has no altitude"),
+        ("fence 0,0 1,0 1,x", "'x' is no number"),
+        ("fence 0,0 1,0 1,1 1..", "'' is no number"),
+    ],
+)
+def test_words_that_make_no_order_are_a_sentence(words: str, why: str) -> None:
+    with pytest.raises(InputError, match=re.escape(why)):
+        asked(words)
+
+
+WORLD = """
+file_version: 1
+name: many
+bounds_m: [[-9, -9], [9, 9]]
+radio: {range_m: 30}
+robots:
+  - {group: r, vehicle: rover, count: 20, spawn: {polygon_m: [[-8, -8], [8, -8], [8, 8], [-8, 8]], spacing_m: 0.8}}
+agreement: {message_bytes: %d}
+security: {}
+operators: [{name: ada, role: administrator}]
+duration_s: 8
+"""
+
+
+def test_an_order_that_no_robot_would_take_in_is_refused_before_it_is_sent(tmp_path: Path) -> None:
+    """All places of a formation are in one entry of the log; half of them are west of its middle."""
+    places = [f"{x},{y}" for x in (-3, -1, 1, 3) for y in range(-4, 6, 2)]
+    words = ["command", "formation", *places, "--operator", "ada", "--scenario", "w", "--seal", "simulated"]
+    chosen = build_parser().parse_args(words)
+    for most, fits in ((480, False), (800, True)):
+        (tmp_path / "w.yaml").write_text(WORLD % most)
+        with nullcontext() if fits else pytest.raises(InputError, match=r"at most agreement\.message_bytes, 480"):
+            side = desk(tmp_path / "w.yaml", "ada", chosen.words, "simulated")
+            assert side.body is not None
+            request = read_request(sign(side.key, 1, side.body, b"many"))
+            assert request is not None
+            assert body_of(request) == side.body
