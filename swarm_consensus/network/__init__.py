@@ -1,1 +1,1 @@
-"""What goes over the air: frames, who may be believed about what, and a radio channel that loses and delays."""
+"""Radio networking: frame format, authentication, replay protection, mesh routing and a simulated lossy channel."""

@@ -1,8 +1,8 @@
-"""Who wrote a message that crossed the mesh: its author signs it, since those who pass it on may lie.
+"""End-to-end signatures for mesh messages, because a relay may be Byzantine.
 
-A seal proves who *said* a frame, and that is the last who passed a message on. So where frames are sealed by identity
-each message carries its author's signature to the end. It covers when and for whom it was written: a vote for one
-can't be handed to another, nor a message of yesterday brought again.
+Frame authentication proves only the last hop, so with `identity` authentication each message also carries its author's
+signature. The signature covers the send time and the recipients, which prevents redirecting a vote to another robot or
+replaying an old message.
 """
 
 from __future__ import annotations
@@ -16,26 +16,18 @@ PURPOSE = b"swarm letter"
 
 @dataclass(frozen=True, slots=True)
 class Authors:
-    """By what one robot signs its messages, and checks those of others."""
+    """One robot's private key and the roster's public keys, for signing and verifying mesh messages."""
 
-    swarm: bytes  # the name that signatures are for
+    swarm: bytes  # swarm name that the signatures are bound to
     own: PrivateKey
     roster: tuple[PublicKey, ...]
 
     def sign(self, head: bytes, payload: bytes) -> bytes:
-        """Return a message with its signature.
-
-        Parameters
-        ----------
-        head
-            Who writes it when and for whom, which travels beside it.
-        payload
-            What it says.
-        """
+        """Return the payload with a signature that also covers `head` (author, time, recipients; sent separately)."""
         return payload + self.own.sign(PURPOSE + self.swarm, head + payload)
 
     def open(self, author: int, head: bytes, signed: bytes) -> bytes | None:
-        """Return what a robot of the roster wrote, or None if it did not write that."""
+        """Return the payload, or None if the signature is not that of robot `author`."""
         cut = max(len(signed) - SIGNATURE, 0)
         proven = self.roster[author].verify(PURPOSE + self.swarm, head + signed[:cut], signed[cut:])
         return signed[:cut] if proven else None

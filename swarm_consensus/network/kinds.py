@@ -1,33 +1,27 @@
-"""What goes over the swarm's air, told apart by its first two bytes."""
+"""Packet types, identified by their first two bytes."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypeAlias
 
-FRAME = b"SC"  # what a robot says
-SEALED = b"SS"  # a frame with a proof of who said it
-SEVERAL = b"SB"  # frames of one tick together, between processes of one machine
-ORDER = b"SO"  # a person's signed request, from a ground station
-RULING = b"SJ"  # an executor's answer about a job
-DOCK = b"SD"  # what a dock that arbitrates alone answers
+FRAME = b"SC"  # a robot's frame
+SEALED = b"SS"  # an authenticated frame
+SEVERAL = b"SB"  # a batch of one tick's frames, between processes on one machine
+ORDER = b"SO"  # an operator's signed order, from a ground station
+RULING = b"SJ"  # an executor's reply about a job
+DOCK = b"SD"  # a reply from a dock that arbitrates its own access
 PacketHandler: TypeAlias = Callable[[bytes], None]
 
 
 class Demultiplexer:
-    """Hands packets to who takes their kind.
-
-    Parameters
-    ----------
-    takers
-        By kind; what nobody takes is a frame, or nothing.
-    """
+    """Dispatches packets to handlers by packet type. Frames and invalid packets have no handler."""
 
     def __init__(self, takers: Mapping[bytes, PacketHandler]) -> None:
         self._takers = dict(takers)
 
     def hand_over(self, packets: Sequence[bytes]) -> Sequence[bytes]:
-        """Hand over what has a taker, and return the rest; packets may hold anything at all."""
+        """Dispatch the packets that have a handler and return the rest. Packets may contain arbitrary bytes."""
         if not self._takers:
             return packets
         rest = []

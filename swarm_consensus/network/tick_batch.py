@@ -1,7 +1,7 @@
-"""A bundle: all frames that a simulated robot hears in one tick, in one message, with the tick it belongs to.
+"""Tick batches: all frames that a simulated robot receives in one tick, in one message with the tick number.
 
-In lockstep a robot must know when it has heard everything of a tick; one bundle a tick, empty or not, says so. On the
-air there are no bundles: each packet is one frame.
+In lockstep simulation one batch per tick, even an empty one, shows that the tick's input is complete. A real radio
+carries no batches: each packet is one frame.
 """
 
 from __future__ import annotations
@@ -27,23 +27,17 @@ _decoder = msgspec.msgpack.Decoder(_Wire)
 
 
 def bundle(tick: int, frames: Sequence[bytes]) -> bytes:
-    """Return the bytes of a bundle."""
+    """Encode a batch."""
     return MAGIC + _encoder.encode(_Wire(tick, tuple(frames)))
 
 
 def is_bundle(data: bytes | memoryview) -> bool:
-    """Tell a bundle from a bare frame."""
+    """Return whether the data is a batch rather than a single frame."""
     return bytes(data[:2]) == MAGIC
 
 
 def unbundle(data: bytes | memoryview) -> tuple[int, tuple[bytes, ...]]:
-    """Return tick and frames of a bundle.
-
-    Raises
-    ------
-    FrameError
-        'garbage' if it is none or is damaged.
-    """
+    """Return the tick and the frames of a batch; raise `FrameError('garbage')` if it is malformed."""
     if not is_bundle(data):
         raise FrameError("garbage")
     try:
