@@ -1,13 +1,12 @@
-"""Replays: nothing is accepted twice, also across crashes of the sender and of the receiver.
+"""Replay protection: no frame is accepted twice, even if the sender or the receiver crashes.
 
-Every sealed frame carries (epoch, counter) of its sender. The *epoch* grows by one at each start of the sender and is
-stored before its first frame; the counter begins at 0 in each. A *receiver* accepts only what is above all that it
-accepted from that key. It stores a mark `reserve` counters **ahead**, before it accepts anything above the stored
-one. So whatever it accepted before a crash lies at or below what it finds after it, with one write per `reserve`
-frames and without any clock. The price: after a restart it is deaf to each sender for at most `reserve` of its
-frames.
+Every authenticated frame carries its sender's (epoch, counter). The epoch increases at each start of the sender and is
+stored before the first frame; the counter restarts at 0. A receiver accepts only pairs above its high-water mark for
+that key. Before it accepts a pair above the stored mark, it stores a mark `reserve` counters ahead. The mark found
+after a crash therefore covers every accepted frame, with one write per `reserve` frames and no clock. The cost: after a
+restart the receiver rejects up to `reserve` frames of each sender.
 
-Marks go by key and not by place in the roster: a robot that lost its epoch gets a new key, not a new beginning.
+Marks are indexed by key, not by robot index, so a robot that has lost its epoch needs a new key.
 """
 
 from __future__ import annotations
@@ -20,39 +19,34 @@ NOTHING: Mark = (-1, -1)
 
 
 class MarkShelf(Protocol):
-    """Where marks survive a crash; `key_files.MarkFile` is one."""
+    """Persistent storage for replay marks, such as `key_files.MarkFile`."""
 
     def load(self) -> Mapping[bytes, Mark]:
-        """Return what was stored last."""
+        """Return the marks saved last."""
 
     def save(self, marks: Mapping[bytes, Mark]) -> None:
-        """Store all marks or none, and return once they survive a loss of power; KeyFault if they can't be."""
+        """Save all marks atomically and durably, or raise `KeyFault`."""
 
 
 class MemoryMarks:
-    """Keeps marks in memory: for a simulated disk, which outlives its robot."""
+    """In-memory mark storage: a simulated disk that survives a restart of its robot."""
 
     def __init__(self) -> None:
         self._marks: dict[bytes, Mark] = {}
 
     def load(self) -> dict[bytes, Mark]:
-        """Return what was stored last."""
+        """Return the marks saved last."""
         return self._marks
 
     def save(self, marks: Mapping[bytes, Mark]) -> None:
-        """Store all marks."""
+        """Replace all marks."""
         self._marks = dict(marks)
 
 
 class Marks:
-    """What one receiver has heard of every sender.
+    """One receiver's high-water marks for all senders, stored in `shelf`.
 
-    Parameters
-    ----------
-    shelf
-        Where marks are kept.
-    reserve
-        Counters by which the stored mark runs ahead; 20 is one second of a robot that sends 20 frames a second.
+    The stored mark runs `reserve` counters ahead; 20 is one second at 20 frames per second.
     """
 
     def __init__(self, shelf: MarkShelf, reserve: int = 20) -> None:
@@ -62,19 +56,16 @@ class Marks:
         self._last = dict(self._stored)
 
     def is_new(self, who: bytes, mark: Mark) -> bool:
-        """Tell whether something of a sender is above all that was accepted; it changes nothing."""
+        """Return whether `mark` is above the sender's high-water mark, without changing it."""
         return mark > self._last.get(who, NOTHING)
 
     def take(self, who: bytes, mark: Mark) -> None:
-        """Accept what is new and authentic; the marks are stored first where they must be.
+        """Accept a new, authentic frame, saving the marks first if needed.
 
-        Raises
-        ------
-        KeyFault
-            If they can't be stored. Then it is not accepted.
+        If saving fails, this raises `KeyFault` and the frame is not accepted.
         """
         if mark > self._stored.get(who, NOTHING):
-            # all senders at once: they send at the same rate, and a write costs the same for one and for fifty
+            # Advance all senders at once: they send at the same rate, and one write costs the same for fifty.
             ahead = {each: (epoch, counter + self._reserve) for each, (epoch, counter) in self._last.items()}
             ahead[who] = (mark[0], mark[1] + self._reserve)
             stored = {each: max(new, self._stored.get(each, NOTHING)) for each, new in ahead.items()}
