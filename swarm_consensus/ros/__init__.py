@@ -1,4 +1,7 @@
-"""ROS 2: nodes that carry the core's values in and out, and nothing else. The only room that imports rclpy."""
+"""ROS 2 nodes, which convert between messages and the core's values. No other package imports rclpy.
+
+Imports point one way: ``sim`` and ``station`` use ``robot``, which uses ``drivers``; all use the modules beside them.
+"""
 
 import sys
 from contextlib import suppress

@@ -17,6 +17,7 @@ from rclpy.serialization import deserialize_message, serialize_message
 from std_msgs.msg import UInt8MultiArray
 
 WORLD_FRAME = "map"  # ENU, common to all robots
+WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
 _SECOND = 1_000_000_000  # ns
 _OWN = b"\0\1\0\0" if sys.byteorder == "little" else b"\0\0\0\0"  # how rclpy writes on this machine, before all else
 _HEAD = len(_OWN)  # numbers are aligned from there on

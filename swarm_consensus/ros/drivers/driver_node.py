@@ -27,8 +27,7 @@ from sensor_msgs.msg import BatteryState
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.robot.odometry import WORLDS
-from swarm_consensus.ros.wire import TWIST, first_text, read_numbers
+from swarm_consensus.ros.wire import TWIST, WORLDS, first_text, read_numbers
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import PlacedRobot, place

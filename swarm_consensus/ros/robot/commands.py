@@ -16,9 +16,8 @@ from rclpy.qos import QoSProfile
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros
 from swarm_consensus.ros.drivers import deadman
-from swarm_consensus.ros.robot.odometry import WORLDS
 from swarm_consensus.ros.ticks import tick_nanoseconds
-from swarm_consensus.ros.wire import pack_stamp, pack_texts
+from swarm_consensus.ros.wire import WORLDS, pack_stamp, pack_texts
 
 TOPIC = "cmd_vel"
 TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped

@@ -19,9 +19,7 @@ from swarm_consensus.robot.state import Odometry
 from swarm_consensus.ros.conversions import UNIT_TOLERANCE, odometry_from_ros
 from swarm_consensus.ros.robot.transforms import Pose, Transforms
 from swarm_consensus.ros.ticks import tick_at
-from swarm_consensus.ros.wire import ODOMETRY, first_text, read_numbers
-
-WORLDS = ("map", "world")  # names of the world's frame; a driver that names none means it, too
+from swarm_consensus.ros.wire import ODOMETRY, WORLDS, first_text, read_numbers
 
 
 class OdometryReader:

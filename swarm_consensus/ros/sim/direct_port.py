@@ -1,4 +1,11 @@
-"""The world's side of a robot that `swarm run` has started itself: one message each way for a tick."""
+"""The simulator's connection to a robot that ``swarm run`` started in lockstep: one message each way per tick.
+
+There are two lockstep paths. ``ros2 launch ... pace:=fast`` starts the ordinary robot node, which uses only the
+documented topics (`Port` and `FromWorld`); real-time simulation needs `Port` too. ``swarm run`` creates the nodes
+itself, so it can replace four or more DDS messages per robot and tick with two (`DirectPort` and `SimulatedRobot`).
+These two subclass `Port` and `RobotNode`, and publish the documented topics with the inherited code once they have a
+subscriber.
+"""
 
 from __future__ import annotations
 

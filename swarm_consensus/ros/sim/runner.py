@@ -110,5 +110,5 @@ def run_dds(
 
 
 def _advice(reason: str, what: str = OVER_DDS) -> str:
-    advice = f"{what} needs ROS 2 ({reason}): pip install 'swarm_consensus[ros]', or source a ROS distribution"
+    advice = f"{what} needs ROS 2 ({reason}): pip install '.[ros]' in the source checkout, or source a ROS distribution"
     return f"{advice}; --transport memory needs neither" if what == OVER_DDS else advice
