@@ -1,237 +1,60 @@
-"""One run from the scenario file to the verdict: ``swarm run``, and the same in Python."""
+"""``swarm run`` as a Python function. This module selects the transport; nothing in ``run`` or ``ros`` imports it."""
 
 from __future__ import annotations
 
-import logging
-import os
-import sys
-from collections.abc import Callable
-from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
-import numpy as np
 from rich.console import Console
-from rich.markup import escape
-from rich.table import Table
 
-from swarm_consensus import __version__
-from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.evaluation.judge import Sheet
-from swarm_consensus.evaluation.marker_record import MarkerRecord
-from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.recorder import Recorder
-from swarm_consensus.evaluation.report import write_report
-from swarm_consensus.evaluation.series import save_series
-from swarm_consensus.evaluation.verdict import Verdict, judge, table, to_json
-from swarm_consensus.evaluation.video import Film
-from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.ros.sim.runner import check_ros, run_dds
 from swarm_consensus.run.disks import Disks
-from swarm_consensus.run.folder import create_folder, logging_to, while_there_is_room
+from swarm_consensus.run.experiment import Drive, Run, execute, make_world, resolve, show
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.progress import ProgressLine
-from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import find_world, load
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
-from swarm_consensus.scenario.reading.loading import dump
-from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
-from swarm_consensus.scenario.reading.refit import with_vehicle
-from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Simulation
-from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.physics.world import World
 
-logger = logging.getLogger(__name__)
-
-Drive = Callable[[Options, Simulation, Path], tuple[str, ...]]
-
-
-@dataclass(frozen=True, slots=True)
-class Run:
-    """What is left of a run."""
-
-    verdict: Verdict
-    folder: Path
-    sheets: tuple[Sheet, ...] = ()  # tables beside the verdict
+__all__ = ["Drive", "Run", "make_world", "resolve", "run", "show"]
 
 
 def run(options: Options, console: Console | None = None, drive: Drive | None = None) -> Run:
-    """Run a world and judge it.
+    """Simulate a world and evaluate the result.
 
     Parameters
     ----------
     options
-        As of ``swarm run``.
+        The arguments of ``swarm run``.
     console
-        Where progress is shown; None: nowhere.
+        Displays the progress; None displays nothing.
     drive
-        Takes the options, the simulation and the run folder, runs the robots to the end, and returns what is to be
-        told of them; None: as the options say.
+        Called with the options, the simulation and the run folder. It runs the robots to the end and returns notes for
+        the verdict. None uses the transport in the options.
 
     Returns
     -------
     Run
-        Verdict and run folder: ``verdict.json``, ``recording.mcap`` with ``metadata.yaml``, ``report.html``,
-        ``world.yaml``, ``series.npz`` and ``log.txt``.
+        The verdict and the run folder, which contains ``verdict.json``, ``recording.mcap`` with ``metadata.yaml``,
+        ``report.html``, ``world.yaml``, ``series.npz`` and ``log.txt``.
 
     Raises
     ------
     InputError
-        If the world or an option is not valid; nothing has run then.
+        If the world file or an option is invalid. Nothing has run in that case.
     SwarmError
-        If ROS is asked for and not there, before anything is written; if the run was given up; or if the disk is full.
+        If ROS is required but missing (before anything is written), the run was aborted, or the disk is full.
     KeyboardInterrupt
-        If the run was interrupted; its folder is complete up to there, its verdict says so.
+        If the run was interrupted. The run folder is complete up to that point, and the verdict records it.
     """
-    told = console or Console(quiet=True)
-    scenario = resolve(options, told.out)
+    console = console or Console(quiet=True)
+    scenario = resolve(options, console.out)
     if options.transport == "dds" and drive is None:
         check_ros()
-    place_rng, run_rng = np.random.default_rng(options.seed).spawn(2)
-    robots = place(scenario, place_rng)
-    world = make_world(options, scenario, robots)
-    try:
-        folder = create_folder(options.out, scenario.name, options.seed)
-        simulation, disks = Simulation(scenario, robots, world, run_rng), Disks()
-        with while_there_is_room(folder):
-            (folder / "world.yaml").write_text(dump(as_placed(scenario, robots)), encoding="utf-8")
-            with logging_to(folder / "log.txt"):
-                return _run(options, simulation, folder, told, drive or _drive_with(disks), disks)
-    finally:
-        world.close()
+    disks = Disks()
+    return execute(options, scenario, console, drive or partial(_drive, disks), disks)
 
 
-def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scenario:
-    """Read the world and apply what the options change in it.
-
-    Parameters
-    ----------
-    options
-        As of ``swarm run``.
-    tell
-        Takes the line that says how large the world became for another vehicle.
-
-    Raises
-    ------
-    InputError
-        For everything that is wrong with the file or the changes.
-    """
-    if options.seed < 0:
-        raise InputError([f"--seed is {options.seed}, must be at least 0"])
-    scenario = load(find_world(options.world))
-    if options.robots is not None:
-        scenario = with_robots(scenario, options.robots)
-    refit = None if options.vehicle is None else with_vehicle(scenario, options.vehicle)
-    scenario = scenario if refit is None else refit.scenario
-    if options.duration is not None:
-        scenario = with_duration(scenario, options.duration)
-    if refit is not None and tell is not None:
-        tell(f"{scenario.name}, {refit.words(scenario.duration_s)}")
-    return scenario
-
-
-def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, ...]) -> World:
-    """Build the world that the options ask for.
-
-    Raises
-    ------
-    InputError
-        If its engine is missing, or it should be shown and can't be.
-    """
-    if options.physics == "kinematic":
-        if options.gui or options.video:
-            raise InputError(
-                ["--gui shows the PyBullet world, and --video that or MuJoCo's; take --physics pybullet or mujoco"]
-            )
-        return KinematicWorld(scenario, robots)
-    if options.physics == "mujoco":
-        if options.gui:
-            raise InputError(["--gui shows the PyBullet world: take --physics pybullet, or --video instead of --gui"])
-        from swarm_consensus.simulation.physics.mujoco_world import MujocoWorld  # noqa: PLC0415 - an extra
-
-        return MujocoWorld(scenario, robots)
-    if options.gui and sys.platform == "linux" and not os.environ.get("DISPLAY"):
-        # PyBullet would end the process without a word to us
-        raise InputError(["--gui needs a screen, and DISPLAY is not set; --video films the world without one"])
-    from swarm_consensus.simulation.physics.bullet import BulletWorld  # noqa: PLC0415 - PyBullet is an extra
-
-    return BulletWorld(scenario, robots, gui=options.gui)
-
-
-def show(result: Run, console: Console) -> None:
-    """Tell the verdict of a run, what is to be told of its robots, and where to find the rest."""
-    console.print(table(result.verdict))
-    for sheet in result.sheets:
-        shown = Table(*sheet.columns, title=sheet.title)
-        for row in sheet.rows:
-            shown.add_row(*map(escape, row))
-        console.print(shown)
-    for note in result.verdict.notes:
-        console.print(f"note: {note}", highlight=False, soft_wrap=True)
-    console.print(f"Report: {result.folder / 'report.html'}", highlight=False, soft_wrap=True)
-    console.print(f"Run folder: {result.folder}", highlight=False, soft_wrap=True)
-
-
-def _run(options: Options, simulation: Simulation, folder: Path, console: Console, drive: Drive, disks: Disks) -> Run:
-    scenario, world = simulation.scenario, simulation.world
-    names = [robot.name for robot in simulation.robots]
-    monitor = Monitor(scenario, simulation.robots, world.substeps)
-    markers = MarkerRecord(scenario, simulation.robots)
-    recorder = Recorder(names, scenario.control.rate_hz, markers)
-    film = Film(world, folder, scenario, names, moving=options.video)
-    simulation.observers += [monitor, recorder, film]
-    notes: list[str] = []
-    stopped: BaseException | None = None
-    progress = ProgressLine(monitor, console)
-    simulation.observers.append(progress)
-    try:
-        with progress:
-            notes += drive(options, simulation, folder)
-    except (KeyboardInterrupt, BrokenPipeError, SystemExit) as error:  # Ctrl-C, or nobody reads any more
-        stopped = error
-        if isinstance(error, KeyboardInterrupt):
-            console.print(f"Stopped at {simulation.time:.2f} s: the run folder is written…", highlight=False)
-        notes.append(f"interrupted at {simulation.time:.2f} s of {scenario.duration_s:g} s")
-    except SwarmError as error:
-        stopped = error
-        notes.append(f"given up at {simulation.time:.2f} s of {scenario.duration_s:g} s: {error}")
-    wall = progress.elapsed
-    metrics = {
-        "ticks": simulation.tick,
-        "wall_s": round(wall, 3),
-        "real_time_factor": round(simulation.time / max(wall, 1e-9), 3),
-        "version": __version__,
-        "transport": options.transport,
-        "processes": options.processes if options.transport == "dds" else "one",
-        "physics": options.physics,
-        "trajectory_sha256": recorder.digest,
-    }
-    verdict = judge(monitor, world.contacts, options.seed, metrics, notes, complete=stopped is None)
-    (folder / "verdict.json").write_bytes(to_json(verdict))
-    series = save_series(folder, monitor, recorder.paths(), world.contacts)
-    film.finish()
-    disks.keep(folder / FOLDER, names)
-    recorder.write(folder, monitor.held_changes)
-    write_report(folder, (as_placed(scenario, simulation.robots), verdict, series))
-    for note in notes:
-        logger.warning(note)
-    if stopped is not None:
-        if not isinstance(stopped, BrokenPipeError | SystemExit):
-            console.print(f"Run folder: {folder}", highlight=False, soft_wrap=True)
-        raise stopped
-    sheets = [sheet for system in systems_of(simulation.scenario) for sheet in system.sheets(verdict.metrics)]
-    return Run(verdict, folder, tuple(sheets))
-
-
-def _drive_with(disks: Disks) -> Drive:
-    """Return what runs the robots the way the options say, and says what is to be told of them."""
-
-    def drive(options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
-        if options.transport == "memory":
-            run_in_memory(simulation, realtime=options.pace == "realtime", disks=disks)
-            return ()
-        world = folder / "world.yaml"
-        return run_dds(simulation, world, processes=options.processes, pace=options.pace, disks=disks)
-
-    return drive
+def _drive(disks: Disks, options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
+    if options.transport == "memory":
+        run_in_memory(simulation, realtime=options.pace == "realtime", disks=disks)
+        return ()
+    return run_dds(simulation, folder / "world.yaml", processes=options.processes, pace=options.pace, disks=disks)

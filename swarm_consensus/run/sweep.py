@@ -15,9 +15,9 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.cluster import on_cluster
+from swarm_consensus.run.experiment import make_world, resolve
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics
-from swarm_consensus.run.run import make_world, resolve
 from swarm_consensus.run.tally import table, worst
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place

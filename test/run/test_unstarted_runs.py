@@ -25,7 +25,7 @@ SWAP = WORLDS / "swap.yaml"
 def test_without_ros_dds_is_refused_before_anything_is_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = importlib.util.find_spec
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: None if name == "rclpy" else found(name))
-    with pytest.raises(SwarmError, match=r"rclpy not found.*swarm_consensus\[ros\].*--transport memory"):
+    with pytest.raises(SwarmError, match=r"rclpy not found.*pip install '\.\[ros\]'.*--transport memory"):
         run(Options(world=SWAP, transport="dds", out=tmp_path / "out"))
     assert not (tmp_path / "out").exists()
 

@@ -26,9 +26,9 @@ from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.sim.hosting import host
 from swarm_consensus.ros.sim.process_manager import ForeignProcesses
+from swarm_consensus.run.disks import Disks
+from swarm_consensus.run.experiment import execute, resolve, show
 from swarm_consensus.run.options import Options, Pace, Physics, usual_physics
-from swarm_consensus.run.run import run as run_world
-from swarm_consensus.run.run import show
 from swarm_consensus.run.terminal import terminal
 from swarm_consensus.scenario.find import find_world
 from swarm_consensus.simulation.engine import Simulation
@@ -91,7 +91,7 @@ def run(arguments: list[str]) -> int:
     with session(arguments):
         options = check_options(read_parameters(arguments, "world", TYPES)[0])
         try:
-            result = run_world(options, console, _host)
+            result = execute(options, resolve(options, console.out), console, _host, Disks())
         except KeyboardInterrupt:
             sys.stderr.write("world: interrupted\n")
             return INTERRUPTED
