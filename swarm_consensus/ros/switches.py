@@ -1,4 +1,4 @@
-"""What a program in any language may switch on and off: a service of std_srvs/SetBool."""
+"""On/off switches as std_srvs/SetBool services."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from std_srvs.srv import SetBool
 
 
 def offer_switch(node: Node, name: str, switch: Callable[[bool], tuple[bool, str]]) -> None:
-    """Offer a switch as a service of a node; it answers whether it is as it was asked, and in words."""
+    """Create the service `name`; `switch` takes the requested state and returns success and a message."""
 
     def answer(request: SetBool.Request, response: SetBool.Response) -> SetBool.Response:
         response.success, response.message = switch(request.data)

@@ -1,4 +1,4 @@
-"""Where commands write: a terminal has a width, and a file or another program takes lines of any length."""
+"""The console that commands print to."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from typing import Any
 
 from rich.console import Console
 
-WIDE = 500  # letters; tables are no wider than they need
+WIDE = 500  # columns; a table uses only as many as it needs
 
 
 def terminal(**options: Any) -> Console:
-    """Return the console of standard output, on which tables keep their names whole where no terminal shows them."""
+    """Return a console on stdout. If stdout is not a terminal, it is wide enough not to truncate table cells."""
     piped = not sys.stdout.isatty() and "COLUMNS" not in os.environ
     return Console(width=WIDE if piped else None, **options)

@@ -1,21 +1,16 @@
-"""Topics that are there for who wants to look: nothing is made for them before somebody does."""
+"""Lazy publishing: no message is built for a topic until it has a subscriber."""
 
 from __future__ import annotations
 
 from typing import Any
 
-LOOKS_S = 2  # a second, for who has begun to listen
+LOOKS_S = 2  # checks per second for new subscribers
 
 
 class Audience:
-    """Knows which publishers have ever had a subscription.
+    """Tracks which publishers have ever had a subscriber; `rate` is in ticks per second.
 
-    From then on they go on to the end. So whoever comes later and asks for the last message is given a present one.
-
-    Parameters
-    ----------
-    rate
-        Ticks a second.
+    Such a publisher stays active to the end, so that a late subscriber never receives a stale latched message.
     """
 
     def __init__(self, rate: int) -> None:
@@ -24,11 +19,11 @@ class Audience:
         self._sought: set[Any] = set()
 
     def begin(self, tick: int) -> None:
-        """Begin a tick; asking DDS takes longer than all else that is done for a topic that nobody wants."""
+        """Begin a tick. Only some ticks query DDS, because the query is the main cost of an unused topic."""
         self._looks = tick % self._every == 0
 
     def of(self, publisher: Any) -> bool:
-        """Tell whether anybody has listened to a publisher so far."""
+        """Return whether a publisher has had a subscriber so far."""
         if self._looks and publisher not in self._sought and publisher.get_subscription_count():
             self._sought.add(publisher)
         return publisher in self._sought

@@ -1,4 +1,4 @@
-"""All robots' nodes in the world's own process, on its event loop; they still talk over DDS."""
+"""Runs all robots' nodes in the simulator's process and event loop. They still communicate over DDS."""
 
 from __future__ import annotations
 
@@ -15,19 +15,7 @@ from swarm_consensus.simulation.engine import Simulation
 
 
 class Composed:
-    """Makes and destroys nodes in this process.
-
-    Parameters
-    ----------
-    simulation
-        Whose robots they are.
-    loop
-        Serves the nodes.
-    pace
-        Theirs.
-    make_agent
-        What turns orders into a robot; tests put baselines and mutants here.
-    """
+    """A `ProcessManager` for nodes in this process; tests pass baselines and mutants as `make_agent`."""
 
     def __init__(
         self,
@@ -45,7 +33,6 @@ class Composed:
         self._nodes: dict[int, RobotNode] = {}
 
     def start(self, robot: int, rejoin: bool) -> None:
-        """Make a robot's node."""
         orders = self._orders[rejoin][robot]
         agent = self._make_agent(orders)
         agent.share_reading()
@@ -54,17 +41,15 @@ class Composed:
         self._loop.add(node)
 
     def stop(self, robot: int) -> None:
-        """Destroy a robot's node."""
         node = self._nodes.pop(robot, None)
         if node is not None:
             self._loop.remove(node)
             node.destroy_node()
 
     def ended(self) -> Sequence[tuple[int, str]]:
-        """Return nobody: a node can't end alone in a process."""
+        """Return no robots: a node in this process cannot exit on its own."""
         return ()
 
     def close(self) -> None:
-        """Destroy all nodes."""
         for robot in tuple(self._nodes):
             self.stop(robot)

@@ -1,4 +1,4 @@
-"""Who runs the robots' nodes while a world node hosts the simulation."""
+"""The interface through which the world node starts and stops the robots' nodes."""
 
 from __future__ import annotations
 
@@ -7,41 +7,41 @@ from typing import Protocol
 
 
 class ProcessManager(Protocol):
-    """Starts and stops robots' nodes, and notices those that end by themselves. Robots are roster indexes."""
+    """Starts and stops the robots' nodes, by robot index, and detects those that exit unexpectedly."""
 
-    direct: bool  # its nodes are `SimulatedRobot`s, which are told and answer all of a tick in one message
+    direct: bool  # the nodes are `SimulatedRobot`s, which use one message each way per tick
 
     def start(self, robot: int, rejoin: bool) -> None:
-        """Start a robot's node; `rejoin` if the robot comes back after a crash."""
+        """Start a robot's node; `rejoin` is true for a restart after a crash."""
         ...
 
     def stop(self, robot: int) -> None:
-        """End a robot's node at once, without a word to it, as a loss of power does."""
+        """Kill a robot's node without notice, as a power loss does."""
         ...
 
     def ended(self) -> Sequence[tuple[int, str]]:
-        """Return the robots whose node ended by itself since the last call, each with why."""
+        """Return the robots whose node has exited since the last call, each with the reason."""
         ...
 
     def close(self) -> None:
-        """End all nodes and wait until they are gone."""
+        """Stop all nodes and wait until they have exited."""
         ...
 
 
 class ForeignProcesses:
-    """Robots' nodes that others start and stop, as ``ros2 launch`` does."""
+    """For nodes that are started and stopped externally, as by ``ros2 launch``."""
 
     direct = False
 
     def start(self, robot: int, rejoin: bool) -> None:
-        """Leave it to the others."""
+        """Do nothing."""
 
     def stop(self, robot: int) -> None:
-        """Leave it to the others."""
+        """Do nothing."""
 
     def ended(self) -> Sequence[tuple[int, str]]:
-        """Return nobody: a node that ended is one that answers no longer."""
+        """Return no robots: an external node that exits is detected only by its missing replies."""
         return ()
 
     def close(self) -> None:
-        """Leave it to the others."""
+        """Do nothing."""

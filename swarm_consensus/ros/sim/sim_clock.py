@@ -9,15 +9,7 @@ from swarm_consensus.ros.ticks import write_stamp
 
 
 class SimClock:
-    """Publishes simulated time (rosgraph_msgs/Clock), tick by tick.
-
-    Parameters
-    ----------
-    node
-        The world's node.
-    rate
-        Ticks a second.
-    """
+    """Publishes simulated time (rosgraph_msgs/Clock) at the start of each tick; `rate` is in ticks per second."""
 
     def __init__(self, node: Node, rate: int) -> None:
         self._rate = rate
@@ -25,6 +17,5 @@ class SimClock:
         self._publisher = node.create_publisher(Clock, "/clock", 1)
 
     def publish(self, tick: int) -> None:
-        """Tell that a tick begins."""
         write_stamp(self._message.clock, tick, self._rate)
         self._publisher.publish(self._message)
