@@ -10,7 +10,6 @@ import numpy as np
 from msgspec import structs
 from rosbags.highlevel import AnyReader
 
-from swarm_consensus.evaluation.encoding import STORE, Stencil, diagnostic, diagnostics, encoded, odometry
 from swarm_consensus.evaluation.marker_record import MarkerRecord
 from swarm_consensus.evaluation.recorder import Recorder
 from swarm_consensus.robot.state import Odometry, Status, Value
@@ -92,34 +91,6 @@ def test_a_recording_reads_back_to_the_bit(tmp_path: Path) -> None:
     assert "/b/cmd_vel" not in found  # it is dead
     assert len(found["/a/status"]) == 3  # once a second
     assert found["/a/status"][0][1].status[0].message == "moving"
-
-
-def test_messages_made_at_once_are_those_made_one_by_one() -> None:
-    state = np.random.default_rng(0).normal(size=(3, 13))
-    times = np.array([0, 1_950_000_000, 7_200_050_000_000])
-    rows = Stencil(odometry("rover_1")).filled(times, state)
-    for row, now, numbers in zip(rows, times.tolist(), state, strict=True):
-        message = STORE.deserialize_cdr(row.tobytes(), "nav_msgs/msg/Odometry")
-        assert encoded(message) == row.tobytes()
-        assert (message.header.stamp.sec, message.header.stamp.nanosec) == divmod(now, 1_000_000_000)
-        assert message.child_frame_id == "rover_1/base_link"
-        pose, twist = message.pose.pose, message.twist.twist
-        parts = (pose.position, pose.orientation, twist.linear, twist.angular)
-        found = [getattr(part, axis) for part in parts for axis in "xyzw" if hasattr(part, axis)]
-        assert found == numbers.tolist()
-
-
-def test_diagnostics_are_written_as_rosbags_does() -> None:
-    values = {"mode": "moving", "held": "b é", "errand": "", "active": "xyz"}
-    told = [("a", 0, "moving", values), ("rover_17", 1, "odometry stale", {}), ("b", 0, "", {"lambda2": "0.5"})]
-    for count in range(4):
-        data = diagnostics(7_200_050_000_000, [diagnostic(*each) for each in told[:count]])
-        message = STORE.deserialize_cdr(data, "diagnostic_msgs/msg/DiagnosticArray")
-        assert encoded(message) == data
-        said = [(one.name, one.level, one.message, {v.key: v.value for v in one.values}) for one in message.status]
-        assert said == told[:count]
-        assert all(one.hardware_id == one.name for one in message.status)
-        assert message.header.stamp.sec == 7200
 
 
 def test_a_recording_is_compressed_within_the_file_alone(tmp_path: Path) -> None:

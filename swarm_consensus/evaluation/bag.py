@@ -1,0 +1,169 @@
+"""ROS messages of a recording, serialised and written with rosbags.
+
+Import this module only when a recording is written: an on-board install has no rosbags.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import lru_cache
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+import numpy as np
+from rosbags.interfaces import Connection, Qos, QosDurability, QosHistory, QosLiveliness, QosReliability, QosTime
+from rosbags.rosbag2 import CompressionFormat, CompressionMode, StoragePlugin, Writer
+from rosbags.typesys import Stores, get_typestore
+
+from swarm_consensus.robot.shapes import DrawnShape
+
+WORLD = "map"  # the world frame, as on the live topics
+_FOREVER = QosTime(2**31 - 1, 0)
+_DELIVERY = QosHistory.KEEP_LAST, 1, QosReliability.RELIABLE, QosDurability.TRANSIENT_LOCAL
+_LATCHED = Qos(*_DELIVERY, _FOREVER, _FOREVER, QosLiveliness.AUTOMATIC, _FOREVER, False)
+_STORE = get_typestore(Stores.ROS2_JAZZY)
+_TYPES = _STORE.types
+_Point, _Quaternion, _Vector3, _Pose, _Twist = (
+    _TYPES[f"geometry_msgs/msg/{name}"] for name in ("Point", "Quaternion", "Vector3", "Pose", "Twist")
+)
+_UNKNOWN = np.zeros(36)  # a covariance of zeros means unknown
+_KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "text": 9, "triangles": 11}  # as in Marker.msg
+_ADD, _DELETE = 0, 2
+
+
+class Bag:
+    """An open rosbag2 recording."""
+
+    def __init__(self, writer: Writer) -> None:
+        self._writer = writer
+        self._topics: dict[str, Connection] = {}
+
+    def add(self, topic: str, kind: str, *, latched: bool = False) -> None:
+        """Declare a topic. A player delivers the last message of a latched topic to late subscribers too."""
+        qos = [_LATCHED] if latched else []
+        self._topics[topic] = self._writer.add_connection(topic, kind, typestore=_STORE, offered_qos_profiles=qos)
+
+    def write(self, topic: str, now: int, message: Any) -> None:
+        """Write a message on a declared topic at a time, ns."""
+        connection = self._topics[topic]
+        self._writer.write(connection, now, _STORE.serialize_cdr(message, connection.msgtype))
+
+
+@contextmanager
+def create(folder: Path) -> Iterator[Bag]:
+    """Write ``recording.mcap``, with zstd-compressed chunks, and ``metadata.yaml`` into an existing folder."""
+    with TemporaryDirectory(dir=folder) as scratch:
+        path = Path(scratch, "recording")  # rosbags needs a new folder and names the file after it
+        writer = Writer(path, version=9, storage_plugin=StoragePlugin.MCAP)
+        writer.set_compression(CompressionMode.STORAGE, CompressionFormat.ZSTD)
+        with writer:
+            yield Bag(writer)
+        for name in ("recording.mcap", "metadata.yaml"):
+            (path / name).rename(folder / name)
+
+
+def _stamp(now: int) -> Any:
+    return _TYPES["builtin_interfaces/msg/Time"](*divmod(now, 1_000_000_000))
+
+
+@lru_cache(maxsize=1024)  # the messages of a tick share their headers
+def _header(now: int, frame: str) -> Any:
+    return _TYPES["std_msgs/msg/Header"](_stamp(now), frame)
+
+
+def clock(now: int) -> Any:
+    """Return a rosgraph_msgs/Clock for a time, ns."""
+    return _TYPES["rosgraph_msgs/msg/Clock"](_stamp(now))
+
+
+def odometry(now: int, name: str, state: Sequence[float]) -> Any:
+    """Return a nav_msgs/Odometry from 13 numbers: position, orientation, and body-frame linear and angular velocity."""
+    pose = _Pose(_Point(*state[:3]), _Quaternion(*state[3:7]))
+    twist = _Twist(_Vector3(*state[7:10]), _Vector3(*state[10:]))
+    return _TYPES["nav_msgs/msg/Odometry"](
+        _header(now, WORLD),
+        f"{name}/base_link",
+        _TYPES["geometry_msgs/msg/PoseWithCovariance"](pose, _UNKNOWN),
+        _TYPES["geometry_msgs/msg/TwistWithCovariance"](twist, _UNKNOWN),
+    )
+
+
+def command(now: int, name: str, values: Sequence[float]) -> Any:
+    """Return a geometry_msgs/TwistStamped from 4 numbers: velocity and yaw rate."""
+    twist = _Twist(_Vector3(*values[:3]), _Vector3(0.0, 0.0, values[3]))
+    return _TYPES["geometry_msgs/msg/TwistStamped"](_header(now, f"{name}/base_link"), twist)
+
+
+def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> Any:
+    """Return one tf2_msgs/TFMessage with the poses of all robots, so that a viewer has them all after seeking."""
+    header, transform = _header(now, WORLD), _TYPES["geometry_msgs/msg/Transform"]
+    frames = [
+        _TYPES["geometry_msgs/msg/TransformStamped"](
+            header, f"{name}/base_link", transform(_Vector3(*state[:3]), _Quaternion(*state[3:7]))
+        )
+        for name, state in zip(names, states, strict=True)
+    ]
+    return _TYPES["tf2_msgs/msg/TFMessage"](frames)
+
+
+def numbers(values: Sequence[float]) -> Any:
+    """Return a std_msgs/Float64MultiArray."""
+    layout = _TYPES["std_msgs/msg/MultiArrayLayout"](dim=[], data_offset=0)
+    return _TYPES["std_msgs/msg/Float64MultiArray"](layout, np.array(values, dtype=float))
+
+
+def diagnostic(name: str, level: int, message: str, values: Mapping[str, str]) -> Any:
+    """Return the diagnostic_msgs/DiagnosticStatus of a robot."""
+    pairs = [_TYPES["diagnostic_msgs/msg/KeyValue"](*pair) for pair in values.items()]
+    status = _TYPES["diagnostic_msgs/msg/DiagnosticStatus"]
+    return status(level=level, name=name, message=message, hardware_id=name, values=pairs)
+
+
+def diagnostics(now: int, statuses: Sequence[Any]) -> Any:
+    """Return a diagnostic_msgs/DiagnosticArray."""
+    return _TYPES["diagnostic_msgs/msg/DiagnosticArray"](_header(now, ""), statuses)
+
+
+def battery(now: int, name: str, charge: float) -> Any:
+    """Return a sensor_msgs/BatteryState in which only the state of charge, 0 to 1, is known."""
+    unknown = dict.fromkeys(("voltage", "temperature", "current", "charge", "capacity", "design_capacity"), np.nan)
+    kinds = dict.fromkeys(("power_supply_status", "power_supply_health", "power_supply_technology"), 0)
+    cells = dict.fromkeys(("cell_voltage", "cell_temperature"), np.zeros(0, dtype=np.float32))
+    labels = {"location": "", "serial_number": name}
+    return _TYPES["sensor_msgs/msg/BatteryState"](
+        header=_header(now, ""), percentage=charge, present=True, **unknown, **kinds, **cells, **labels
+    )
+
+
+def markers(items: Sequence[Any]) -> Any:
+    """Return a visualization_msgs/MarkerArray."""
+    return _TYPES["visualization_msgs/msg/MarkerArray"](items)
+
+
+def marker(shape: DrawnShape, frame: str = WORLD, *, gone: bool = False) -> Any:
+    """Return the visualization_msgs/Marker that adds a shape, or deletes it if it is gone or has no points."""
+    colour = _TYPES["std_msgs/msg/ColorRGBA"](*shape.colour)
+    empty = shape.kind in ("lines", "strip", "triangles") and not shape.points
+    return _TYPES["visualization_msgs/msg/Marker"](
+        header=_header(0, frame),
+        ns=shape.space,
+        id=0,
+        type=_KINDS[shape.kind],
+        action=_DELETE if gone or empty else _ADD,
+        pose=_Pose(_Point(*shape.at), _Quaternion(0.0, 0.0, 0.0, 1.0)),
+        scale=_Vector3(*shape.size),
+        color=colour,
+        lifetime=_TYPES["builtin_interfaces/msg/Duration"](sec=0, nanosec=0),
+        frame_locked=frame != WORLD,
+        points=[_Point(*point) for point in shape.points],
+        colors=[colour] * len(shape.points) if shape.kind == "triangles" else [],  # RViz draws black walls without
+        texture_resource="",
+        texture=_TYPES["sensor_msgs/msg/CompressedImage"](_header(0, ""), "", np.zeros(0, np.uint8)),
+        uv_coordinates=[],
+        text=shape.text,
+        mesh_resource="",
+        mesh_file=_TYPES["visualization_msgs/msg/MeshFile"](filename="", data=np.zeros(0, np.uint8)),
+        mesh_use_embedded_materials=False,
+    )
