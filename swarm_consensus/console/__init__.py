@@ -1,1 +1,1 @@
-"""The operator's map: a page that shows what a ground station hears, and from which people give orders."""
+"""The operator console: a web page with a live map of the swarm, from which operators give orders."""

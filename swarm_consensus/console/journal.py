@@ -1,4 +1,4 @@
-"""A robot's journal as the page shows it: who ordered what, what was ruled, and whether the robot signed it so."""
+"""A robot's journal for the console: each order's author and ruling, and whether the journal verifies."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from typing import Any
 from swarm_consensus.systems.operators.journal import rulings
 from swarm_consensus.systems.shared_log.live import Call, flaw
 
-SHOWN = 50  # newest rulings
+SHOWN = 50  # number of rulings shown
 
 
 def told_journal(done: Call) -> dict[str, Any]:
-    """Return the newest rulings of a robot that was asked, newest first, and what is wrong with its journal, or ''."""
+    """Return the queried robot's newest rulings, newest first, and the reason why its journal is invalid, or ''."""
     lines, rate = rulings(done.asker.lines), done.scenario.control.rate_hz
     return {
         "robot": done.robot,

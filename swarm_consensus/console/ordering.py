@@ -1,4 +1,4 @@
-"""Orders that people give at a map, one after the other, and what became of each on each robot."""
+"""The console's queue of operator orders, and each order's outcome on each robot."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from swarm_consensus.systems.operators.order_syntax import Fence, Goto, words_of
 from swarm_consensus.systems.operators.order_syntax import order as make_order
 from swarm_consensus.systems.operators.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
 
-KEPT = 20  # orders that are shown
-WAITING = 8  # that wait for those before them; more are refused
+KEPT = 20  # number of orders shown
+WAITING = 8  # maximum queue length; further orders are refused, except a halt
 
 
 def _places(body: Body) -> list[Sequence[float]]:
-    """Return what an order has for the map, [x, y] m each: the place to which it sends robots, or a fence's corners."""
+    """Return the points of an order to draw on the map, [x, y] in m: its goal or the corners of its geofence."""
     words = words_of(body) if isinstance(body, Order) else None
     return [words.goal[:2]] if isinstance(words, Goto) else [*words.corners] if isinstance(words, Fence) else []
 
 
 @dataclass(slots=True)
 class GivenOrder:
-    """One of them."""
+    """An order and its progress."""
 
     number: int
     words: str
     body: Body
     time: float  # s, when it was given
-    ruling: Ruling | None = None  # the last word on it; final if it has an index
-    obeyed: set[int] = field(default_factory=set)  # robots that carried it out, ever
+    ruling: Ruling | None = None  # the latest ruling; final if it has a log index
+    obeyed: set[int] = field(default_factory=set)  # robots that have executed it at any time
 
 
 @dataclass(slots=True)
@@ -44,21 +44,16 @@ class _QueuedRequest:
 
 
 class OrderBook:
-    """Hands orders to a station that sends one at a time, and notes what robots say of them.
+    """Queues orders for a ground station that sends one at a time, and tracks the robots' responses.
 
     A halt is sent at once, ahead of all unanswered orders, and never cancels a stop of other robots:
 
     - Unanswered halts are merged into it, so that one request halts all of their robots.
     - An unanswered ``land`` follows it, for the robots that the new halt does not address.
     - An unanswered ``disarm`` or ``fence`` follows it unchanged.
-    - Every other unanswered order is given up.
+    - Every other unanswered order is abandoned.
 
-    Parameters
-    ----------
-    operator
-        By whose key they are signed.
-    count
-        Robots in the swarm.
+    `operator` names the key that signs the orders, and `count` is the number of robots.
     """
 
     def __init__(self, operator: str, count: int) -> None:
@@ -69,13 +64,13 @@ class OrderBook:
         self._next = 1
 
     def forget(self) -> None:
-        """Begin anew, as the log of the robots has."""
+        """Drop all orders, because the replicated log has restarted."""
         self._given.clear()
         self._waiting.clear()
         self._sent = None
 
     def give(self, words: str, body: Body, now: float) -> str:
-        """Take an order; return why it is not taken, or ''."""
+        """Queue an order; return the reason for refusing it, or ''."""
         halts = isinstance(body, Order) and body.action == ALWAYS
         if len(self._waiting) >= WAITING and not halts:
             return f"{WAITING} orders wait for an answer already"
@@ -115,14 +110,14 @@ class OrderBook:
         return make_order(action, robots=chosen)
 
     def due(self) -> Body | None:
-        """Return what is to be sent now; None while the one before has no answer of the log, or there is nothing."""
+        """Return the next order to send; None if the queue is empty or the previous order is not yet committed."""
         if self._sent is not None or not self._waiting:
             return None
         self._sent = self._waiting.popleft()
         return self._sent.body
 
     def answer(self, ruling: Ruling) -> None:
-        """Take what a robot said of the order that was sent last."""
+        """Record a robot's ruling on the order that was sent last."""
         if self._sent is not None:
             for order in self._sent.orders:
                 order.ruling = ruling
@@ -130,27 +125,27 @@ class OrderBook:
                 self._sent = None
 
     def look(self, status: Mapping[int, Status]) -> None:
-        """Note who carried out what, by the robots' own account."""
-        for robot, told in status.items():
-            entries = set() if told.orders is None else {each.index for each in told.orders.obeyed}
+        """Record which robots report that they have executed each order."""
+        for robot, report in status.items():
+            entries = set() if report.orders is None else {each.index for each in report.orders.obeyed}
             for order in self._given:
                 if order.ruling is not None and order.ruling.index in entries:
                     order.obeyed.add(robot)
 
     def lines(self, names: Sequence[str], status: Mapping[int, Status], now: float) -> list[dict[str, Any]]:
-        """Return the orders for a page, newest first, each with who obeyed it, refused it, or did not say so far."""
+        """Return the orders, newest first, each with the robots that executed it, refused it or have not answered."""
         return [self._line(order, names, status, now) for order in reversed(self._given)]
 
     def _line(
         self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float
     ) -> dict[str, Any]:
         ruling, body = order.ruling, order.body
-        meant = [robot for robot in range(self._count) if isinstance(body, Order) and concerns(body, robot)]
+        recipients = [robot for robot in range(self._count) if isinstance(body, Order) and concerns(body, robot)]
         denied = f"{self._operator}: {body.action if isinstance(body, Order) else ''}: "
         refused = {
             robot
-            for robot, told in status.items()
-            if told.orders is not None and told.orders.denied.startswith(denied) and robot not in order.obeyed
+            for robot, report in status.items()
+            if report.orders is not None and report.orders.denied.startswith(denied) and robot not in order.obeyed
         }
         allowed = ruling is not None and ruling.index > 0 and ruling.allowed
         return {
@@ -160,15 +155,15 @@ class OrderBook:
             "age": round(now - order.time),
             "state": self._state(order),
             "why": "" if ruling is None else ruling.why,
-            "obeyed": [names[robot] for robot in meant if robot in order.obeyed],
-            "refused": [names[robot] for robot in meant if robot in refused],
-            "silent": [names[robot] for robot in meant if robot not in order.obeyed and robot not in refused]
+            "obeyed": [names[robot] for robot in recipients if robot in order.obeyed],
+            "refused": [names[robot] for robot in recipients if robot in refused],
+            "silent": [names[robot] for robot in recipients if robot not in order.obeyed and robot not in refused]
             if allowed
             else [],
         }
 
     def _state(self, order: GivenOrder) -> str:
-        """Say in a word how far an order has come."""
+        """Return the progress of an order as the page labels it."""
         ruling = order.ruling
         if ruling is not None and ruling.index:
             return "allowed" if ruling.allowed else "denied"

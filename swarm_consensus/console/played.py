@@ -1,4 +1,4 @@
-"""A run folder on the operator's map: the page plays it, and nobody can command."""
+"""Read-only replay of a run folder in the operator console."""
 
 from __future__ import annotations
 
@@ -14,21 +14,12 @@ from swarm_consensus.evaluation.report import read_run
 
 
 def play(folder: Path, address: str, port: int, tell: Callable[[str], None]) -> None:
-    """Serve the page until SIGINT or SIGTERM.
-
-    Parameters
-    ----------
-    folder
-        Of a run.
-    address, port
-        At which the server listens.
-    tell
-        Takes the line for the terminal, once the page is there.
+    """Serve the replay of a run folder until SIGINT or SIGTERM; `tell` receives the URL once the server listens.
 
     Raises
     ------
     SwarmError
-        If it is no run folder, no tick was recorded, or nobody can listen there.
+        If `folder` is not a run folder, no tick was recorded, or the address and port cannot be bound.
     """
     scenario, verdict, series = read_run(folder)
     if not len(series["time"]):

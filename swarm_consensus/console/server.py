@@ -1,7 +1,7 @@
-"""The page's server: shows the picture to whoever opens it, and takes orders from who logged in.
+"""The console's web server. Any visitor can see the map; giving orders requires a login.
 
-Nothing is loaded from another host. A page of another origin gets no connection, so that no page that the operator
-happens to have open can command; and a name that somebody points to this computer opens nothing.
+The page loads nothing from other hosts. Cross-origin WebSocket connections are refused, so another page in the
+operator's browser cannot give orders. Unknown host names are refused too, which prevents DNS rebinding.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from aiohttp import WSCloseCode, WSMsgType, web
 from swarm_consensus.evaluation.ground_map import PAGE, page_file
 
 _LOG = logging.getLogger(__name__)
-PICTURES_S = 10  # a second
-LISTS_S = 2  # a second
-TRIES = 5  # wrong codes, after which a page has to be loaded again
-TRY_S = 1.0  # s, that each takes
-LONGEST = 4096  # bytes of a message of a page
+PICTURES_S = 10  # map updates per second
+LISTS_S = 2  # list updates per second
+TRIES = 5  # failed logins after which the page must be reloaded
+TRY_S = 1.0  # s, delay after a failed login
+LONGEST = 4096  # bytes, maximum size of a message from a page
 _FILES = {"index.html": "text/html", "page.js": "text/javascript", "style.css": "text/css", **PAGE}
 _HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
@@ -38,42 +38,42 @@ _HEADERS = {
 
 
 class PageStation(Protocol):
-    """What stands behind the page; all of it is called in the server's thread."""
+    """The ground station behind the page. All methods are called in the server's thread."""
 
     def moment(self) -> Mapping[str, Any]:
-        """Return where all are."""
+        """Return the robots' positions and links."""
 
     def lists(self) -> Mapping[str, Any]:
-        """Return what stands beside the map."""
+        """Return the lists that are shown beside the map."""
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
-        """Take the words of an order and whom it is for; return why it can't be given, or ''."""
+        """Submit an order for the robots named in `to`; return the reason for refusing it, or ''."""
 
     def dismiss(self, place: Sequence[float]) -> None:
-        """Forget that somebody proposed a place."""
+        """Discard a proposed goal."""
 
     def read_journal(self, robot: str) -> None:
-        """Begin to read the journal of a robot, or of any if it is ''; `lists` has it then."""
+        """Start to fetch a robot's journal (any robot's if `robot` is ''); the result appears in `lists`."""
 
 
 def new_code() -> str:
-    """Return a code to log in with, as short as it may be typed on a phone."""
+    """Return a random login code that is short enough to type on a phone."""
     return "-".join(f"{secrets.randbelow(10_000):04}" for _ in range(2))
 
 
 class ConsoleServer:
-    """Serves one swarm.
+    """Serves the console of one swarm.
 
     Parameters
     ----------
     plan
-        The map: what does not change.
+        The static map.
     station
-        Tells where all are, and takes orders; None: there is only a run to be played.
+        Provides the live state and accepts orders; None for a replay.
     code
-        With which a page logs in; '': nobody can, and the page only shows.
+        The login code; '' makes the page read-only.
     run
-        A run that is played.
+        The recorded run to replay.
     """
 
     def __init__(
@@ -87,7 +87,7 @@ class ConsoleServer:
         self._pages: set[web.WebSocketResponse] = set()
 
     def app(self) -> web.Application:
-        """Return the application; it sends pictures while it runs."""
+        """Return the web application, which sends updates to all pages while it runs."""
         app = web.Application()
         app.router.add_get("/", self._file)
         app.router.add_get("/air", self._live)
@@ -142,7 +142,7 @@ class ConsoleServer:
                 self._station.read_journal(str(asked["journal"]))
 
     def _ordered(self, asked: Mapping[str, Any]) -> str:
-        """Give an order; return why it is refused, or ''."""
+        """Submit an order; return the reason for refusing it, or ''."""
         words, to = asked["order"], asked.get("to", [])
         for each in (words, to):
             if not (isinstance(each, list) and all(isinstance(word, str) for word in each)):
@@ -161,25 +161,25 @@ class ConsoleServer:
         await asyncio.gather(*(page.close(code=WSCloseCode.GOING_AWAY) for page in tuple(self._pages)))
 
     async def _send_all(self) -> None:
-        """Send pictures; a page that can't follow misses some, and holds up nobody."""
-        under_way: dict[web.WebSocketResponse, asyncio.Task[None]] = {}
+        """Send updates. A slow page skips updates and does not delay the others."""
+        sending: dict[web.WebSocketResponse, asyncio.Task[None]] = {}
         number, station = 0, self._station
         while station is not None:
             await asyncio.sleep(1.0 / PICTURES_S)
-            under_way = {page: task for page, task in under_way.items() if not task.done()}
-            free = [page for page in self._pages if page not in under_way]
+            sending = {page: task for page, task in sending.items() if not task.done()}
+            free = [page for page in self._pages if page not in sending]
             if free:
-                told = station.lists() if number % (PICTURES_S // LISTS_S) == 0 else {}
-                text = json.dumps({"moment": station.moment(), **told}, separators=(",", ":"))
-                under_way |= {page: asyncio.create_task(_send(page, text)) for page in free}
+                lists_due = station.lists() if number % (PICTURES_S // LISTS_S) == 0 else {}
+                text = json.dumps({"moment": station.moment(), **lists_due}, separators=(",", ":"))
+                sending |= {page: asyncio.create_task(_send(page, text)) for page in free}
             number += 1
 
 
 async def _send(page: web.WebSocketResponse, text: str) -> None:
     try:
         await page.send_str(text)
-    except (ConnectionError, RuntimeError):  # it is gone
-        _LOG.debug("a page is gone")
+    except (ConnectionError, RuntimeError):  # the page has closed
+        _LOG.debug("a page has disconnected")
 
 
 def _read(data: str) -> dict[str, Any]:
@@ -191,7 +191,7 @@ def _read(data: str) -> dict[str, Any]:
 
 
 def _is_ours(host: str) -> bool:
-    """Tell whether a request was meant for this computer: by number, or by its own name, and not by one of others."""
+    """Return whether a Host header is an IP address, localhost or this computer's own name."""
     name = host.rpartition(":")[0] if host.rpartition(":")[2].isdigit() else host
     if name in ("localhost", socket.gethostname()):
         return True

@@ -1,4 +1,4 @@
-"""The page's server in a thread of its own, so that the main one is free for ROS."""
+"""Runs the console's web server in its own thread, which leaves the main thread to ROS."""
 
 from __future__ import annotations
 
@@ -10,19 +10,11 @@ from aiohttp import web
 
 from swarm_consensus.errors import SwarmError
 
-PATIENCE_S = 2.0  # s, for pages that don't answer when the server ends
+PATIENCE_S = 2.0  # s, shutdown timeout for unresponsive pages
 
 
 class ServerThread:
-    """Runs a web application.
-
-    Parameters
-    ----------
-    app
-        The application.
-    address, port
-        At which it listens; port 0: any that is free.
-    """
+    """Runs a web application at an address and port; port 0 selects a free one."""
 
     def __init__(self, app: web.Application, address: str, port: int) -> None:
         self._address, self._port = address, port
@@ -31,7 +23,7 @@ class ServerThread:
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=PATIENCE_S)
 
     def start(self) -> int:
-        """Listen, and return the port; SwarmError if that can't be."""
+        """Start listening and return the port; raise SwarmError if it cannot be bound."""
         self._thread.start()
         try:
             return asyncio.run_coroutine_threadsafe(self._listen(), self._loop).result()
@@ -48,7 +40,7 @@ class ServerThread:
         return port
 
     def stop(self) -> None:
-        """Close all pages."""
+        """Close all connections and stop the thread."""
         if self._thread.is_alive():
             asyncio.run_coroutine_threadsafe(self._runner.cleanup(), self._loop).result(PATIENCE_S + 10.0)
             self._loop.call_soon_threadsafe(self._loop.stop)
