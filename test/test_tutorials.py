@@ -56,7 +56,9 @@ def test_a_tutorial_works_as_written(
     monkeypatch.setenv("COLUMNS", "250")
     monkeypatch.setenv("SWARM_KEYS", str(tmp_path / "keys"))
     monkeypatch.setattr("sys.path", [*sys.path])
-    monkeypatch.setattr("swarm_consensus.run.run.write_report", lambda *_: None, raising=False)  # it draws for seconds
+    monkeypatch.setattr(
+        "swarm_consensus.run.experiment.write_report", lambda *_: None, raising=False
+    )  # it draws for seconds
     Path("examples").symlink_to(ROOT / "examples")
     said = ""
     for kind, text in BLOCK.findall(page.read_text(encoding="utf-8")):
