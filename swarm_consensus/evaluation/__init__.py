@@ -1,1 +1,1 @@
-"""What became of each thing that a run was about, judged from outside on the ground truth."""
+"""Evaluates a run against the ground truth, and writes its verdict, report and recording."""

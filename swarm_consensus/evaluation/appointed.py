@@ -1,4 +1,4 @@
-"""Which judges a scenario needs."""
+"""Selects the evaluators that a scenario needs."""
 
 from __future__ import annotations
 
@@ -15,17 +15,7 @@ from swarm_consensus.scenario.systems import systems_of
 
 
 def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> tuple[Judge, ...]:
-    """Return them, in the order in which the verdict has what they find.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster.
-    tell
-        Takes what happens.
-    """
+    """Return the evaluators of a validated scenario in verdict order; they report events to `tell`."""
     expect = scenario.expect
     judges: list[Judge] = [FaultJudge(robots)]
     if expect.covered_within_m or expect.coverage_rms_m:

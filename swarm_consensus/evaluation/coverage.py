@@ -1,4 +1,4 @@
-"""How well the living robots cover the area, on the ground truth: distances from its places to the nearest of them."""
+"""Area coverage on the ground truth: the distance from each free point to the nearest live robot."""
 
 from __future__ import annotations
 
@@ -23,13 +23,7 @@ SAMPLES = 20_000  # ten times as fine as the robots' own grid
 
 
 class CoverageJudge(Judge):
-    """Judges where the living stand at the end.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    """
+    """Evaluates the coverage of the live robots at the end of the run."""
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
@@ -37,15 +31,12 @@ class CoverageJudge(Judge):
         self._last: Array = np.zeros((0, 3))
 
     def look(self, record: TickRecord) -> None:
-        """See who lives."""
         self._alive, self._last = record.alive, record.truth.position
 
     def observe(self, path: Array, time: float) -> None:
-        """Take where all are at the end of a period."""
         self._last = path[-1]
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge how far places are from the nearest robot."""
         expect, found = self._scenario.expect, covered(self._scenario, self._last, self._alive)
         measured = (
             ("covered_within_m", expect.covered_within_m, found.farthest if found else np.inf),
@@ -60,36 +51,24 @@ class CoverageJudge(Judge):
 
 @dataclass(frozen=True, slots=True)
 class Covered:
-    """How far places are from their nearest robot."""
+    """Distances from the points of the area to their nearest robot."""
 
-    farthest: float  # m, of the place that is worst off
-    rms: float  # m, root of the mean square, by density: of the cost that Lloyd's law lowers
+    farthest: float  # m, maximum
+    rms: float  # m, density-weighted root mean square: the cost that Lloyd's algorithm reduces
 
 
 def covered(scenario: Scenario, position: Array, alive: NDArray[np.bool_]) -> Covered | None:
-    """Measure the coverage in the plane, of which the base has no part.
+    """Measure the planar coverage of the free area by the live robots, excluding the base; None if there are none.
 
-    Parameters
-    ----------
-    scenario
-        Its fence, obstacles and density count.
-    position
-        True positions, shape (n, 3), m.
-    alive
-        Shape (n,).
-
-    Returns
-    -------
-    Covered or None
-        None if nobody lives.
+    `position` is the ground truth, shape (n, 3), m, and `alive` has shape (n,).
     """
     base = base_of(scenario)
     if base is not None:
         alive = alive & (np.arange(len(alive)) != base)
     if not alive.any():
         return None
-    places = free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, SAMPLES)
-    mass = density(places, [Peak(np.array(p.at_m), p.width_m, p.weight) for p in scenario.mission.density])
-    distance = np.asarray(cKDTree(position[alive, :2]).query(places)[0])
-    counted = np.minimum(distance, scenario.mission.sight_m or np.inf)  # what nobody sees may as well be farther away
+    samples = free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, SAMPLES)
+    mass = density(samples, [Peak(np.array(p.at_m), p.width_m, p.weight) for p in scenario.mission.density])
+    distance = np.asarray(cKDTree(position[alive, :2]).query(samples)[0])
+    counted = np.minimum(distance, scenario.mission.sight_m or np.inf)  # the cost saturates at the sensor range
     return Covered(farthest=float(distance.max()), rms=float(np.sqrt(mass @ counted**2 / mass.sum())))

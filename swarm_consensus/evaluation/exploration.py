@@ -1,4 +1,4 @@
-"""What share of the area living robots have seen, on the ground truth."""
+"""The fraction of the area that live robots have seen, on the ground truth."""
 
 from __future__ import annotations
 
@@ -19,13 +19,7 @@ SAMPLES = 10_000  # finer than the robots' own grid
 
 
 class Exploration(Judge):
-    """Collects what is seen from tick to tick.
-
-    Parameters
-    ----------
-    scenario
-        Its fence and obstacles count, and how far robots see.
-    """
+    """Accumulates the free area that has been within a robot's sensor range and line of sight."""
 
     def __init__(self, scenario: Scenario) -> None:
         self._sight = scenario.mission.sight_m or SIGHT
@@ -34,25 +28,23 @@ class Exploration(Judge):
         self._unseen = free_samples(fence_corners(scenario.bounds_m), obstacles, 0.0, SAMPLES)
         self._total = len(self._unseen)
         self._walls = [(prism.height, shapely.Polygon(prism.polygon)) for prism in obstacles]
-        self._tall: dict[int, shapely.Geometry] = {}  # by how many walls are taller than a robot: these
+        self._tall: dict[int, shapely.Geometry] = {}  # union of the walls taller than a robot, by their number
 
     @property
     def share(self) -> float:
-        """Share of the free area that has been seen; 1.0 of an area without any."""
+        """Fraction of the free area that has been seen; 1.0 if there is no free area."""
         return 1.0 - len(self._unseen) / max(self._total, 1)
 
     def look(self, record: TickRecord) -> None:
-        """See what the living see at one tick."""
         self.see(record.truth.position[record.alive])
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge the share of the area that was seen."""
         least = self._least
         if least is not None:
             yield Expectation("explored_share", f"at least {least:g}", f"{self.share:.4f}", self.share >= least)
 
     def see(self, position: Array) -> None:
-        """Take the true positions (k, 3), m, of the living."""
+        """Mark the area that is visible from the true positions of the live robots, (k, 3) m."""
         for place in position:
             seen = in_sight(place[:2], self._unseen, self._sight, self._taller(place[2]))
             if seen.any():

@@ -1,4 +1,4 @@
-"""The worst that a run came to, and when a bound was first broken."""
+"""The worst distance between pairs of robots in a run, and the first violation of its bound."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends, Stretch
 
-ROUND_OFF = 1e-9  # m, of a distance that equals its bound
+ROUND_OFF = 1e-9  # m, tolerance for a distance that equals its bound
 
 
 @dataclass(frozen=True, slots=True)
 class Extreme:
-    """The worst value of something so far, when it was and between whom."""
+    """The worst value so far, with its time and the robots involved."""
 
     value: float
     time: float = 0.0  # s
@@ -24,38 +24,27 @@ class Extreme:
 
 
 class PairBound:
-    """Distances of pairs that should not get shorter than a bound, or longer.
+    """Tracks pair distances against a lower bound, or an upper bound if `longer` is set.
 
-    Parameters
-    ----------
-    names
-        Of the roster.
-    step
-        Of physics, s.
-    bound
-        m; None: there is none.
-    longer
-        Whether they should not get longer.
+    `names` is the roster, `step` the physics step in s, and `bound` is in m, or None for no bound.
     """
 
     def __init__(self, names: Sequence[str], step: float, bound: float | None, *, longer: bool) -> None:
         self.worst = Extreme(0.0 if longer else np.inf)  # m
-        self.broken: Extreme | None = None  # the first time
+        self.broken: Extreme | None = None  # the first violation
         self._names, self._step, self._sign = names, step, -1.0 if longer else 1.0
         self._bound = -np.inf if bound is None else self._sign * bound - ROUND_OFF
 
     def look(self, moves: Stretch, period: NDArray[np.intp], ends: Ends, since: int) -> list[float]:
-        """Take e pairs, each in one period of a stretch that begins after so many steps.
+        """Check e pairs, each in one control period of a stretch that begins after `since` physics steps.
 
-        Returns
-        -------
-        list of float
-            The worst of each period, m; that of no pair where there is none.
+        Return the worst distance of each period, m. A period without pairs gives inf, or 0 for an upper bound.
         """
         before = self._sign * moves.apart_before(period, ends)
         worst = np.full(len(moves.start), np.inf)
         np.minimum.at(worst, period, before)
-        may = np.flatnonzero(before <= (worst + 4.0 * moves.moved)[period])  # two pairs, whose ends go so far at most
+        # only these can become the worst: two pairs have four ends, and each moves at most `moved`
+        may = np.flatnonzero(before <= (worst + 4.0 * moves.moved)[period])
         period, ends = period[may], ends[:, may]
         value = self._sign * moves.apart(period, ends)
         worst[:] = np.inf
@@ -70,7 +59,7 @@ class PairBound:
     def _first(
         self, value: Array, which: NDArray[np.bool_], period: NDArray[np.intp], ends: Ends, since: int
     ) -> Extreme:
-        """Spell out the first of some distances (e, s)."""
+        """Return the earliest of the selected distances (e, s), with its time and robots."""
         pair, step = np.nonzero(which)
         steps = period[pair] * value.shape[1] + step
         first = int(steps.argmin())

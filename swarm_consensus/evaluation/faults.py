@@ -1,4 +1,4 @@
-"""Behaviours that failed in a run: what the person who wrote them needs to know."""
+"""Reports behaviours that failed during a run, for their authors."""
 
 from __future__ import annotations
 
@@ -8,23 +8,21 @@ from swarm_consensus.evaluation.judge import Judge
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 
-MOST = 3  # that are told
+MOST = 3  # maximum number of failures reported
 
 
 class FaultJudge(Judge):
-    """Remembers each way in which a behaviour failed, with the first robot and time."""
+    """Records each distinct behaviour failure, with the first robot and time."""
 
     def __init__(self, robots: Sequence[PlacedRobot]) -> None:
         self._names = [robot.name for robot in robots]
         self._found: dict[str, tuple[str, float]] = {}
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         for name, status in zip(self._names, record.status, strict=True):
             if status is not None and status.faulty:
                 self._found.setdefault(status.mode, (name, record.time))
 
     def notes(self) -> Iterator[str]:
-        """Say what failed, and who stood for it."""
         for words, (name, time) in list(self._found.items())[:MOST]:
             yield f"{name} stood at {time:.2f} s: {words}"

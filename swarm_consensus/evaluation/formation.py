@@ -1,4 +1,4 @@
-"""How far a swarm is from its formation, judged on the ground truth, whoever took which slot."""
+"""Formation error on the ground truth, independent of the robots' own slot assignment."""
 
 from __future__ import annotations
 
@@ -14,21 +14,15 @@ from swarm_consensus.scenario.configuration import slots_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import led_by, shapes_of
 
-_HAIR = 1e-9  # s, by which a time may be rounded
-_ROUNDS = 20  # it settles in two or three
-_TRIED = 4  # of the slots that the first robot may be in: those with which the others are nearest to slots, too
+_TIME_TOLERANCE = 1e-9  # s, tolerance for rounded times
+_ROUNDS = 20  # the fit converges in two or three
+_TRIED = 4  # candidate slots for the first robot: those that put the other robots nearest to slots
 
 
 class FormationJudge:
-    """Measures how far robots are from their slots, about the leader, or else about the centre that fits best.
+    """Measures the robots' distance from their slots, relative to the leader or else to the best-fitting centre.
 
-    Parameters
-    ----------
-    scenario
-        Its mission names the slots, and what they change to.
-    robots
-        The roster; a slot's altitude is judged for those that fly. About a leader on the ground it counts from where
-        they began.
+    Altitude counts only for robots that fly. With a ground leader it is relative to each robot's start altitude.
     """
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
@@ -42,28 +36,22 @@ class FormationJudge:
         self._leader = None if leader is None else names.index(leader)
 
     def error(self, position: Array, alive: NDArray[np.bool_], time: float = 0.0) -> float:
-        r"""Return the largest distance of a living robot from its slot, m; 0.0 if nobody lives.
+        """Return the largest distance of a live robot from its slot, m; 0.0 if no robot is alive.
 
-        Slots and centre c are those of the least ``sum |x_i - c - s_i|^2``, found by turns until neither changes: with
-        all alive and in one plane the least of all, since the choice of slots then does not depend on c. Where somebody
-        is dead it does, and the search begins with the first robot in each of the likeliest slots, too.
+        The assignment and the centre c minimise ``sum |x_i - c - s_i|^2`` and are updated alternately until neither
+        changes. If all robots are alive and in one plane, the assignment does not depend on c, so the minimum is
+        global. With empty slots it does, and the search also starts with the first robot in each of the likeliest
+        slots.
 
-        Parameters
-        ----------
-        position
-            Shape (n, 3), m.
-        alive
-            Shape (n,), bool.
-        time
-            Of the run, s.
+        `position` has shape (n, 3), m, and `alive` shape (n,). `time`, s, selects the current shape.
         """
-        self._slots = self._shapes[bisect_right(self._changes, time + _HAIR)]
+        self._slots = self._shapes[bisect_right(self._changes, time + _TIME_TOLERANCE)]
         if self._leader is not None:
             alive = alive.copy()
             leads, alive[self._leader] = alive[self._leader], False
             if leads:
                 return self._error_about(position, alive, self._leader)
-        judged = np.ones((int(alive.sum()), 3))  # coordinates of each robot that count
+        judged = np.ones((int(alive.sum()), 3))  # mask of the coordinates that count
         judged[:, 2] = self._flies[alive]
         if not len(judged):
             return 0.0
@@ -80,7 +68,7 @@ class FormationJudge:
         return float(length(min(away, key=lambda each: float((each**2).sum()))).max())
 
     def _error_about(self, position: Array, alive: NDArray[np.bool_], leader: int) -> float:
-        """Return the same about a leader: then it is plain where each slot is."""
+        """Return the error relative to a leader, whose position fixes the slots."""
         if not alive.any():
             return 0.0
         centre = np.repeat(position[leader][None], int(alive.sum()), axis=0)
@@ -93,13 +81,13 @@ class FormationJudge:
         return float(np.sqrt(squared[_assignment(squared)].max()))
 
     def _away(self, place: Array, judged: Array, weight: Array, centre: Array) -> Array:
-        """Return how far each robot is from its slot, (k, 3) m, in a fit that is found from a centre on."""
+        """Return each robot's offset from its slot, (k, 3) m, for the fit that starts at `centre`."""
         chosen = self._slots[: len(judged)]
         for _ in range(_ROUNDS):
             offset = (place - centre)[:, None] - self._slots[None]
-            who, slot = _assignment(np.einsum("ijd,ijd,id->ij", offset, offset, judged))
-            before, chosen = chosen, place - centre  # who has no place is where it should be
-            chosen[who] = self._slots[slot]
+            assigned, slot = _assignment(np.einsum("ijd,ijd,id->ij", offset, offset, judged))
+            before, chosen = chosen, place - centre  # a robot without a slot has no error
+            chosen[assigned] = self._slots[slot]
             centre = ((place - chosen) * judged).sum(axis=0) / weight
             if np.array_equal(before, chosen):
                 break
@@ -107,18 +95,18 @@ class FormationJudge:
 
 
 def judged_times(scenario: Scenario, times: Array) -> NDArray[np.bool_]:
-    """Tell the times, (t,) s, at which a formation is judged.
+    """Return a mask of the times, (t,) s, at which the formation is evaluated.
 
-    Of each shape that is from `expect.by_s` after it is due, and its last moment.
+    Each shape is evaluated from `expect.by_s` after it is due, and at its last tick.
     """
     begins = np.array([0.0, *[shape.at_s for shape in scenario.mission.shapes]])
-    shape = np.searchsorted(begins, times + _HAIR, side="right") - 1
+    shape = np.searchsorted(begins, times + _TIME_TOLERANCE, side="right") - 1
     by = np.inf if scenario.expect.by_s is None else scenario.expect.by_s
-    return np.asarray((times >= begins[shape] + by - _HAIR) | np.append(np.diff(shape) > 0, True))
+    return np.asarray((times >= begins[shape] + by - _TIME_TOLERANCE) | np.append(np.diff(shape) > 0, True))
 
 
 def _assignment(cost: Array) -> tuple[NDArray[np.intp], NDArray[np.intp]]:
-    """Return rows and their columns, each taken once, of the least sum."""
+    """Return the rows and columns of the minimum-cost assignment."""
     from scipy.optimize import linear_sum_assignment  # noqa: PLC0415 - it takes long to load, and few runs need it
 
     rows, columns = linear_sum_assignment(cost)

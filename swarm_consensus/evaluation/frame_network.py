@@ -1,4 +1,4 @@
-"""The network as frames really passed: who heard whom of late, whatever range and sight would have let through."""
+"""The network of frames that were actually delivered, as opposed to the one that range and line of sight allow."""
 
 from __future__ import annotations
 
@@ -14,35 +14,26 @@ from swarm_consensus.simulation.record import TickRecord
 
 
 class FrameNetwork(Judge):
-    """Two living robots are linked while each has heard the other within the age at which news gets stale.
+    """Links two live robots while each has received a frame from the other within the last `age` ticks.
 
-    Who gets power counts as heard until that time is over.
-
-    Parameters
-    ----------
-    names
-        Of the roster.
-    age
-        That age, ticks.
-    tell
-        Takes when the network falls apart, and when it is whole again.
+    `age` is the age at which neighbour data becomes stale. A robot that powers up counts as linked for that long.
+    `tell` receives an event when the network partitions and when it reconnects.
     """
 
     def __init__(self, names: Sequence[str], age: int, tell: Tell) -> None:
         count = len(names)
         self._names, self._age, self._tell = names, age, tell
-        # tick at which one, the column, last heard another; the last is for all others on that air
+        # tick of the last delivery from row to column; the last index covers all nodes outside the roster
         self._last = np.zeros((count + 1, count + 1), dtype=np.int64)
-        self._unread: list[TickRecord] = []  # ticks whose frames are not yet in there
+        self._unread: list[TickRecord] = []  # ticks whose frames are not yet in `_last`
         self._alive: NDArray[np.bool_] = np.ones(count, dtype=bool)
-        self._sure = -1  # tick up to which all are one network, whoever is not heard from now on
+        self._sure = -1  # tick up to which the network stays connected even if no more frames arrive
         self._parts = 1
-        self._found: list[int] = []  # parts, by tick
-        self._changes: list[NDArray[np.int_]] = []  # tick, and the part of each robot from then on, largest first
-        self.first = ""  # time at which it first fell apart, and who was cut off; '': it never did
+        self._found: list[int] = []  # number of components at each tick
+        self._changes: list[NDArray[np.int_]] = []  # tick, then each robot's component from that tick on, largest first
+        self.first = ""  # time of the first partition and the robots cut off; '' if there was none
 
     def look(self, record: TickRecord) -> None:
-        """Take the frames of one tick."""
         if record.alive is not self._alive and not np.array_equal(record.alive, self._alive):
             self._read()
             back = np.flatnonzero(record.alive & ~self._alive)
@@ -56,16 +47,16 @@ class FrameNetwork(Judge):
         self._found.append(self._parts)
 
     def _read(self) -> None:
-        """Note who was heard when."""
+        """Update the delivery times from the pending ticks."""
         others = len(self._names)
         for record in self._unread:
             if record.passed is not None:
-                sender, hearer = np.minimum(record.passed, others)
-                self._last.reshape(-1)[sender * (others + 1) + hearer] = record.tick
+                sender, receiver = np.minimum(record.passed, others)
+                self._last.reshape(-1)[sender * (others + 1) + receiver] = record.tick
         self._unread = []
 
     def _see(self, record: TickRecord) -> None:
-        """Count the parts; where fresher news joins all, that lasts for a while."""
+        """Count the components. If recent frames alone connect all robots, skip the check until they expire."""
         self._read()
         mutual = np.minimum(self._last, self._last.T)[:-1, :-1]
         np.fill_diagonal(mutual, -1)
@@ -95,11 +86,11 @@ class FrameNetwork(Judge):
         self._parts = len(sizes)
 
     def metrics(self) -> Mapping[str, Any]:
-        """Return the share of ticks in which all were one network, and the most parts."""
+        """Return the fraction of ticks with a connected network, and the largest number of components."""
         found = np.array(self._found or [1])
         return {"heard_share": float((found <= 1).mean()), "heard_parts_max": int(found.max())}
 
     def series(self) -> Mapping[str, NDArray[Any]]:
-        """Return the number of parts by tick; and when which robot was in which."""
+        """Return the number of components at each tick, and the changes of each robot's component."""
         changes = np.array(self._changes, dtype=np.int64).reshape(-1, 1 + len(self._names))
         return {"heard_parts": np.array(self._found, dtype=np.int64), "heard_part": changes}

@@ -1,4 +1,4 @@
-"""What judges one part of a run by the truth: shown every tick, and asked at the end."""
+"""The interface of evaluators, which check one aspect of a run against the ground truth."""
 
 from __future__ import annotations
 
@@ -12,28 +12,28 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.simulation.record import TickRecord
 
 Tell: TypeAlias = Callable[[float, str], None]
-"""Takes what a reader of the run should know of, and when it was, s."""
+"""Receives the time, s, and the text of an event for the run's log."""
 
 
 class Expectation(msgspec.Struct, frozen=True):
-    """One thing that had to hold, and what came of it."""
+    """One expectation of a run, and its outcome."""
 
     name: str
     bound: str
     value: str
     held: bool
-    detail: str = ""  # when it first failed and whom it concerns
-    open: bool = False  # the run ended before its time, and this might have come right by then
+    detail: str = ""  # time of the first violation and the robots involved
+    open: bool = False  # the run ended early, and the expectation could still have been met
 
     def mark(self, complete: bool) -> str:
-        """Say in a word what came of it; in a run that ended before its time nobody knows what lay ahead."""
+        """Return the label of the outcome. In an incomplete run a pass is provisional."""
         if self.held:
             return "held" if complete else "so far"
         return "open" if self.open else "FAILED"
 
 
 class Sheet(msgspec.Struct, frozen=True):
-    """A table for the reader of a verdict."""
+    """A table that is shown with the verdict."""
 
     title: str
     columns: tuple[str, ...]
@@ -41,19 +41,19 @@ class Sheet(msgspec.Struct, frozen=True):
 
 
 class Judge:
-    """Judges nothing so far: a judge overrides what it has to say.
+    """Base class of evaluators. Every method has an empty default; override those that you need.
 
-    It sees all ticks in their order, many of them at a time, and so later than they were.
+    An evaluator receives all ticks in order, but in batches, so it lags behind the simulation.
     """
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick, before the physics advances by it."""
+        """Process one tick, before its physics steps."""
 
     def observe(self, path: Array, time: float) -> None:
-        """Take the true positions after each physics step of a period, (s, n, 3) m, and when it ends, s."""
+        """Process the true positions after each physics step of a period, (s, n, 3) m; `time` is its end, s."""
 
     def findings(self) -> Iterable[Expectation]:
-        """Judge what the scenario expects."""
+        """Return the outcomes of the scenario's expectations."""
         return ()
 
     def metrics(self) -> Mapping[str, Any]:
@@ -65,9 +65,9 @@ class Judge:
         return {}
 
     def goals(self) -> Mapping[int, tuple[float, float] | None]:
-        """Return who is to be elsewhere than the mission says: by robot x, y in m, or None for one told to stand."""
+        """Return goals that override the mission's, by robot index: x, y in m, or None for a robot ordered to stop."""
         return {}
 
     def notes(self) -> Iterable[str]:
-        """Say what the reader of the verdict should know beside."""
+        """Return remarks to show with the verdict."""
         return ()

@@ -1,4 +1,4 @@
-"""The graph of held links as it went over the air: which there are, and how they change."""
+"""The graph of maintained links, as advertised in the robots' frames, and its changes."""
 
 from __future__ import annotations
 
@@ -14,50 +14,47 @@ from swarm_consensus.simulation.record import TickRecord
 
 
 class MaintainedLinks:
-    """The links that both ends, alive, say they hold. Who sends no frame in a tick still holds what it last said.
+    """The links that both ends advertise while alive, among `count` robots.
 
-    Parameters
-    ----------
-    count
-        Number of robots n.
+    A robot that sends no frame in a tick keeps its last advertisement.
     """
 
     def __init__(self, count: int) -> None:
-        self.ends: Ends = np.zeros((2, 0), dtype=np.intp)  # robots i < j that hold their link, in order
-        self.formed = 0  # links that both hold since this tick
-        self.let_go = 0  # links that an end holds no more since this tick, though both live
-        self.changes: list[tuple[int, int, int]] = []  # tick, and the ends of a link that is there or gone from then on
+        self.ends: Ends = np.zeros((2, 0), dtype=np.intp)  # sorted pairs i < j with a maintained link
+        self.formed = 0  # links formed in this tick
+        self.let_go = 0  # links pruned in this tick between live robots
+        self.changes: list[tuple[int, int, int]] = []  # tick, and the ends of a link that begins or ends then
         self._links: set[tuple[int, int]] = set()
-        self._says: list[frozenset[int]] = [frozenset()] * count
-        self._last: tuple[Sequence[frozenset[int] | None], Sequence[bool]] = ((), ())  # what was said, and who lived
+        self._advertised: list[frozenset[int]] = [frozenset()] * count
+        self._last: tuple[Sequence[frozenset[int] | None], Sequence[bool]] = ((), ())  # advertisements and alive flags
         self._began = False
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
+        """Update the links from one tick."""
         self.formed = self.let_go = 0
         alive = record.alive.tolist()
         if (record.held, alive) == self._last:
             return
         self._last = record.held, alive
-        says = [
+        advertised = [
             (old if held is None else held) if lives else frozenset()
-            for held, old, lives in zip(record.held, self._says, alive, strict=True)
+            for held, old, lives in zip(record.held, self._advertised, alive, strict=True)
         ]
-        if says == self._says:
+        if advertised == self._advertised:
             self._began = True
             return
-        count = len(says)
+        count = len(advertised)
         links = {
             (robot, other)
-            for robot, held in enumerate(says)
+            for robot, held in enumerate(advertised)
             for other in held
-            if robot < other < count and robot in says[other]
+            if robot < other < count and robot in advertised[other]
         }
-        self._says = says
+        self._advertised = advertised
         if links != self._links:
             turned = sorted(links ^ self._links)
             self.changes += [(record.tick, first, second) for first, second in turned]
-            if self._began:  # at the first tick nothing was formed: the links of the start are there
+            if self._began:  # the initial links do not count as formed
                 self.formed = len(links - self._links)
                 self.let_go = sum(alive[first] and alive[second] for first, second in self._links - links)
             self._links = links
@@ -65,7 +62,7 @@ class MaintainedLinks:
         self._began = True
 
     def connectivity(self, held: Sequence[Ends], living: NDArray[np.intp]) -> Array:
-        """Return the algebraic connectivity of the living by the links of each of some ticks that follow each other."""
+        """Return the algebraic connectivity of the live robots for the links of each of some consecutive ticks."""
         new = [now is not before for before, now in zip((None, *held), held, strict=False)]
         graphs = [ends for ends, is_new in zip(held, new, strict=True) if is_new]
         graph = np.repeat(np.arange(len(graphs)), [ends.shape[1] for ends in graphs])

@@ -1,4 +1,4 @@
-"""The numbers of a run in ``verdict.json`` that sum up its series; docs/report.md defines each."""
+"""The metrics in ``verdict.json`` that summarise a run's time series; docs/report.md defines each."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.evaluation.monitor import Monitor
 
 
 def measures(monitor: Monitor) -> dict[str, Any]:
-    """Return what the network and the motion came to over the run; None where there was nothing to measure."""
+    """Return the network and motion metrics of a run; None where there was nothing to measure."""
     series, motion = monitor.series, monitor.motion
     return {
         "lambda2_min": min(series.lambda2, default=0.0),
@@ -33,7 +33,7 @@ def measures(monitor: Monitor) -> dict[str, Any]:
 
 
 def median(estimated: list[Array]) -> float:
-    """Return the median of the numbers that are there; NaN if none is."""
+    """Return the median of the finite values; NaN if there are none."""
     known = np.concatenate([*estimated, np.zeros(0)])
     known = known[np.isfinite(known)]
     return float(np.median(known)) if len(known) else np.nan
@@ -48,5 +48,5 @@ def _last(values: list[float]) -> float | None:
 
 
 def _number(value: float) -> float | None:
-    """Return a number that JSON knows."""
+    """Return None for NaN and infinity, which JSON cannot represent."""
     return float(value) if np.isfinite(value) else None

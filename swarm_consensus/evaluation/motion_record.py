@@ -1,4 +1,4 @@
-"""How the living moved together, tick by tick, on the ground truth: the numbers of `swarm_consensus.motion.metrics`."""
+"""The collective motion metrics of `swarm_consensus.motion.metrics` at each tick, on the ground truth."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ class MotionRecord:
     polarisation: list[float] = field(default_factory=list)
     mismatch: list[float] = field(default_factory=list)  # m^2/s^2
     cohesion: list[float] = field(default_factory=list)  # m, radius
-    energy: list[float] = field(default_factory=list)  # of deviation from the lattice, in the plane; empty without one
+    energy: list[float] = field(default_factory=list)  # planar lattice deviation energy; empty without a lattice
 
     def look(self, position: Array, velocity: Array) -> None:
-        """Take some ticks of the living, (t, n, 3) m and m/s."""
+        """Append t ticks of the live robots' positions and velocities, (t, n, 3), in m and m/s."""
         self.order += order(velocity).tolist()
         self.polarisation += polarisation(velocity).tolist()
         self.mismatch += velocity_mismatch(velocity).tolist()

@@ -32,7 +32,6 @@ class MotorJudge(Judge):
         self._unordered: list[str] = []
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         for row, autopilot in enumerate(record.autopilots):
             if autopilot is None:
                 continue
@@ -60,7 +59,6 @@ class MotorJudge(Judge):
         return True
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge `unordered_arming`."""
         most, found = self._scenario.expect.unordered_arming, self._unordered
         if most is not None:
             detail = "; ".join(found[:3])

@@ -1,4 +1,4 @@
-"""Whether walls cut the lines between robots, looked at closely only where an end may have come so far."""
+"""Line-of-sight checks between robots. The exact test runs only for lines that may have reached a wall."""
 
 from __future__ import annotations
 
@@ -14,21 +14,15 @@ from swarm_consensus.network.walls import Wall, cut_by_walls
 
 
 class SightLines:
-    """Lines between robots, and the walls that block the radio.
-
-    Parameters
-    ----------
-    walls
-        Those that block; empty where walls let radio pass.
-    """
+    """Tests the lines between robots against the walls that block the radio; `walls` may be empty."""
 
     def __init__(self, walls: Sequence[Wall]) -> None:
         self.walls = walls
-        self._stone = shapely.union_all([shapely.Polygon(corners) for corners, _ in walls])
-        shapely.prepare(self._stone)
+        self._union = shapely.union_all([shapely.Polygon(corners) for corners, _ in walls])
+        shapely.prepare(self._union)
 
     def cut(self, moves: Stretch, period: NDArray[np.intp], ends: Ends) -> NDArray[np.bool_]:
-        """Tell at which steps, (e, s), a wall cuts the lines of e pairs, each in a period of its own."""
+        """Return the steps, (e, s), at which a wall blocks the line of each of e pairs, each in its own period."""
         cut = np.zeros((len(period), moves.path.shape[1]), dtype=bool)
         if not (self.walls and len(period)):
             return cut
@@ -44,6 +38,6 @@ class SightLines:
         return cut
 
     def _clear(self, first: Array, second: Array) -> Array:
-        """Return how far lines between places (e, 3) are from the nearest wall, in the plane, (e,) m."""
+        """Return the planar distance from each segment, with ends (e, 3), to the nearest wall, (e,) m."""
         lines = shapely.linestrings(np.stack((first[:, :2], second[:, :2]), axis=1))
-        return np.asarray(shapely.distance(lines, self._stone))
+        return np.asarray(shapely.distance(lines, self._union))

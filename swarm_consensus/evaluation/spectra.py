@@ -1,4 +1,4 @@
-"""How well many graphs of plain links connect, at once."""
+"""Algebraic connectivity of many unweighted graphs at once."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from scipy.linalg.lapack import dpotrf, dpotrs
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends
 
-_MANY = 64  # robots, from which on following one eigenvalue takes half the time of finding all
-_BELOW = 0.1  # how far it may fall from one graph to the next to be followed
-_ROUNDS = 4  # of the iteration: most are exact to rounding then
-_EXACT = 1e-10  # by which an eigenvalue may be wrong
+_MANY = 64  # robots from which tracking one eigenvalue takes half the time of computing all
+_BELOW = 0.1  # largest decrease between consecutive graphs that can be tracked
+_ROUNDS = 4  # inverse iterations; most eigenvalues are then exact to rounding
+_EXACT = 1e-10  # tolerance of an eigenvalue
 
 
 def spectra(
@@ -61,11 +61,11 @@ def spectra(
 
 
 def _second(laplacian: Array) -> Array:
-    """Return the second smallest eigenvalue of each of some graphs, (g,), of which most are nearly those before."""
+    """Return the second-smallest eigenvalue of each Laplacian, (g,); fast if consecutive ones are similar."""
     found: list[float] = []
     vector = None
     for each in laplacian:
-        matrix = each + 1.0  # the vector of ones has its largest eigenvalue, and not 0
+        matrix = each + 1.0  # moves the eigenvalue of the all-ones vector from 0 to n, the largest
         near = None if vector is None else _smallest_near(matrix, vector)
         if near is None:
             values, vectors = eigh(matrix, subset_by_index=(0, 0), check_finite=False)
@@ -76,9 +76,9 @@ def _second(laplacian: Array) -> Array:
 
 
 def _smallest_near(matrix: Array, vector: Array) -> tuple[float, Array] | None:
-    """Return the smallest eigenvalue and its vector, by inverse iteration from one nearby; None if they aren't found.
+    """Return the smallest eigenpair by inverse iteration from a nearby vector; None if that fails.
 
-    No vector's Rayleigh quotient is below it, and no shift above it leaves a Cholesky factor: together they prove it.
+    The Rayleigh quotient is an upper bound, and a shift that leaves a Cholesky factor is a lower bound.
     """
     factor, fails = _factor(matrix, float(vector @ matrix @ vector) - _BELOW)
     if fails:
@@ -91,7 +91,7 @@ def _smallest_near(matrix: Array, vector: Array) -> tuple[float, Array] | None:
 
 
 def _factor(matrix: Array, shift: float) -> tuple[Array, int]:
-    """Return the Cholesky factor of a symmetric matrix less a shift, and 0, or another number if there is none."""
+    """Return the Cholesky factor of ``matrix - shift * I`` and LAPACK's status, which is 0 on success."""
     shifted = matrix.copy()
     shifted.reshape(-1)[:: len(matrix) + 1] -= shift
     factor, fails = dpotrf(shifted.T, clean=False, overwrite_a=True)

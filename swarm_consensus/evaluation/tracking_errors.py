@@ -1,8 +1,7 @@
-"""Whether bodies with inertia are where their robots say: within reach of the segment between tail and reference.
+"""Checks that each vehicle stays within its tracking error bound of the segment from `tail` to the setpoint.
 
-The bound on the localisation error is allowed in addition.
-
-All distances rest on that. Who is told to be elsewhere is not asked: the dead, and who is disarmed and may be carried.
+The localisation error bound is allowed in addition. All distance guarantees rest on this assumption. Failed robots are
+exempt, and so are disarmed ones, which may be carried.
 """
 
 from __future__ import annotations
@@ -22,31 +21,25 @@ ROUND_OFF = 1e-6  # m
 
 
 class TrackingErrorJudge(Judge):
-    """Compares bodies at the end of each period with what their robots said of it.
+    """Compares true positions at the end of each control period with the segments that the robots reported.
 
-    Parameters
-    ----------
-    robots
-        The roster.
-    floor
-        Lowest altitude of multirotors, m: one below it was set down, or fell, and only its place in the plane counts.
-    tell
-        Takes what happened, and when, s.
+    `floor` is the lowest flight altitude, m. A multirotor below it has landed or fallen, and only its horizontal
+    position counts. `tell` receives each robot's first violation.
     """
 
     def __init__(self, robots: Sequence[PlacedRobot], floor: float, tell: Tell) -> None:
         self._robots, self._floor, self._tell = robots, floor, tell
-        self._told: tuple[Status | None, ...] = ()  # of the coming period
-        self._most: dict[str, float] = {}  # m, by which each robot was at most farther off than its data say
+        self._statuses: tuple[Status | None, ...] = ()  # for the coming period
+        self._most: dict[str, float] = {}  # m, each robot's largest excess over its bound
 
     def look(self, record: TickRecord) -> None:
-        """Take what robots say of the coming period; over the air only some ticks tell."""
+        """Keep the statuses for the coming period; over a real transport only some ticks have them."""
         alive = record.alive.tolist()
-        self._told = tuple(status if lives else None for status, lives in zip(record.status, alive, strict=True))
+        self._statuses = tuple(status if lives else None for status, lives in zip(record.status, alive, strict=True))
 
     def observe(self, path: Array, time: float) -> None:
-        """Take the true positions of a period, (s, n, 3) m; tell who strays for the first time."""
-        for robot, status, body in zip(self._robots, self._told, path[-1], strict=False):
+        """Check the true positions of a period, (s, n, 3) m."""
+        for robot, status, body in zip(self._robots, self._statuses, path[-1], strict=False):
             if status is None or status.tail is None or status.armed == "disarmed":
                 continue
             if status.state is LifeState.BOOTING:  # it has no position yet
@@ -61,5 +54,5 @@ class TrackingErrorJudge(Judge):
                 self._most[robot.name] = max(beyond, self._most.get(robot.name, 0.0))
 
     def metrics(self) -> dict[str, Any]:
-        """Return how many strayed, and by how much at most."""
+        """Return the number of robots that exceeded their bound, and the largest excess."""
         return {"strayed": {"robots": len(self._most), "most_m": round(max(self._most.values(), default=0.0), 6)}}

@@ -1,4 +1,4 @@
-"""What a scenario does without: sentences that stand above its verdict, and that ``swarm check`` says before."""
+"""Warnings about guarantees that a scenario gives up, shown above its verdict and by ``swarm check``."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from swarm_consensus.scenario.systems import systems_of
 
 
 def weaker(scenario: Scenario) -> tuple[str, ...]:
-    """Say what a scenario does without, a sentence each."""
+    """Return one sentence for each guarantee that the scenario gives up."""
     notes = []
     if not scenario.control.redundancy:
         what = "no link was kept, and that the swarm stays one network was not guaranteed"
@@ -26,7 +26,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
 
 
 def weakness(scenario: Scenario) -> str:
-    """Say what frames of a scenario do not prove; '' if they prove all that they could."""
+    """Return what the scenario's frame authentication does not prove; '' for the strongest mode."""
     security = scenario.security
     if security is None:
         return ""
