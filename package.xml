@@ -4,7 +4,7 @@
   <name>swarm_consensus</name>
   <version>0.2.0</version>
   <description>Swarm control: robots that move together and agree, over an unreliable radio.</description>
-  <maintainer email="maintainers@example.org">swarm_consensus maintainers</maintainer>
+  <maintainer email="maintainers@swarm-consensus.invalid">swarm_consensus maintainers</maintainer>
   <license>Apache-2.0</license>
 
   <exec_depend version_gte="7.1.4">rclpy</exec_depend>

@@ -1,7 +1,7 @@
-"""What setup.cfg can't say: the files that make this a ROS package, also when pip installs it.
+"""Build steps that setup.cfg cannot express: mypyc compilation, and the files that make this a ROS package.
 
-pip ignores ``install_scripts``, so the executables that ``ros2 run`` and launch look for are put into
-``lib/swarm_consensus`` as data files: small shell scripts that start the module with the Python beside them.
+pip ignores ``install_scripts``, so the executables that ``ros2 run`` and launch files look for are installed into
+``lib/swarm_consensus`` as data files: shell scripts that start each node with the installation's Python.
 """
 
 import os
@@ -15,7 +15,7 @@ from setuptools.command.build_ext import build_ext
 
 HERE = Path(__file__).parent
 PACKAGE = HERE / "swarm_consensus"
-# what a robot, and a simulated body, runs through in each tick; plain Python, typed, that mypyc turns into C
+# The modules that run in every tick of a robot or a simulated body: typed Python that mypyc translates to C.
 COMPILED = (
     "arrays.py",
     "motion/batch/filtering.py",
@@ -90,7 +90,7 @@ NODES = {  # executable: its package below swarm_consensus.ros
     "world_node": "sim",
 }
 WRAPPER = """#!/bin/sh
-# Starts the node with the Python that stands beside this installation, or else the one on the path.
+# Starts the node with the Python of this installation, or else the one on the path.
 here=$(dirname -- "$0")
 python=$here/../../bin/python3
 [ -x "$python" ] || python=python3
@@ -99,7 +99,6 @@ exec "$python" -m swarm_consensus.ros.{node} "$@"
 
 
 def wrappers() -> list[str]:
-    """Write the executables and return their paths."""
     folder = HERE / "build" / "nodes"
     folder.mkdir(parents=True, exist_ok=True)
     for node, package in NODES.items():
@@ -110,17 +109,16 @@ def wrappers() -> list[str]:
 
 
 def files(pattern: str) -> list[str]:
-    """Return the files of a pattern, relative to the source."""
     return sorted(str(path.relative_to(HERE)) for path in HERE.glob(pattern))
 
 
 class Compile(build_ext):
-    """Compiles the modules of a robot's tick. Without mypyc or a C compiler the package runs from its source."""
+    """Compiles the modules in `COMPILED`. Without mypyc or a C compiler, the package runs from its source."""
 
     def run(self) -> None:
-        """Translate them to C, compile that, and note of which source."""
+        """Build the extensions and record the digests of their sources."""
         self.distribution.ext_modules = extensions()
-        self.swig_opts = None  # as before it was finalized for the first time, without them
+        self.swig_opts = None  # reset, so that the options can be finalised again with the real extensions
         super().finalize_options()
         super().run()
         built = [Path(self.get_ext_fullpath(extension.name)) for extension in self.extensions or ()]
@@ -131,33 +129,33 @@ class Compile(build_ext):
 
 
 def extensions() -> list[Extension]:
-    """Return what is to be compiled; nothing where mypyc is missing, or ``SWARM_COMPILED=0`` is set."""
+    """Return the extensions to build: none if mypyc is missing or ``SWARM_COMPILED=0`` is set."""
     if os.environ.get("SWARM_COMPILED") == "0":
         return []
     try:
-        from mypyc import build  # noqa: PLC0415 - it takes a second, and a source distribution needs none
+        from mypyc import build  # noqa: PLC0415 - slow to import, and not needed for a source distribution
     except ImportError:
         return []
     checks = ["--config-file=", "--ignore-missing-imports", "--follow-imports=skip", "--allow-untyped-calls"]
     sources = [str(PACKAGE / path) for path in COMPILED]
     try:
         found = build.mypycify([*checks, *sources], opt_level="2", group_name="swarm_consensus.robot")
-    except SystemExit:  # it has said why
+    except SystemExit:  # mypyc has printed the reason
         return []
     for extension in found:
         extension.optional = True
-        options = ["-g0", "-ffp-contract=off"]  # the same numbers on all processors
-        if os.name == "posix" and extension.name.endswith("__mypyc"):  # which has the code of all
-            header = seldom(Path(build.__file__).parent / "lib-rt" / "CPy.h")
+        options = ["-g0", "-ffp-contract=off"]  # no fused multiply-add: identical results on all processors
+        if os.name == "posix" and extension.name.endswith("__mypyc"):  # the shared library with all the code
+            header = cold_header(Path(build.__file__).parent / "lib-rt" / "CPy.h")
             options += ["-fvisibility=hidden", "-include", str(header)]  # functions call each other directly
         extension.extra_compile_args = [*extension.extra_compile_args, *options]
     return found
 
 
-def seldom(header: Path) -> Path:
-    """Write a header that tells which functions of mypyc's, declared in another one, are called only after a failure.
+def cold_header(header: Path) -> Path:
+    """Write a header that declares mypyc's error-reporting functions as cold.
 
-    The compiler then puts the way there aside, and more of what a tick runs through stays in the processor's cache.
+    The compiler then moves error paths out of line, so more of a tick's code stays in the instruction cache.
     """
     text = header.read_text(encoding="utf-8") if header.exists() else ""
     failing = re.findall(r"^void CPy\w*(?:Error|Traceback)\w*\([^;{]*\);", text, re.M)
@@ -170,7 +168,7 @@ def seldom(header: Path) -> Path:
 
 setup(
     cmdclass={"build_ext": Compile},
-    ext_modules=[Extension("swarm_consensus.compiled", [])],  # `Compile` says what they are
+    ext_modules=[Extension("swarm_consensus.compiled", [])],  # a placeholder that `Compile` replaces
     data_files=[
         ("share/ament_index/resource_index/packages", ["resource/swarm_consensus"]),
         ("share/swarm_consensus", ["package.xml"]),

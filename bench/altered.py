@@ -1,20 +1,22 @@
-"""Altered frames: every world, in memory, while some of what each robot hears is altered inside on its way.
+"""Altered frames: every world runs in memory while the contents of received frames are corrupted.
 
-``python bench/altered.py [SEEDS]``: so many seeds (1) of each world, for `SECONDS` of it. Three in ten frames are
-decoded down to the bytes in bytes, one to three of their values are replaced by others, some of them absurd, lists grow
-and shrink, and the frame is put together again: unlike altered bytes, most of that is still read. It happens behind the
-seals, as if the senders were captured with their keys. What robots do then is not judged, since frames may lie; but
-whatever they hear, no tick may end by it, and every command is a number. Exit status 1 if one did.
+``python bench/altered.py [SEEDS]`` runs `SECONDS` of each world with that many seeds (default 1). Three frames in ten
+are decoded, including nested payloads; one to three values are replaced, some by extreme ones, or lists are resized;
+then the frame is encoded again. Unlike frames with random byte errors, most of these still parse. This happens after
+authentication, as if the senders' keys were compromised. The robots' motion is not evaluated, because the frames may
+be false, but no tick may raise an exception and every command must be finite. Otherwise the exit status is 1.
 """
 
 from __future__ import annotations
 
+import dataclasses
 import math
 import sys
 import traceback
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import msgspec
@@ -24,7 +26,6 @@ from joblib import Parallel, delayed
 from msgspec import msgpack
 from rich.console import Console
 from rich.table import Table
-from uncompiled import take_the_source
 
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import HEADER, LONGEST, MAGIC, VERSION, FrameError, wrap
@@ -37,15 +38,15 @@ SEEDS = 1
 SECONDS = 12.0
 SHARE = 0.3  # of the frames
 WORLDS = Path(__file__).parents[1] / "worlds"
-MESSAGES = 7  # place of the messages in a frame
-OTHERS = (3, 4, 5, 6, 8, 9)  # places of what else is altered: not who sent it and when, which would only be turned away
+MESSAGES = 7  # index of the messages in a frame
+OTHERS = (3, 4, 5, 6, 8, 9)  # other fields to alter; a changed sender or time would only be rejected
 Rng = np.random.Generator
 _INTEGERS = (-1, 0, 1, 255, 256, 2**31, 2**53, 2**53 + 1, 2**63 - 1, -(2**63), None, "x", 0.5)
 _FLOATS = (0.0, -1e308, 1e300, 5e-324, math.inf, -math.inf, math.nan, 0)
 
 
 def altered(rng: Rng, data: bytes) -> bytes:
-    """Return a frame with some values replaced, or as it is where it is none or would be too long."""
+    """Return a frame with some values replaced, or unchanged if it is malformed or would become too long."""
     fields = _unpacked(data[HEADER:]) if data[:2] == MAGIC else None
     if fields is None or len(fields) <= MESSAGES:
         return data
@@ -60,7 +61,6 @@ def altered(rng: Rng, data: bytes) -> bytes:
 
 
 def _altered(rng: Rng, value: Any) -> Any:
-    """Return a value with something in it altered."""
     if isinstance(value, list):
         return _list(rng, value)
     if isinstance(value, bool):
@@ -83,7 +83,7 @@ def _list(rng: Rng, values: list[Any]) -> list[Any]:
 
 
 def _bytes(rng: Rng, value: bytes) -> bytes:
-    """Alter what is packed in bytes, if anything is, or the bytes."""
+    """Alter the packed list in a byte string, or the bytes themselves."""
     inner = _unpacked(value)
     if inner is not None and rng.random() < 0.5:
         return msgpack.encode(_altered(rng, inner))
@@ -92,7 +92,6 @@ def _bytes(rng: Rng, value: bytes) -> bytes:
 
 
 def _unpacked(data: bytes) -> list[Any] | None:
-    """Return what is packed in some bytes if it is a list."""
     try:
         found = msgpack.decode(data)
     except UNREADABLE:
@@ -100,31 +99,47 @@ def _unpacked(data: bytes) -> list[Any] | None:
     return found if isinstance(found, list) else None
 
 
+class AlteringOpener:
+    """Wraps a robot's `Opener` and alters the frames that it has authenticated."""
+
+    def __init__(self, opener: Any, alter: Callable[[bytes], bytes]) -> None:
+        self._opener, self._alter = opener, alter
+
+    @property
+    def counts(self) -> Any:
+        return self._opener.counts
+
+    def open(self, packet: bytes, now: int) -> SimpleNamespace:
+        opened = self._opener.open(packet, now)
+        return SimpleNamespace(data=self._alter(opened.data), sender=opened.sender)
+
+
 class Deceived(Agent):
-    """A robot that hears altered frames, as if their senders were captured with their keys; `rng` draws which."""
+    """A robot that receives altered frames. It patches no method, so it also works in the compiled package."""
 
     def __init__(self, rng: Rng, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self._rng, self._truly = rng, self._air.open
-        setattr(self._air, "open", self._open)  # noqa: B010 - behind the seals, where nothing is turned away any more
+        self._rng = rng
+        if self._air._opener is not None:
+            self._air._opener = AlteringOpener(self._air._opener, self._alter)
 
-    def _open(self, packets: Sequence[bytes], now: int) -> tuple[Sequence[bytes], Sequence[int] | None]:
-        frames, senders = self._truly(packets, now)
-        return [altered(self._rng, f) if self._rng.random() < SHARE else f for f in frames], senders
+    def _alter(self, frame: bytes) -> bytes:
+        return altered(self._rng, frame) if self._rng.random() < SHARE else frame
 
     def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
-        """Take one tick."""
+        if self._air._opener is None:
+            stimulus = dataclasses.replace(stimulus, frames=tuple(map(self._alter, stimulus.frames)))
         response = super().tick(stimulus, report=report)
         assert math.isfinite(float(response.command.linear.sum()) + response.command.yaw_rate)
         return response
 
 
 def broken(world: str, seed: int, seconds: float = SECONDS, kind: Callable[..., Agent] = Deceived) -> str:
-    """Run a world; return how a tick ended, or ''."""
+    """Run a world and return the exception that a tick raised, with its location, or ''."""
     try:
         scenario = msgspec.structs.replace(load(WORLDS / f"{world}.yaml"), duration_s=seconds)
         judged_run(scenario, seed, make_agent=partial(kind, np.random.default_rng(seed)))
-    except Exception as error:  # whatever it is, it came out of a tick
+    except Exception as error:  # any exception is a finding
         where = traceback.extract_tb(error.__traceback__)[-1]
         return f"{type(error).__name__} in {Path(where.filename).name}, line {where.lineno}: {error}"
     return ""
@@ -133,10 +148,9 @@ def broken(world: str, seed: int, seconds: float = SECONDS, kind: Callable[..., 
 def main() -> None:
     """Print a row for each world."""
     seeds = range(number(__doc__, "seeds", SEEDS))
-    take_the_source()
     worlds = sorted(path.stem for path in WORLDS.glob("*.yaml"))
     found = Parallel(n_jobs=2)(delayed(broken)(world, seed) for world in worlds for seed in seeds)
-    table = Table("world", "runs", "ticks that ended", title="altered frames")
+    table = Table("world", "runs", "exceptions", title="altered frames")
     for k, world in enumerate(worlds):
         mine = [each for each in found[k * len(seeds) : (k + 1) * len(seeds)] if each]
         table.add_row(world, str(len(seeds)), "\n".join(mine) or "none")

@@ -1,4 +1,4 @@
-"""How benchmarks that take one number are told it."""
+"""Argument parsing for benchmarks that take one number."""
 
 from __future__ import annotations
 

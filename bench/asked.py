@@ -1,4 +1,4 @@
-"""What it costs a robot to be asked for its log: one answer, the most that it gives in a second, and a whole log."""
+"""Cost of log queries to a robot: one reply, the maximum reply rate, and a whole log."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def pages(state: int) -> tuple[int, int]:
 
 def main() -> None:
     """Print the table."""
-    table = Table("what", "measured", title="Robots that are asked")
+    table = Table("quantity", "measured", title="Log queries")
     costs: dict[str, float] = {}
     for name, part, place in (("entries", "log", 10), ("a snapshot", "state", 0), ("the journal", "journal", 0)):
         costs[name] = best(answer(part, place), 300)  # type: ignore[arg-type]

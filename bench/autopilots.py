@@ -1,7 +1,7 @@
-"""ArduCopters as a world of the simulator: each its own program and physics, flown by the driver over MAVLink.
+"""ArduCopter SITL as a simulator backend: one process per drone, flown by the MAVLink driver.
 
-The program is ArduCopter's own, built for its simulator; ``SWARM_ARDUCOPTER`` names it, ``SWARM_ARDUCOPTER_DEFAULTS``
-its file of parameters. It listens on all addresses: `alone` starts a script again in a network that nobody else is in.
+``SWARM_ARDUCOPTER`` names the SITL binary and ``SWARM_ARDUCOPTER_DEFAULTS`` its parameter file. The binary listens on
+all addresses, so `alone` restarts a script in a private network namespace.
 """
 
 from __future__ import annotations

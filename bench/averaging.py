@@ -1,4 +1,4 @@
-"""Averaging: microseconds per robot and round, a network of 10,000, and rounds to 1e-9 against theory."""
+"""Average consensus: microseconds per robot and round, a network of 10,000 nodes, and rounds to 1e-9 against theory."""
 
 from __future__ import annotations
 
@@ -199,16 +199,16 @@ def lossy_rounds(loss: float, robots: int = 10) -> int:
 def main() -> None:
     """Print the tables."""
     console = Console()
-    table = Table("law", "1 value", "3 values", "target", title="One robot, one round, 10 neighbours: median us")
+    table = Table("algorithm", "1 value", "3 values", "target", title="One robot, one round, 10 neighbours: median us")
     one, three = robot_times(1), robot_times(3)
     for name, value in one.items():
         table.add_row(name, f"{value:.1f}", f"{three[name]:.1f}", "20")
     console.print(table)
-    table = Table("law", "us", title="The same on a robot, messages read and written: median us")
+    table = Table("algorithm", "us", title="The same on a robot, messages read and written: median us")
     for name, value in tick_times().items():
         table.add_row(name, f"{value:.0f}")
     console.print(table)
-    table = Table("law", "s", "target", title="10,000 nodes, 100 rounds")
+    table = Table("algorithm", "s", "target", title="10,000 nodes, 100 rounds")
     for name, value in network_times().items():
         table.add_row(name, f"{value:.2f}", "1")
     console.print(table)
@@ -228,7 +228,7 @@ def main() -> None:
     for name, graph in families.items():
         table.add_row(name, *convergence(graph))
     console.print(table)
-    table = Table("loss", "rounds", title="Running sums to 1e-9: ring of 10, links there half the time, delay 0 to 5")
+    table = Table("loss", "rounds", title="Running sums to 1e-9: ring of 10, links up half the time, delay 0 to 5")
     for loss in (0.0, 0.2, 0.5):
         table.add_row(f"{math.floor(loss * 100)} %", str(lossy_rounds(loss)))
     console.print(table)

@@ -1,10 +1,11 @@
-"""Robots that decide as is usual elsewhere: so that a safety test shows that it can fail.
+"""Conventional controllers as baselines, which show that the safety tests can fail.
 
-``plain``: the classic control barrier rows on the last news, taken for the present. ``tense``: those rows for bodies
-and walls, and links kept by a potential that has no bound at their end (M. Ji, M. Egerstedt, "Distributed coordination
-control of multiagent systems while preserving connectedness", IEEE Trans. Robotics 23, 2007), at our rate and speed
-limit. ``deaf``: no filter at all. ``sudden``: our rule for vehicles without inertia, whatever the vehicles are. All are
-our agent with only that changed, so they keep its distances for tracking, its guidance and its slip.
+``plain``: classic control barrier function constraints that treat the last received state as current. ``tense``: the
+same constraints for robots and walls, with links maintained by an unbounded potential (M. Ji, M. Egerstedt,
+"Distributed coordination control of multiagent systems while preserving connectedness", IEEE Trans. Robotics 23, 2007),
+at our control rate and speed limit. ``deaf``: no safety filter. ``sudden``: our constraints for vehicles without
+inertia, applied to all vehicles. Each is our agent with only that change: it keeps the tracking margins, the path
+planner and deadlock resolution.
 """
 
 from __future__ import annotations

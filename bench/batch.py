@@ -1,8 +1,8 @@
-"""One step of a whole swarm: neighbours, law, limits and filter; ms of processor time, median of many runs.
+"""One batched step of a whole swarm (neighbours, behaviour, constraints, filter): median CPU time in ms.
 
-Beside it, on the same positions and with the same radius of sight: ORCA in C++ (pyrvo, if it is installed), and a flock
-as one writes it by hand in numpy, all pairs, without any safety. About nine neighbours a robot; every pair within
-sight is a held link, so each robot has two limits for each neighbour.
+Compared, on the same positions and sensing radius, with ORCA in C++ (pyrvo, if installed) and with a plain all-pairs
+numpy flock without safety. A robot has about nine neighbours. Every pair in range is a maintained link, so each
+neighbour contributes two constraints.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Random buildings in which ten rovers change places: offices with a corridor, and warehouses with aisles for one."""
+"""Random buildings in which ten rovers swap positions: offices with a corridor, and warehouses with narrow aisles."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Bundles: bytes and time to spread a megabyte to twelve robots over three hops, with loss and a corrupting relay.
+"""File distribution: bytes and time to send 1 MB to twelve robots over three hops, with loss and a corrupting relay.
 
-`bundles.py world [BYTES]`: the same in the frames of the robots of the world `bundle`, beside everything else.
+`bundles.py world [BYTES]` measures the same in the world `bundle`, where the file shares frames with all other traffic.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How long campaigns are run: several jobs at a time, for as long as there is time, each written down as it ends."""
+"""Runs long campaigns: parallel jobs within a time limit, each recorded when it finishes."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ Job: TypeAlias = tuple[Callable[..., Line], tuple[Any, ...], dict[str, Any]]  # 
 def options(parser: argparse.ArgumentParser, jobs: int = 2) -> None:
     """Let a person say how many processes, for how long, and where to write."""
     parser.add_argument("--jobs", type=int, default=jobs, help=f"processes ({jobs})")
-    parser.add_argument("--minutes", type=float, default=math.inf, help="begin nothing new after so long (for ever)")
-    parser.add_argument("--record", type=Path, help="file to which each part is added, and that tells which are done")
+    parser.add_argument("--minutes", type=float, default=math.inf, help="start no new job after this time (no limit)")
+    parser.add_argument("--record", type=Path, help="file that records finished parts, for resuming")
 
 
 def carried_on(jobs: Iterable[Job[Line]], chosen: argparse.Namespace) -> Iterator[Line]:

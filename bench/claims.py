@@ -1,9 +1,9 @@
-"""A place of one's own: by a claim at the dock, or by a permit of the log. Messages, bytes and ticks side by side.
+"""Dock reservation by a claim at the dock or by a lease from the replicated log: messages, bytes and ticks.
 
-Five robots stand still. One wants a place, uses it, gives it back, waits a moment, and wants it again; nobody else
-does. Counted is what that adds on the air: notes and answers of a claim, parcels of the mesh for a permit, without what
-an idle log says. Ticks go from wanting until it may go onto the dock: for a permit its first renewal is settled.
-`claims.py N`: N turns of each.
+Five robots are stationary. One repeatedly requests a dock, uses it, releases it and waits. The table counts the added
+radio traffic: requests and replies for a claim, and mesh packets beyond those of an idle log for a lease. Ticks run
+from the request until the robot may dock, which for a lease is when its first renewal is committed.
+`claims.py N` runs N cycles of each.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 import numpy as np
 from arguments import number
@@ -153,7 +154,7 @@ def main() -> None:
         ("permit by the log, 1 hop", lambda loss: ByLog(full, loss, 0)),
         ("permit by the log, 4 hops", lambda loss: ByLog(line, loss, 0)),
     ]
-    table = Table("way", "loss", "ticks p50", "p99", "messages", "bytes", "bytes/s held", "bytes/s idle")
+    table = Table("method", "loss", "ticks p50", "p99", "messages", "bytes", "bytes/s held", "bytes/s idle")
     table.title = f"A place: {count} turns at {RATE} ticks a second; a signed answer has {SIGNATURE} bytes more"
     for name, make in ways:
         for loss in (0.0, 0.1, 0.3):

@@ -1,7 +1,7 @@
-"""Many simulated clusters: seeds from 0 on, each with everything that may go wrong. Exit status 1 if anything did.
+"""Simulated Raft clusters under every kind of fault, with seeds from 0. Exit status 1 if an invariant is violated.
 
-With a record, batches that it names are not run again, so that 100,000 clusters may take many evenings. A batch
-counts for the code that it ran on only: whoever changes the log or the simulator begins anew.
+Batches listed in a record file are skipped, so 100,000 clusters can be spread over many sessions. A batch counts only
+for the code that it ran on: a change to the log or the simulator restarts the campaign.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
+import _support  # noqa: F401 - makes `simulator` importable
 from campaign import carried_on, options
 from joblib import delayed
 from records import Tally, fingerprint, read
@@ -27,6 +28,7 @@ from swarm_consensus.agreement.raft.messages import MEMBERS
 SEEDS = 1000  # unless another number is given
 BATCH = 50
 CODE = ("raft/*.py", "quorum.py", "sessions.py", "replica.py", "memory_storage.py")
+SIMULATOR = Path(__file__).parents[1] / "test" / "support" / "simulator"
 PLAYED = "checks client cluster counters dice faults host linearizability network"  # modules of the simulator
 
 
@@ -34,7 +36,7 @@ def code() -> str:
     """Return what names the code that a cluster runs on."""
     folder = Path(agreement.__file__).parent
     ours = sorted(path for pattern in CODE for path in folder.glob(pattern))
-    return fingerprint([*ours, *(Path(__file__).parent / "simulator" / f"{name}.py" for name in PLAYED.split())])
+    return fingerprint([*ours, *(SIMULATOR / f"{name}.py" for name in PLAYED.split())])
 
 
 def batch(name: str, first: int, last: int, each: Callable[[int], Cluster] = run) -> Tally:
@@ -71,7 +73,7 @@ def table(seeds: int, tallies: list[Tally]) -> Table:
         total.update(tally.counts)
     ran = sum(tally.last - tally.first for tally in tallies)
     title = f"{ran:,} of {seeds:,} clusters, each for {BAD} bad ticks and at least {GOOD} good ones"
-    shown = Table("what", "number", title=title)
+    shown = Table("quantity", "number", title=title)
     for name, number in total.items():
         shown.add_row(name, f"{number:,}")
     shown.add_row("violations", str(sum(len(tally.violations) for tally in tallies)))
@@ -82,7 +84,7 @@ def table(seeds: int, tallies: list[Tally]) -> Table:
 def main() -> None:
     """Run what is due and print the table of all."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"so many clusters ({SEEDS})")
+    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"number of clusters ({SEEDS})")
     options(parser, jobs=1)
     chosen = parser.parse_args()
     name = code()

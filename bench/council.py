@@ -1,4 +1,4 @@
-"""Decisions over the mesh of robots in a row, with captured members: how soon, and bytes. `council.py N`: N runs."""
+"""Byzantine agreement over a line of robots with compromised members: latency and bytes. `council.py N`: N runs."""
 
 from __future__ import annotations
 
@@ -183,7 +183,7 @@ def campaign(runs: int) -> str:
 
 def main() -> None:
     """Print the table and the campaign."""
-    table = Table("swarm", "ticks until all know", "bytes a robot", "view", "caught", "values decided")
+    table = Table("swarm", "ticks until all decide", "bytes per robot", "view", "caught", "values decided")
     for count in (4, 7, 10):
         table.add_row(*row(f"{count} members, all hear each other", Council(count)))
     table.add_row(*row("7 in a row, 3 hops, 10 % loss", Council(7, reach=2, loss=0.1)))

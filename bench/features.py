@@ -1,9 +1,9 @@
-"""Random worlds of each feature, kinematic, in memory: log, docks, jobs, people, choices, liars, bundles, behaviours.
+"""Random kinematic worlds per feature: log, docks, jobs, operators, choices, Byzantine robots, files, behaviours.
 
-``python bench/features.py [SEEDS] [--kind KIND ...]``: so many seeds (20) of each kind. Safety is expected of all, and
-what a swarm does in the end where the network allows. Exit status 1 if an expectation failed; a seed and its kind draw
-the world again, and ``--show`` prints it. What no robot could do is not drawn: a world that is refused when it is read
-is counted as such.
+``python bench/features.py [SEEDS] [--kind KIND ...]`` runs that many seeds (default 20) of each kind, in memory. Safety
+is always expected, and liveness where the network permits it. Exit status 1 if an expectation fails. A kind and a seed
+reproduce a world, and ``--show`` prints it. Impossible missions are not generated; worlds that fail validation are
+counted separately.
 """
 
 from __future__ import annotations
@@ -249,16 +249,16 @@ def failed(kind: str, seed: int, walls: str | None = None) -> tuple[str, ...] | 
 def main() -> None:
     """Print a row for each kind, or one world."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"so many of each kind ({SEEDS})")
-    parser.add_argument("--kind", choices=list(KINDS), nargs="+", default=list(KINDS), help="which (all)")
-    parser.add_argument("--show", type=int, metavar="SEED", help="print that world of the first kind, and run nothing")
-    parser.add_argument("--walls", choices=["pass", "block"], help="whether they block the radio (as drawn)")
+    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"seeds per kind ({SEEDS})")
+    parser.add_argument("--kind", choices=list(KINDS), nargs="+", default=list(KINDS), help="run only these (all)")
+    parser.add_argument("--show", type=int, metavar="SEED", help="print this world of the first kind and exit")
+    parser.add_argument("--walls", choices=["pass", "block"], help="whether walls block the radio (random)")
     chosen = parser.parse_args()
     if chosen.show is not None:
         kind = chosen.kind[0]
         print(yaml.safe_dump(world_of(kind, chosen.show, chosen.walls), sort_keys=False))
         return
-    table = Table("kind", "runs", "refused", "failed", "which", title=f"seeds 0 to {chosen.seeds - 1} of each kind")
+    table = Table("kind", "runs", "refused", "failed", "seeds", title=f"seeds 0 to {chosen.seeds - 1} of each kind")
     bad = False
     for kind in chosen.kind:
         found = Parallel(n_jobs=2)(delayed(failed)(kind, seed, chosen.walls) for seed in range(chosen.seeds))

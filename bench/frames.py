@@ -1,4 +1,4 @@
-"""Frames, inbox and radio channel: microseconds and bytes, the best of several rounds in this process."""
+"""Frames, inbox and radio channel: microseconds and bytes, best of several rounds in one process."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ def main() -> None:
     """Print the table."""
     largest = beacon(99, 2**40, robots=100, news=False)
     usual = encode(beacon(3, 1200, robots=12, news=True))
-    table = Table("what", "measured", "target", title="Frames and radio")
+    table = Table("quantity", "measured", "target", title="Frames and radio")
     table.add_row("beacon of 100 robots, tick 2^40", f"{len(encode(largest))} bytes", "128")
     table.add_row("  encode and decode", f"{best(lambda: decode(encode(largest)), 20_000):.2f} us", "5")
     table.add_row("beacon of 12 robots with 4 news", f"{len(usual)} bytes", "")

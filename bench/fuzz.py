@@ -1,7 +1,7 @@
-"""Fuzzing whatever reads bytes from the radio or the disk, with atheris: `fuzz.py [SECONDS [TARGET]]`.
+"""Fuzzes every parser of radio or disk bytes with atheris: `fuzz.py [SECONDS [TARGET]]`.
 
-Each target of `fuzz_targets` takes any bytes and must answer with a value or its own error. Inputs that reach something
-new are kept in test/data/fuzz, which the tests replay. Without atheris (`pip install atheris`) nothing is run.
+Each target in `fuzz_targets` must return a value or raise its own error type for any input. Inputs that add coverage
+are stored in test/data/fuzz, which the tests replay. Nothing runs without atheris (`pip install atheris`).
 """
 
 from __future__ import annotations
@@ -34,8 +34,8 @@ def fuzz(name: str, seconds: int) -> None:
 def main() -> None:
     """Fuzz each target in its own process; exit status 1 at the first failure."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seconds", nargs="?", type=int, default=SECONDS, help=f"for each target ({SECONDS})")
-    parser.add_argument("target", nargs="?", choices=NAMES, help="which (all)")
+    parser.add_argument("seconds", nargs="?", type=int, default=SECONDS, help=f"duration per target ({SECONDS})")
+    parser.add_argument("target", nargs="?", choices=NAMES, help="run only these (all)")
     chosen = parser.parse_args()
     seconds = chosen.seconds
     if importlib.util.find_spec("atheris") is None:

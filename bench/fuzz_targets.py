@@ -1,4 +1,4 @@
-"""What fuzzing calls, and valid inputs to begin from; `fuzz` runs it, and the tests replay what it kept."""
+"""Fuzz targets and their valid seed inputs, used by `fuzz` and by the tests that replay its corpus."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 import numpy as np
 from msgspec import Raw

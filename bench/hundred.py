@@ -1,8 +1,8 @@
-"""A hundred robots in ten squads, seed by seed: a fifth of all frames lost, deaths, and a squad cut off over barriers.
+"""A hundred robots in ten squads with 20 % packet loss, crashes, and one squad partitioned across barrier rounds.
 
-They spread among ten docks, to which some must go, and do jobs. Promises are judged from outside: how many robots
-a dock has, as it sees them; how often a job takes effect, as its executor sees it; that squads agree on one order of
-global states. Exit status 1 if anything of that was broken. A record tells which seeds ran on the same code.
+The robots spread among ten docks, charge and run jobs. The guarantees are checked externally: dock occupancy as each
+dock sees it, the number of times a job takes effect as its executor sees it, and one order of global states across the
+squads. Exit status 1 on a violation. A record file lists the seeds that already ran on the same code.
 """
 
 from __future__ import annotations
@@ -106,7 +106,7 @@ def ran(name: str, seed: int) -> Tally:
 def main() -> None:
     """Run what is due and print the table of all."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"so many runs ({SEEDS})")
+    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"number of runs ({SEEDS})")
     options(parser, jobs=1)
     chosen = parser.parse_args()
     name = fingerprint([*sorted(Path(swarm_consensus.__file__).parent.rglob("*.py")), Path(__file__)])
@@ -116,7 +116,7 @@ def main() -> None:
     total, broken = Counter[str](), [each for tally in tallies for each in tally.violations]
     for tally in tallies:
         total.update(tally.counts)
-    table = Table("what", "number", title=f"{len(tallies)} of {chosen.seeds} runs of {SECONDS:g} s")
+    table = Table("quantity", "number", title=f"{len(tallies)} of {chosen.seeds} runs of {SECONDS:g} s")
     for what, number in total.items():
         table.add_row(what, f"{number / len(tallies) if 'bytes' in what else number:,.0f}")
     table.add_row("not as expected", str(len(broken)))

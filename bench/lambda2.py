@@ -1,9 +1,9 @@
-"""How soon each robot knows the algebraic connectivity of the network, and how exactly.
+"""Latency and accuracy of each robot's estimate of the network's algebraic connectivity.
 
-``python bench/lambda2.py [SEEDS]``: so many seeds (20) for each graph and radio. Robots stand still, hear exactly those
-whose links they hold, and tell what `robot.link_state` has them tell, through the bytes of frames. *Known* is the
-largest number of ticks until all of them had an estimate within `WITHIN` of that of the true graph for good; *error*
-the largest one after `ASKED` ticks.
+``python bench/lambda2.py [SEEDS]`` runs that many seeds (default 20) per graph and radio. Robots are stationary,
+receive only over their maintained links, and exchange the messages of `robot.link_state` in encoded frames. *Known* is
+the largest number of ticks until all estimates stay within `WITHIN` of the true value; *error* is the largest error
+after `ASKED` ticks.
 """
 
 from __future__ import annotations

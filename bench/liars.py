@@ -1,6 +1,4 @@
-"""Agreement among liars: message counts and bytes, planted bugs, and a campaign. `liars.py N`: N seeds of each."""
-
-# ruff: noqa: D102  (what a method does wrong stands at its class)
+"""Byzantine agreement: message counts, bytes, mutants and a random campaign. `liars.py N`: N seeds of each."""
 
 from __future__ import annotations
 
@@ -9,6 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 from arguments import number
 from rich.console import Console
@@ -306,7 +305,9 @@ def campaign(console: Console, seeds: int) -> list[str]:
             total["broadcasts: with a proof of a lie"] += any(m.poll.conflicts for m in other.honest.values())
         except Violation as violation:
             violations.append(str(violation))
-    table = Table("what", "number", title=f"{seeds} decisions and {seeds} broadcasts, as many liars as n bears")
+    table = Table(
+        "quantity", "number", title=f"{seeds} decisions and {seeds} broadcasts, with the most Byzantine members"
+    )
     for name, times in sorted(total.items()):
         table.add_row(name, f"{times:,}")
     table.add_row("violations", str(len(violations)))
@@ -320,12 +321,12 @@ def main() -> None:
     seeds = number(__doc__, "seeds", SEEDS)
     console = Console()
     costs(console)
-    table = Table("planted bug", "play", "first violation in 300 seeds", title="Decisions")
+    table = Table("mutant", "play", "first violation in 300 seeds", title="Decisions")
     for name, parts in DECIDERS.items():
         found = first_violation(lambda seed, parts=parts: captured.run(seed, parts), range(300))  # type: ignore[misc]
         table.add_row(name, killing_play(parts), escape(found))
     console.print(table)
-    table = Table("planted bug", "first violation in 300 seeds", title="Broadcasts")
+    table = Table("mutant", "first violation in 300 seeds", title="Broadcasts")
     for name, planted in BROADCASTS.items():
         found = first_violation(lambda seed, p=planted: broadcasts.run(seed, p), range(300))  # type: ignore[misc]
         table.add_row(name, escape(found))

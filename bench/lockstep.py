@@ -1,8 +1,8 @@
-"""Lockstep over DDS, radio included: simulated seconds a second, beside the same run in memory.
+"""Lockstep over DDS, including the radio model: simulated seconds per second, compared with the in-memory run.
 
-Rows: the demo (12 processes, PyBullet and kinematic), and 50 robots in one process. The target is 4 for 12 processes
-on 2 cores and 1 (real time) for 50 robots in one process. Beside the run itself is what it takes to start, and to write
-the report. Processor time is that of all processes together, as a multiple of the same run in memory.
+Rows: the demo (12 processes; PyBullet and kinematic) and 50 robots in one process. On 2 cores the targets are 4 and 1
+(real time). Start-up and report times are listed separately. CPU time is the sum over all processes, as a multiple of
+the in-memory run.
 """
 
 from __future__ import annotations

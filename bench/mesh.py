@@ -1,12 +1,11 @@
-"""The mesh: flooding held in check against blind flooding and against link-state routing, and what each costs.
+"""Mesh routing: the cost of suppressed flooding, compared with blind flooding and link-state routing.
 
-Robots stand at random in a square in which each hears about six others, or in a row. Robot 0 writes to all, as a
-leader does, and all answer it. Frames are lost to each receiver by itself. All ways repeat a parcel under one rule
-(until it is heard passed on, at most four times), so that they differ in who passes it on only.
+Robots are placed in a line, or at random in a square with about six neighbours each. Robot 0 broadcasts, as a leader
+does, and all reply. Packet loss is independent per receiver. All methods use one retransmission rule (until the packet
+is overheard being forwarded, at most four times), so they differ only in which robots forward.
 
-Link-state routing knows the links that the swarm holds (those that are not the longest side of a triangle) without a
-message and without delay. It passes a parcel on along the tree of shortest ways. Where a robot dies, it learns of it
-when the others do: after `lost_after`.
+Link-state routing knows the maintained links (those that are not the longest side of a triangle) at no cost and without
+delay, and forwards along the shortest-path tree. It learns of a crash when the other robots do, after `lost_after`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Random worlds of each behaviour: obstacles between the robots and where they are to be, and who dies on the way.
+"""Random worlds for each behaviour, with obstacles between the robots and their goals, and crashes on the way.
 
-Every gap is wide enough to pass, so that all arrive. Of `coverage`, whose reach links limit, only safety is expected.
+Every gap is passable, so all robots can arrive. Only safety is expected of `coverage`, since links limit its spread.
 """
 
 from __future__ import annotations

@@ -1,12 +1,11 @@
-"""Planted bugs: each rule of the log taken out in turn, and the first seed of the simulation at which it shows."""
-
-# ruff: noqa: D102  (what a method does wrong stands at its class)
+"""Raft mutants: each rule of the log is removed in turn, and the first simulation seed that detects it is listed."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterable
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 from arguments import number
 from rich.console import Console
@@ -400,7 +399,7 @@ MUTANTS: dict[str, Components] = {
 def main() -> None:
     """Print the table; exit with 1 if a mutant lives or the log as it should be does not."""
     seeds = range(number(__doc__, "seeds", SEEDS))
-    table = Table("planted bug", "scene", "first seed", "what the checks say there", title="Mutants of the log")
+    table = Table("mutant", "scene", "first seed", "violation", title="Mutants of the log")
     alive = 0
     for name, parts in {"none: as it should be": Components(), **MUTANTS}.items():
         scene, found = killing_scene(parts), killing_seed(parts, seeds)

@@ -1,9 +1,9 @@
-"""The whole loop of a simulated swarm beside IR-SIM, which has simulated robots that avoid each other.
+"""The full simulation loop compared with IR-SIM, a simulator of robots with mutual collision avoidance.
 
-Rovers on a circle are bound for its far side, in both from the same places. A step of ours is a tick of every robot
-(frames, links, limits, filter), the radio with its loss, noise, the kinematic world and the monitor of the verdict. A
-step of IR-SIM is the velocity obstacles of every robot, its kinematics and collisions, without a window; *in C++* it
-leaves the former to pyrvo. All take turns; each number is the median of the turns, in processor time.
+In both, rovers cross a circle from the same start positions. Our step covers every robot's tick (frames, links,
+constraints, filter), the lossy radio, noise, kinematics and the verdict's monitor. An IR-SIM step covers velocity
+obstacles, kinematics and collision checks, without a window; *in C++* it uses pyrvo for the velocity obstacles. The
+runs are interleaved, and each number is the median CPU time.
 """
 
 from __future__ import annotations
@@ -99,7 +99,7 @@ def irsim(scenario: Scenario, in_cpp: bool) -> float:
 def main() -> None:
     """Print the table."""
     console = Console()
-    table = Table("robots", "who", "ms a step", "to ours", title="One step of a whole simulated swarm")
+    table = Table("robots", "simulator", "ms per step", "ratio to ours", title="One step of a whole simulated swarm")
     for count in COUNTS:
         scenario = swap(count, 0, duration=STEPS / RATE)  # seed 0: rovers
         ways: dict[str, Callable[[], float]] = {"ours": lambda s=scenario: ours(s)}

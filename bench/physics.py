@@ -1,10 +1,9 @@
-"""Worlds of rigid bodies: control steps a second at 48 Hz velocity control over 240 Hz physics.
+"""Rigid-body worlds: control steps per second with 48 Hz velocity control and 240 Hz physics.
 
-Ours does more for each step than is compared: its autopilots run at every physics step, and contacts are looked for at
-every one. *Bare* is the upper bound that the engine and its Python binding leave: the same bodies, multirotors
-weightless, of which only the state is read. gym-pybullet-drones runs its VelocityAviary with the same physics and
-control rate, the same starts and the same commands, if it is installed. All take turns in one process; each number is
-the median of the turns, in processor time.
+Ours does more per step than the others: autopilots and contact detection run at every physics step. *Bare* is the upper
+bound set by the engine and its Python binding: the same bodies, with weightless multirotors, whose state is only read.
+gym-pybullet-drones, if installed, runs its VelocityAviary with the same rates, starts and commands. The runs are
+interleaved in one process, and each number is the median CPU time.
 """
 
 from __future__ import annotations
@@ -154,7 +153,7 @@ def medians(steps: dict[str, Step]) -> dict[str, float]:
 def main() -> None:
     """Print the table."""
     engines = {"PyBullet": (BulletWorld, bare_bullet), "MuJoCo": (MujocoWorld, bare_mujoco)}
-    table = Table("robots", "engine", "bare", "ours", "of bare", f"to {RIVAL}", title="Control steps a second")
+    table = Table("robots", "engine", "bare", "ours", "of bare", f"to {RIVAL}", title="Control steps per second")
     installed = importlib.util.find_spec("gym_pybullet_drones") is not None
     kinds: tuple[Vehicle, ...] = ("multirotor", "rover")
     for vehicle in kinds:

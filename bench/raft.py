@@ -1,4 +1,4 @@
-"""The log's core and Merkle trees: time per commit, split votes, how long a dead leader is missed, proofs."""
+"""Raft core and Merkle trees: time per commit, split votes, leader failover time, and proofs."""
 
 from __future__ import annotations
 
@@ -174,7 +174,7 @@ def merkle_rows(table: Table) -> None:
 def main() -> None:
     """Print the tables."""
     console = Console()
-    table = Table("what", "measured", "target", title="Raft: five nodes in one thread, nothing stored")
+    table = Table("quantity", "measured", "target", title="Raft: five nodes in one thread, nothing stored")
     for together in (1, 8, 64):
         table.add_row(f"commit, {together} proposed at once", f"{commit_time(together):.0f} us", "50")
     waits = sorted(silence(seed) for seed in range(DEATHS))
@@ -182,7 +182,9 @@ def main() -> None:
     words = f"median {middle}, p99 {late}, longest {waits[-1]}"
     table.add_row(f"ticks from a leader's death to the next commit, {DEATHS} deaths", words, "40")
     console.print(table)
-    table = Table("latency / spread of patience", "as in the dissertation", "expected", "3 sigma", "with pre-votes")
+    table = Table(
+        "latency / election timeout spread", "as in the dissertation", "expected", "3 sigma", "with pre-votes"
+    )
     for latency, expected in SPLIT.items():
         sigma = (expected * (100 - expected) / ELECTIONS) ** 0.5
         measured, ours = split_rate(latency, Hasty), split_rate(latency, Node)
@@ -191,7 +193,7 @@ def main() -> None:
         )
     table.title = f"Split votes, {ELECTIONS} elections each"
     console.print(table)
-    table = Table("what", "measured", "target", title=f"Merkle tree of {LEAVES:,} entries")
+    table = Table("quantity", "measured", "target", title=f"Merkle tree of {LEAVES:,} entries")
     merkle_rows(table)
     console.print(table)
 

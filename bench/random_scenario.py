@@ -1,6 +1,6 @@
 """Random scenarios that are valid by construction: connected starts, any radio, outages, obstacles, goals.
 
-Safety is claimed for every scenario that passes the checks, so it is tested on scenarios nobody chose.
+Safety is claimed for every scenario that passes validation, so it is tested on scenarios that nobody selected.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
-"""What long campaigns write down, a line for each part, so that the next call goes on where the last one ended.
+"""Record files of long campaigns: one line per finished part, so that a campaign can resume.
 
-The types stand here and not beside the `main` functions that use them: what a main module defines goes to other
-processes by value, which msgspec's types do not survive.
+The types are defined here because types of a main module are pickled by value, which msgspec's types do not support.
 """
 
 from __future__ import annotations

@@ -1,6 +1,4 @@
-"""Dismissing an operator: the bound in many simulated runs, planted bugs, the split swarm. `roles.py N`: N seeds."""
-
-# ruff: noqa: D102  (what a method does wrong stands at its class)
+"""Revoking an operator: the bound in simulated runs, mutants, and a partitioned swarm. `roles.py N`: N seeds."""
 
 from __future__ import annotations
 
@@ -8,6 +6,7 @@ import sys
 import time
 from collections.abc import Iterable
 
+import _support  # noqa: F401 - makes `simulator` importable
 from arguments import number
 from rich.console import Console
 from rich.table import Table
@@ -81,7 +80,7 @@ def fails_play(parts: Components) -> bool:
 def dismissed(console: Console) -> Run:
     """Print when each robot obeyed last, in a swarm that was split before the revocation."""
     one = split_run()
-    table = Table("robot", "last obeyed, ticks after the commit", "why it denies after healing")
+    table = Table("robot", "last obeyed, ticks after the commit", "reason for refusal after healing")
     table.title = f"Robots 3 and 4 cut off at tick 55; revoked at {(one.committed or 0) / TICK:.1f}; healed at 180"
     for robot in one.robots:
         late = ((robot.last_obeyed or 0) - (one.committed or 0)) / TICK
@@ -95,7 +94,7 @@ def main() -> None:
     seeds = number(__doc__, "seeds", SEEDS)
     console, began = Console(), time.perf_counter()
     dismissed(console)
-    table = Table("planted bug", "play of a late answer", f"first violation in {TRIED} seeds", title="Gates")
+    table = Table("mutant", "play of a late answer", f"first violation in {TRIED} seeds", title="Gates")
     for name, parts in MUTANTS.items():
         table.add_row(name, "fails" if fails_play(parts) else "", first_violation(parts, range(TRIED)))
     console.print(table)
@@ -109,7 +108,7 @@ def main() -> None:
         late.append(one.latest / TICK)
         obeyed += sum(robot.obeyed for robot in one.robots)
     late.sort()
-    table = Table("what", "number", title=f"{seeds} dismissals in bad times")
+    table = Table("quantity", "number", title=f"{seeds} revocations under faults")
     table.add_row("bound, nominal ticks after the commit", f"{FRESH.bound_ticks:.2f}")
     table.add_row("last command obeyed by any robot: median", f"{late[len(late) // 2]:.2f}")
     table.add_row("  99 % of the runs", f"{late[int(0.99 * (len(late) - 1))]:.2f}")

@@ -1,12 +1,16 @@
-"""Random connected starts, in memory, judged on the ground truth at every integrator step; ours beside baselines.
+"""Safety in random connected starts, checked on the ground truth at every integrator step and compared with baselines.
 
-``python bench/safety.py [RUNS [WIDE [DEADLY [LATE [MISLED]]]]]``: so many runs (1,000) of the scenarios that `Hardship`
-describes, so many (200) of `WIDE` ones: to 50 robots, a worse radio, outages of up to 50 robots, walls that block the
-radio in every second; so many (200) of `DEADLY` ones, in which up to four rovers die and some come back; so many (200)
-in which fewer than half of the robots join late or never; and so many (200) of `MISLED` ones, whose localisation
-drifts, jumps, is late and is silent. Each baseline gets a tenth of them, `TAUGHT` at most.
-Exit status 1 if one of ours failed. ``make campaign`` runs 1,000 and 10,000, which takes hours; with a record, runs
-that it names are not run again as long as robots move as they did then. A part of a campaign is run by ``--first``.
+``python bench/safety.py [RUNS [WIDE [DEADLY [LATE [MISLED]]]]]`` sets the number of in-memory runs per family:
+
+- RUNS (1,000): the scenarios that `Hardship` describes.
+- WIDE (200): up to 50 robots, a worse radio, outages of up to 50 robots, and radio-blocking walls in every second run.
+- DEADLY (200): up to four rovers crash, and some restart.
+- LATE (200): fewer than half of the robots join late or never.
+- MISLED (200): localisation drifts, jumps, lags and drops out.
+
+Each baseline gets a tenth of the runs, at most `TAUGHT`. Exit status 1 if our controller fails a run. ``make campaign``
+runs 1,000 and 10,000, which takes hours. Runs listed in a record file are skipped while trajectories are unchanged.
+``--first`` selects a part of a campaign.
 """
 
 from __future__ import annotations
@@ -137,7 +141,7 @@ def main() -> None:
     """Run what is due and print a table for each set."""
     parser = argparse.ArgumentParser(description=__doc__)
     for name, number in zip(SETS, (1000, 200, 200, 200, 200), strict=True):
-        parser.add_argument(name, nargs="?", type=int, default=number, help=f"so many ({number})")
+        parser.add_argument(name, nargs="?", type=int, default=number, help=f"number of runs ({number})")
     parser.add_argument("--first", type=int, default=0, help="seed of the first run of each set (0)")
     options(parser)
     chosen = parser.parse_args()

@@ -1,4 +1,4 @@
-"""Sealed frames: what sealing and opening cost beside the library's own calls, and the load of 20 neighbours."""
+"""Frame authentication: the overhead of signing and verifying over bare library calls, and the CPU load."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def main() -> None:
     key = SigningKey(bytes(32))
     signed = key.sign(data)
     own = best(lambda: key.sign(data), FRAMES), best(lambda: key.verify_key.verify(data, signed.signature), FRAMES)
-    table = Table("what", "measured", "target", title=f"A frame of {len(data)} bytes")
+    table = Table("quantity", "measured", "target", title=f"A frame of {len(data)} bytes")
     table.add_row("PyNaCl alone: sign, verify", f"{own[0]:.1f} + {own[1]:.1f} us", "")
     for kind in ("identity", "group"):
         sender = sealer(1, kind)

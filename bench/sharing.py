@@ -1,15 +1,16 @@
-"""The log on the air: bytes a second of each robot, idle and busy, and how many ticks a command takes.
+"""Radio load of the replicated log: bytes per second and robot, idle and busy, and commit latency in ticks.
 
-Robots stand still as in `mesh`; each has its replica, five vote. Idle: nobody asks anything. Busy: robots in turn write
-five lines a second in all. Flooded: each robot writes one a second. A command is settled when its leader knows that a
-majority stores it; one that was asked for again counts once. Times are the scenario's defaults, for 50 robots, which
-are up to ten hops apart, 2.7 times as long.
+Robots are stationary as in `mesh`; each has a replica and five vote. Idle: no commands. Busy: five entries per second
+in total, from each robot in turn. Flooded: one per second from every robot. A command is committed when its leader
+knows that a majority stores it; a retried command counts once. Timeouts are the world file's defaults, multiplied by
+2.7 for 50 robots, which are up to ten hops apart.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 import numpy as np
 from arguments import number
@@ -120,7 +121,7 @@ def ticks(hears: Array, voters: tuple[int, ...], loss: float, count: int, seed: 
 def main() -> None:
     """Print the tables."""
     seconds = number(__doc__, "seconds", 20)
-    table = Table("robots", "loss", "", "bytes/s a robot", "who sends most", "settled/s", title="The log on the air")
+    table = Table("robots", "loss", "", "bytes/s per robot", "top sender", "commits/s", title="Radio load of the log")
     for count in (5, 10, 20, 50):
         for loss in (0.0, 0.3):
             loads = {"idle": 0, "busy": RATE * count // 5, "flooded": RATE}
@@ -130,7 +131,7 @@ def main() -> None:
                 table.add_row(*words, f"{mean:.0f}", f"{most:.0f}", f"{settled:.1f}")
     console = Console(width=110)
     console.print(table)
-    shown = Table("case", "p50", "p99", "most", title="Ticks from the request to the commit")
+    shown = Table("case", "p50", "p99", "max", title="Ticks from the request to the commit")
     full = ~np.eye(5, dtype=bool)
     for name, hears, voters, loss, count in (
         ("5 robots, one hop, no loss", full, (0, 1, 2, 3, 4), 0.0, 200),

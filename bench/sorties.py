@@ -322,7 +322,7 @@ def main() -> None:
     """Fly the seeds, and print what failed."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("count", type=int, nargs="?", default=100, help="flights (100)")
-    parser.add_argument("--seed", type=int, default=0, help="the first one (0)")
+    parser.add_argument("--seed", type=int, default=0, help="first seed (0)")
     parser.add_argument("--mutant", choices=MUTANTS, default="")
     parser.add_argument("--jobs", type=int, default=2, help="processes (2)")
     parser.add_argument("--log", action="store_true", help="print the world and each change of state")

@@ -15,6 +15,7 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
+import _support  # noqa: F401 - makes `simulator` importable
 import msgspec
 import numpy as np
 from campaign import carried_on, options

@@ -1,11 +1,10 @@
-"""Does anybody get stuck: antipodal swaps and the corridor, and what keeping the network costs.
+"""Deadlock in antipodal swaps and in the corridor, and the time that maintaining connectivity costs.
 
-``python bench/standstill.py [SEEDS]``: so many seeds (3) for each number of robots. Robots stand on a circle, rovers,
-multirotors or both in turn, moved a little at random, and each is bound for the far side. *Still* is the longest time
-for which a living robot farther than `NEAR` from its goal stayed within `MOVED`. *Time* is when the last one was near
-its goal for good, to that of the same seed without links (``control.redundancy: 0``). A run ends `LATER` after all are
-near their goals. All in the kinematic world. Exit status 1 if a target was missed. With a record, runs that it names
-are not run again as long as robots move as they did then.
+``python bench/standstill.py [SEEDS]`` runs that many kinematic seeds (default 3) per swarm size. Rovers, multirotors or
+both start on a slightly perturbed circle and cross to the opposite side. *Still* is the longest time for which a live
+robot farther than `NEAR` from its goal moved less than `MOVED`. *Time* is the final arrival of the last robot, relative
+to the same seed without links (``control.redundancy: 0``). A run ends `LATER` after all have arrived. Exit status 1 if
+a target is missed. Runs listed in a record file are skipped while trajectories are unchanged.
 """
 
 from __future__ import annotations
@@ -148,7 +147,7 @@ def row(world: str, found: Sequence[Crossed]) -> tuple[list[str], bool]:
 def main() -> None:
     """Run what is due and print the table of all."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=3, help="for each number of robots (3)")
+    parser.add_argument("seeds", nargs="?", type=int, default=3, help="seeds per swarm size (3)")
     options(parser)
     chosen = parser.parse_args()
     code = movement()
@@ -163,7 +162,7 @@ def main() -> None:
     )
     runs += carried_on(jobs, chosen)
     rows = [row(world, found) for world in worlds if (found := [run for run in runs if run.world == world])]
-    table = Table("world", "runs", "still s, worst", "target", "time s, median", "to that without links, median, worst")
+    table = Table("world", "runs", "still s, worst", "target", "time s, median", "ratio to no links, median, worst")
     for cells, _ in rows:
         table.add_row(*cells)
     Console().print(table)

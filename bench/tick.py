@@ -1,6 +1,6 @@
-"""One robot's tick and the filter alone: microseconds, median of many runs in this process.
+"""One robot's tick and the filter alone: median microseconds in one process.
 
-8 neighbours are heard and 3 obstacles are about; one body at most is near enough to bind.
+The robot has 8 neighbours and 3 obstacles; at most one neighbour is close enough for an active constraint.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ def filter_time(rows: int) -> float:
 
 def main() -> None:
     """Print the table."""
-    table = Table("what", "median us", "p99 us", "target us", title="One robot's tick")
+    table = Table("quantity", "median us", "p99 us", "target us", title="One robot's tick")
     ways: tuple[tuple[Vehicle, Sealing], ...] = (
         ("multirotor", "none"),
         ("rover", "none"),

@@ -1,4 +1,4 @@
-"""How benchmarks time a call."""
+"""Timing of calls for benchmarks."""
 
 from __future__ import annotations
 

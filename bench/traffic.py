@@ -1,9 +1,9 @@
-"""Does everybody get through where only one fits: random doors, aisles, lanes with bays, crosses and buildings.
+"""Two-way traffic through single-lane passages: random doors, aisles, lanes with bays, crossings and buildings.
 
-``python bench/traffic.py [SEEDS]``: so many seeds (5) for each kind of place and each number of rovers on a side. They
-trade places through it, with 20 % loss; in buildings ten have goals of their own. *Time* is until all are there for
-good, to what it takes at least, whoever plans it (`least_time`). A run ends after `LIMIT`. All in the kinematic world.
-``--without`` leaves out the right of way.
+``python bench/traffic.py [SEEDS]`` runs that many kinematic seeds (default 5) per layout and number of rovers per side.
+The rovers swap sides under 20 % packet loss; in buildings, ten rovers have individual goals. *Time* is the final
+arrival of the last rover, relative to a lower bound for any planner (`least_time`). A run ends after `LIMIT`.
+``--without`` disables right of way.
 """
 
 from __future__ import annotations
@@ -183,17 +183,17 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> FilterResu
 def main() -> None:
     """Run all and print the table."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=5, help="for each number of rovers (5)")
+    parser.add_argument("seeds", nargs="?", type=int, default=5, help="seeds per swarm size (5)")
     parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed (0)")
-    parser.add_argument("--without", action="store_true", help="without the right of way")
-    parser.add_argument("--only", nargs="+", choices=tuple(PLACES), help="these kinds of places (all)")
+    parser.add_argument("--without", action="store_true", help="disable right of way")
+    parser.add_argument("--only", nargs="+", choices=tuple(PLACES), help="these layouts (all)")
     options(parser)
     chosen = parser.parse_args()
     seeds = range(chosen.first, chosen.first + chosen.seeds)
     scenes = [(kind, side) for kind in chosen.only or PLACES for side in PLACES[kind]]
     jobs = (delayed(passed)(*each, seed, chosen.without) for seed in seeds for each in scenes)
     runs = list(carried_on(jobs, chosen))
-    table = Table("place", "rovers", "got through", "time to the least, median, worst", "nearest m")
+    table = Table("layout", "rovers", "arrived", "time / lower bound, median, worst", "nearest m")
     for kind, side in scenes:
         found = [run for run in runs if (run.place, run.side) == (kind, side)]
         if not found:

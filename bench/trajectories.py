@@ -1,10 +1,10 @@
-"""Whether robots move as they did, to the bit, in every world that ships.
+"""Checks that trajectories in every shipped world are bit-identical to the stored ones.
 
-``python bench/trajectories.py [WORLD ...]`` runs each world with ``swarm run``, seed 0, in the kinematic world for its
-whole length and in PyBullet for 10 s, and compares the digests of all paths with those in ``trajectories.json``. Exit
-status 1 if one differs. ``--write`` writes those of the installed package instead.
+``python bench/trajectories.py [WORLD ...]`` runs each world with ``swarm run`` and seed 0, kinematically for its full
+duration and in PyBullet for 10 s, and compares the trajectory digests with ``trajectories.json``. Exit status 1 if one
+differs. ``--write`` stores the digests of the installed package instead.
 
-Digests hold for one build of numpy's linear algebra, so that one kind of processor is asked for.
+Digests depend on numpy's linear algebra kernels, so the runs select those of one processor type.
 """
 
 from __future__ import annotations

@@ -1,15 +1,16 @@
-"""Random vehicles that meet: no contact, no lost link, nobody outside, nobody who stands and does not say why.
+"""Random vehicles in encounters: no contact, lost link, geofence violation or unexplained stop.
 
-``python bench/vehicles.py [RUNS]``: so many (2,000) random swarms of 2 to 8 robots. Each draws its own vehicles: drones
-and rovers with inertia, and now and then the two that have none. Goals are such that robots meet: they trade places,
-gather, or squeeze through a corridor, near the fence, in gusts, with a bad radio, walls that block it, and nodes that
-die while their vehicles go on. All is judged on the ground truth at every physics step.
+``python bench/vehicles.py [RUNS]`` runs that many (default 2,000) random swarms of 2 to 8 robots. Each draws its own
+drones and rovers with inertia, and sometimes the two presets without. Robots swap positions, gather or pass a corridor,
+near the geofence, with gusts, a bad radio, radio-blocking walls, and nodes that crash while their vehicles keep moving.
+All checks use the ground truth at every physics step.
 
-In every twelfth run the wind is three times as strong as the vehicles' data allow for. Runs in which a body was not
-where its data say are counted apart: that breaks what distances rest on. ``--storm`` shows how well robots cope by
-their own watch where the wind is twelve times as strong, and ``--baseline`` those that know nothing of inertia and
-silence, in the first 100 runs each. With a record, a call goes on where the last one ended. Exit status 1 if a run
-failed in which all bodies were where their data say.
+In every twelfth run the wind is three times what the vehicle data allow. Runs in which a vehicle exceeded its tracking
+error bound are counted separately, since they violate the assumption behind the safety distances. ``--storm`` tests the
+robots' own monitoring in twelve times the wind, and ``--baseline`` runs robots that ignore inertia and command
+timeouts,
+each on the first 100 runs. A record file makes the campaign resumable. Exit status 1 if a run fails in which all
+vehicles stayed within their bounds.
 """
 
 from __future__ import annotations
@@ -404,10 +405,10 @@ def table(runs: Sequence[Judged]) -> Table:
 def main() -> None:
     """Run what is due and print the table."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("runs", nargs="?", type=int, default=2000, help="so many (2000)")
+    parser.add_argument("runs", nargs="?", type=int, default=2000, help="number of runs (2000)")
     parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
-    parser.add_argument("--baseline", action="store_const", dest="kind", const="sudden", help="robots that stop dead")
-    parser.add_argument("--storm", action="store_const", dest="kind", const="in a storm", help="wind beyond all data")
+    parser.add_argument("--baseline", action="store_const", dest="kind", const="sudden", help="assume no inertia")
+    parser.add_argument("--storm", action="store_const", dest="kind", const="in a storm", help="twelvefold wind")
     parser.set_defaults(kind="ours")
     options(parser, jobs=1)
     chosen = parser.parse_args()

@@ -1,8 +1,8 @@
-"""Shortest ways round walls: how soon a map is ready, and how long its questions take.
+"""Shortest paths around walls: the time to prepare a map and to query it.
 
-Each site is measured in a process of its own, so that its memory is. *Question* is where to head for, asked in full
-from a robot's place, and *on the way* what a robot pays at each tick that it walks on. *Death* is the change of the map
-where a robot comes to lie, and *new map* what making it anew takes, for the same ways.
+Each site runs in its own process, so that its memory can be measured. *Question* is a full waypoint query from a
+robot's position, and *on the way* the cost per tick while it follows the path. *Death* is the map update for a crashed
+robot, and *new map* a full rebuild that gives the same paths.
 """
 
 from __future__ import annotations

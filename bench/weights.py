@@ -1,7 +1,7 @@
-"""The fastest weights against an SDP solver: norms, and times in one thread of this process.
+"""Fastest-averaging weights compared with an SDP solver: spectral norms and single-thread times.
 
-The solver is Clarabel through cvxpy, as anybody would write the programme down; without cvxpy only our times are shown.
-For graphs too large for it, *minus bound* says how far our norm is above one that the multipliers prove to be least.
+The solver is Clarabel through cvxpy, with the textbook formulation; without cvxpy only our times are shown. For graphs
+too large for it, *minus bound* is the gap between our norm and the lower bound that the dual multipliers prove.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Every world that ships, with many seeds and both kinds of bodies. Exit status 1 if an expectation failed.
+"""Every shipped world, with many seeds and both kinds of physics. Exit status 1 if an expectation fails.
 
-With a record, seeds that it names are not run again as long as the robots of the first one do as they did then. The
-first seed itself runs again whenever any of our code has changed.
+Seeds listed in a record file are skipped while the first seed's trajectories are unchanged. The first seed runs again
+after any change to the package.
 """
 
 from __future__ import annotations
@@ -87,9 +87,11 @@ def main() -> None:
     kinds: tuple[Physics, ...] = get_args(Physics)
     worlds = {path.stem: path for path in sorted(WORLDS.glob("*.yaml"))}
     parser = ArgumentParser(description=__doc__)
-    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"so many of each ({SEEDS})")
-    parser.add_argument("--physics", choices=kinds, nargs="+", default=kinds, help="which (all)")
-    parser.add_argument("--world", choices=worlds, nargs="+", default=worlds, metavar="WORLD", help="which (all)")
+    parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"seeds per world ({SEEDS})")
+    parser.add_argument("--physics", choices=kinds, nargs="+", default=kinds, help="run only these (all)")
+    parser.add_argument(
+        "--world", choices=worlds, nargs="+", default=worlds, metavar="WORLD", help="run only these (all)"
+    )
     options(parser)
     chosen = parser.parse_args()
     began = time.monotonic()

@@ -1,4 +1,4 @@
-"""Whether what a program of this package needs is installed: looked at before anything of it is imported."""
+"""Checks a program's dependencies before they are imported, so that a missing one is reported with its repair."""
 
 from __future__ import annotations
 
@@ -6,9 +6,10 @@ import importlib
 import importlib.util
 import sys
 from importlib.machinery import PathFinder
+from types import TracebackType
 
 OLDEST_RCLPY = "7.1.4"  # the first with the EventsExecutor; package.xml requires the same
-_PACKAGES = {  # what each is called that one imports
+_PACKAGES = {  # import name: name for pip
     "numpy": "numpy",
     "scipy": "scipy",
     "shapely": "shapely",
@@ -20,22 +21,23 @@ _PACKAGES = {  # what each is called that one imports
     "yaml": "pyyaml",
     "rich": "rich",
 }
+_NOT_ON_BOARD = {"matplotlib": "matplotlib", "rosbags": "rosbags", "PIL": "pillow"}  # see requirements-robot.txt
 
 
 def lacking(ros: bool) -> str:
-    """Say what is missing for a program, or for a node of ROS, and how to install it; '' if nothing is."""
-    ours = [package for module, package in _PACKAGES.items() if importlib.util.find_spec(module) is None]
-    if ours:
+    """Return a message that names the missing dependencies and the repair, or ''. `ros` also requires rclpy."""
+    names = [package for module, package in _PACKAGES.items() if importlib.util.find_spec(module) is None]
+    if names:
         return (
-            f"{', '.join(ours)} not found by {sys.executable}: pip install {' '.join(ours)}, or enter its environment"
+            f"{', '.join(names)} not found by {sys.executable}: pip install {' '.join(names)}, or enter its environment"
         )
     if not ros:
         return ""
     if importlib.util.find_spec("rclpy") is None:
-        return "a node needs ROS 2 (rclpy not found): source a ROS distribution, or pip install 'swarm_consensus[ros]'"
+        return "a node needs ROS 2 (rclpy not found): source a ROS distribution, or pip install '.[ros]'"
     try:
         importlib.import_module("rclpy")
-    except ImportError as error:  # a distribution was sourced, and this environment is of another Python
+    except ImportError as error:  # the sourced ROS distribution was built for another Python version
         version = f"{sys.version_info.major}.{sys.version_info.minor}"
         why = str(error).partition("\n")[0]
         return f"ROS 2 is not for Python {version}, {sys.executable}: take the distribution's own python3 ({why})"
@@ -54,8 +56,31 @@ def outdated_rclpy() -> str:
 
 
 def end_if_lacking(ros: bool = False) -> None:
-    """End this program with a sentence and exit status 2 if it can't run."""
-    words = lacking(ros)
-    if words:
-        sys.stderr.write(f"{words}\n")
+    """Exit with a message and status 2 if a required dependency is missing.
+
+    On an on-board install, a later import of a package that it leaves out exits in the same way.
+    """
+    message = lacking(ros)
+    if message:
+        sys.stderr.write(f"{message}\n")
         sys.exit(2)
+    absent = {module: name for module, name in _NOT_ON_BOARD.items() if importlib.util.find_spec(module) is None}
+    if absent:
+        _explain_import_errors(absent)
+
+
+def _explain_import_errors(absent: dict[str, str]) -> None:
+    """Replace the traceback of a failed import of an absent package by the repair and exit status 2."""
+    previous = sys.excepthook
+
+    def hook(kind: type[BaseException], error: BaseException, traceback: TracebackType | None) -> None:
+        module = (error.name or "").partition(".")[0] if isinstance(error, ModuleNotFoundError) else ""
+        if module in absent:
+            sys.stderr.write(
+                f"swarm: this command needs {absent[module]}, which the on-board install leaves out:"
+                f" {sys.executable} -m pip install {' '.join(absent.values())}\n"
+            )
+            sys.exit(2)
+        previous(kind, error, traceback)
+
+    sys.excepthook = hook

@@ -1,31 +1,34 @@
-"""Rooms whose tests need ROS, from a distribution or from wheels: marked, and skipped where it is not installed.
+"""Selects the form of the package that a test runs on, and skips the tests that need ROS where it is missing.
 
-Messages check the types of their fields here. Tests run the package's source, since some change what it does; what they
-start elsewhere runs as it does for users. That the compiled form gives the same bits is a test of its own.
+Tests run the package as users do: compiled, unless the build is missing or stale. Tests that patch compiled code carry
+the marker ``source`` (see support/source_marker.py) and run in a second invocation, ``SWARM_COMPILED=0 pytest -m
+source``. With ``SWARM_CI=1``, a package that is not compiled and a skipped browser test are failures.
 """
 
 from __future__ import annotations
 
 import importlib.util
+import inspect
 import os
+from collections.abc import Generator
 from importlib import import_module
 from pathlib import Path
 
 import pytest
+from source_marker import guarded, may_need_source, patches_compiled_code
 
-chosen = os.environ.get("SWARM_COMPILED")
-os.environ["SWARM_COMPILED"] = "0"
-import_module("swarm_consensus.compiled")
-if chosen is None:
-    del os.environ["SWARM_COMPILED"]
-else:
-    os.environ["SWARM_COMPILED"] = chosen
+from swarm_consensus.compiled import RUNS
 
-ROOMS = {"dds", "ros"}
-MISSING = importlib.util.find_spec("rclpy") is None
+ROS_FOLDERS = {"dds", "ros"}
+ROS_MISSING = importlib.util.find_spec("rclpy") is None
+CI = os.environ.get("SWARM_CI") == "1"
 
-if not MISSING:
-    # Read once by each package of messages, when it is imported; what tests start elsewhere runs as it does for users.
+if RUNS:
+    pytest.MonkeyPatch.setattr = guarded(pytest.MonkeyPatch.setattr)
+    pytest.MonkeyPatch.delattr = guarded(pytest.MonkeyPatch.delattr)
+
+if not ROS_MISSING:
+    # Make ROS messages check their field types, in this process only: each message package reads this on import.
     before = os.environ.get("ROS_PYTHON_CHECK_FIELDS")
     os.environ["ROS_PYTHON_CHECK_FIELDS"] = "1"
     import_module("swarm_consensus.ros.sim.world_node")
@@ -36,22 +39,57 @@ if not MISSING:
         os.environ["ROS_PYTHON_CHECK_FIELDS"] = before
 
 
-class Unread(pytest.Module):
-    """A module of tests that could not even be imported."""
+class SkippedModule(pytest.Module):
+    """A test module that cannot be imported without ROS."""
 
     def collect(self) -> list[pytest.Item]:
         pytest.skip("rclpy is not installed: pip install '.[ros]'", allow_module_level=True)
 
 
 def needs_ros(path: Path) -> bool:
-    return any(path.is_relative_to(Path(__file__).parent / room) for room in ROOMS)
+    return any(path.is_relative_to(Path(__file__).parent / folder) for folder in ROS_FOLDERS)
+
+
+def code_of(item: pytest.Function) -> list[object]:
+    """Return a test's function, fixtures and parameters."""
+    fixtures = [each.func for found in item._fixtureinfo.name2fixturedefs.values() for each in found]
+    parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
+    return [inspect.unwrap(item.function), *fixtures, *parameters]
+
+
+def pytest_configure() -> None:
+    if CI and not RUNS and os.environ.get("SWARM_COMPILED") != "0":
+        raise pytest.UsageError("the package is not compiled: mypyc failed, or a source tree shadows the installation")
+    if CI:
+        import_module("aiohttp")  # without it, the browser tests would be skipped at collection
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Speed up the second invocation: do not import test modules that cannot have a ``source`` test."""
+    selection = config.option.markexpr
+    if (selection == "source" or selection.startswith("source and ")) and collection_path.match("test_*.py"):
+        return None if may_need_source(collection_path) else True
+    return None
 
 
 def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> pytest.Module | None:
-    return Unread.from_parent(parent, path=module_path) if MISSING and needs_ros(module_path) else None
+    return SkippedModule.from_parent(parent, path=module_path) if ROS_MISSING and needs_ros(module_path) else None
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+@pytest.hookimpl(tryfirst=True)  # before -m selects by marker
+def pytest_collection_modifyitems(items: list[pytest.Function]) -> None:
     for item in items:
         if needs_ros(item.path):
             item.add_marker(pytest.mark.dds)
+        if may_need_source(item.path) and patches_compiled_code(code_of(item), item.module.__name__):
+            item.add_marker(pytest.mark.source)
+        if RUNS and item.get_closest_marker("source"):
+            item.add_marker(pytest.mark.skip(reason="patches compiled code: run it with SWARM_COMPILED=0"))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Function) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    report = yield
+    if CI and report.skipped and hasattr(item.module, "CHROMIUM") and not hasattr(report, "wasxfail"):
+        report.outcome, report.longrepr = "failed", f"browser tests must run in CI: {report.longrepr}"
+    return report

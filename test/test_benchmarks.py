@@ -16,6 +16,7 @@ from swarm_consensus.run import benchmarks
 ROOT = Path(__file__).parents[1]
 # print nothing themselves
 SHARED = {
+    "_support",
     "arguments",
     "autopilots",
     "baselines",
@@ -27,7 +28,6 @@ SHARED = {
     "random_scenario",
     "records",
     "timing",
-    "uncompiled",
 }
 FAILS: dict[str, int] = {}  # exit statuses other than 0, by name
 FILES = sorted((ROOT / "bench").glob("*.py"))

@@ -14,7 +14,7 @@ import swarm_consensus
 from swarm_consensus.compiled import is_current
 
 PACKAGE = Path(swarm_consensus.__file__).parent
-TOLD = Path(__file__).with_name("told.py")
+TOLD = Path(__file__).parent / "support" / "told.py"
 ASKED = """
 import numpy as np, shapely
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
@@ -54,7 +54,7 @@ def test_a_program_can_make_ways_of_its_own() -> None:
 def test_a_gain_that_is_changed_by_one_percent_runs_and_is_noticed(tmp_path: Path) -> None:
     copied = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
     before = told(copied)
-    law = copied / "motion" / "separation.py"
+    law = copied / "motion" / "safety" / "separation.py"
     source = law.read_text(encoding="utf-8")
     changed = source.replace("gain * max(ahead, 0.0)", "1.01 * gain * max(ahead, 0.0)")
     assert changed != source

@@ -1,4 +1,4 @@
-"""Engines of rigid bodies, for tests that hold for each; one that is not installed is skipped."""
+"""Physics engines as test parameters. An engine that is not installed is skipped."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where robots truly were in a run, tick by tick, for tests that judge how they move."""
+"""Ground-truth tracks of a run, tick by tick, for tests of how robots move."""
 
 from __future__ import annotations
 
@@ -18,17 +18,14 @@ from swarm_consensus.simulation.record import TickRecord
 
 @dataclass
 class Tracks:
-    """What an observer of a run saw."""
-
     places: list[Array] = field(default_factory=list)  # (n, 3) m, at the start of each tick
-    wishes: list[Array] = field(default_factory=list)  # (n, 3) m/s, what behaviours asked for
+    wishes: list[Array] = field(default_factory=list)  # (n, 3) m/s, preferred velocities
     modes: list[tuple[str, ...]] = field(default_factory=list)
 
     def observe(self, path: Array) -> None:
-        """Look at whole ticks only."""
+        """Ignore the physics steps within a tick."""
 
     def record(self, record: TickRecord) -> None:
-        """Take one tick."""
         self.places.append(record.truth.position.copy())
         self.wishes.append(np.array([np.zeros(3) if s is None else s.desired for s in record.status]))
         self.modes.append(tuple(["" if s is None else s.mode for s in record.status]))

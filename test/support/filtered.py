@@ -1,4 +1,4 @@
-"""Places made from arrays, and what the limits on a robot's velocity let through, for tests of the laws of motion."""
+"""Builds robot positions from arrays and applies the safety filter, for tests of motion constraints."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarm_consensus.motion.safety.span import RobotPlace, Span
 
 
 def place(reference: np.ndarray, tail: np.ndarray | None = None) -> RobotPlace:
-    """Put a robot at its reference (3,) m; a body with inertia has a tail (3,) m."""
+    """Place a robot at its setpoint, (3,) m. A vehicle with inertia also has a tail, (3,) m."""
     found = RobotPlace(*spatial(reference))
     if tail is not None:
         found.trail(*spatial(tail))
@@ -18,14 +18,13 @@ def place(reference: np.ndarray, tail: np.ndarray | None = None) -> RobotPlace:
 
 
 def measured(own: RobotPlace, other: RobotPlace) -> Span:
-    """Return what is between two robots."""
     found = Span(own, other)
     found.measure()
     return found
 
 
 def let_through(limits: Constraints, wish: np.ndarray) -> np.ndarray:
-    """Return the velocity that a robot takes instead of a wish, both (d,) m/s."""
+    """Return the safety filter's output for a preferred velocity, both (d,) m/s."""
     if limits.blocked is not None:
         return np.zeros(len(wish))
     passed = limits.nearest(*spatial(wish))

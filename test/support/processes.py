@@ -1,4 +1,4 @@
-"""What tests want to know of other processes."""
+"""Finds running processes, so that tests can check that a run leaves none behind."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 
 def processes_that_name(text: str) -> list[str]:
-    """Command lines of living processes with a text in them."""
+    """Return the command lines of running processes that contain a text."""
     found = []
     for entry in Path("/proc").iterdir():
         if entry.name.isdigit():

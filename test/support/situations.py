@@ -1,4 +1,4 @@
-"""What a law is told, for tests: a briefing in a square, and situations in it."""
+"""Inputs for tests of behaviours: a `Briefing` in a square geofence, and situations inside it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ SQUARE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 
 
 def brief(task: Task, *, index: int = 0, count: int = 5, dims: int = 2, obstacles: tuple[Prism, ...] = ()) -> Briefing:
-    """Brief one robot of a few in a square of 10 m."""
+    """Return the behaviour configuration of one robot in a 10 m square."""
     guidance = ShortestPaths(shapely.Polygon(), SQUARE, 0.3)
     return Briefing(
         task=task,
@@ -32,7 +32,7 @@ def brief(task: Task, *, index: int = 0, count: int = 5, dims: int = 2, obstacle
 
 
 def seen(position: np.ndarray, places: np.ndarray, *, own: int = 0, tick: int = 0, **changes: object) -> Situation:
-    """Describe what a robot at a position sees of others at some places, all at rest."""
+    """Return the situation of a robot whose neighbours are at rest at the given positions."""
     count = len(places)
     offset = position - places
     fields: dict[str, object] = {

@@ -1,4 +1,4 @@
-"""Where robots truly are in a run."""
+"""Ground-truth positions at every physics step of a run."""
 
 from __future__ import annotations
 

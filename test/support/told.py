@@ -1,6 +1,6 @@
-"""Prints which form of the package runs, and a digest of all that some robots say and do in a run.
+"""Prints the form of the package, and a digest of every robot's frames and commands in one run.
 
-They gather round walls that block the radio, with inertia, while frames are lost: so all kinds of limits bind.
+Robots with inertia gather behind walls that block the radio, under packet loss, so every kind of constraint is active.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ WORLD = Scenario(
 
 
 class Noted(Agent):
-    """A robot that notes what it answers."""
+    """A robot that adds each of its outputs to a shared digest."""
 
     notes = blake2b(digest_size=16)
 
