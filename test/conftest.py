@@ -15,7 +15,7 @@ from importlib import import_module
 from pathlib import Path
 
 import pytest
-from source_marker import guarded, may_need_source, patches_compiled_code
+from source_marker import install_guard, may_need_source, patches_compiled_code
 
 from swarm_consensus.compiled import RUNS
 
@@ -24,8 +24,7 @@ ROS_MISSING = importlib.util.find_spec("rclpy") is None
 CI = os.environ.get("SWARM_CI") == "1"
 
 if RUNS:
-    pytest.MonkeyPatch.setattr = guarded(pytest.MonkeyPatch.setattr)
-    pytest.MonkeyPatch.delattr = guarded(pytest.MonkeyPatch.delattr)
+    install_guard()
 
 if not ROS_MISSING:
     # Make ROS messages check their field types, in this process only: each message package reads this on import.

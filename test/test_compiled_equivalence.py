@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
-from importlib import import_module
+from pathlib import Path
+from unittest import mock
 
 import numpy as np
 import pytest
@@ -16,8 +18,8 @@ from hypothesis import strategies as st
 from msgspec import Raw, msgpack
 from source_marker import patches_compiled_code
 
+from swarm_consensus import motion
 from swarm_consensus.compiled import RUNS
-from swarm_consensus.motion.behaviour import MAKERS, OURS
 from swarm_consensus.motion.planning import path_planner
 from swarm_consensus.network import frame
 from swarm_consensus.network.decoded_frame import DecodedFrame, said_by
@@ -34,8 +36,8 @@ MESSAGES = (
 
 
 def test_random_runs_cover_every_shipped_behaviour() -> None:
-    import_module(OURS)
-    shipped = {name for name, maker in MAKERS.items() if maker.__module__.startswith("swarm_consensus.")}
+    sources = "".join(path.read_text(encoding="utf-8") for path in Path(motion.__file__).parent.rglob("*.py"))
+    shipped = set(re.findall(r'^@(?:behaviour|law)\("(\w+)"\)', sources, re.MULTILINE))
     assert set(random_digests.MISSIONS) == shipped
 
 
@@ -100,6 +102,12 @@ def test_compiled_parser_agrees_with_msgspec(
 def test_unmarked_patch_of_compiled_code_fails(target: tuple[object, ...], monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(pytest.fail.Exception, match=r"mark\.source"):
         monkeypatch.setattr(*target, None)
+
+
+@compiled_only
+def test_unmarked_mock_of_compiled_code_fails() -> None:
+    with pytest.raises(pytest.fail.Exception, match=r"mark\.source"), mock.patch.object(path_planner, "np"):
+        pass
 
 
 def test_plain_patch_of_compiled_code_is_found_at_collection() -> None:

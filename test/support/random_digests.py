@@ -25,7 +25,7 @@ MISSIONS: dict[str, dict[str, Any]] = {
     "rendezvous": {"goal_m": [5, 0]},
     "seek": {"agreed_goal": "gas", "spread_s": 2},
 }
-GAS = {"name": "gas", "kind": "map", "field": {"peaks": [{"at_m": [4, 2], "width_m": 2.2, "weight": 8}]}}
+GAS = {"name": "gas", "kind": "map", "bump_m": 2, "field": {"peaks": [{"at_m": [4, 2], "width_m": 2.2, "weight": 8}]}}
 
 
 def world(behaviour: str, obstacles: bool, rng: np.random.Generator) -> str:

@@ -2,8 +2,8 @@
 
 Compiled code calls compiled functions and methods directly, so a patch on one has no effect and a mutant test would
 pass without testing anything. Most compiled classes also refuse subclasses. Tests that need either carry the marker
-``source``. `patches_compiled_code` finds the plain cases at collection; `guarded` fails any other test that calls
-``monkeypatch`` on compiled code.
+``source``. `patches_compiled_code` finds the plain cases at collection; `install_guard` fails any other test that
+patches compiled code.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
+from unittest import mock
 
 import pytest
 
@@ -87,13 +88,23 @@ def _patches(function: FunctionType) -> bool:
     return False
 
 
-def guarded(patch: Callable[..., None]) -> Callable[..., None]:
-    """Wrap a method of `pytest.MonkeyPatch` so that it fails the test if its target is compiled."""
+def _refuse_compiled(target: object) -> None:
+    if is_compiled(target):
+        pytest.fail(f"{target!r} is compiled and may ignore the patch: mark the test with @pytest.mark.source")
 
-    @functools.wraps(patch)
-    def checked(self: pytest.MonkeyPatch, target: object, *args: Any, **kwargs: Any) -> None:
-        if is_compiled(target):
-            pytest.fail(f"{target!r} is compiled and may ignore the patch: mark the test with @pytest.mark.source")
-        patch(self, target, *args, **kwargs)
 
-    return checked
+def install_guard() -> None:
+    """Make ``monkeypatch`` and `unittest.mock.patch` fail the test if their target is compiled."""
+
+    def guard(owner: type, name: str, target_of: Callable[..., object]) -> None:
+        original = getattr(owner, name)
+
+        def checked(*args: Any, **kwargs: Any) -> Any:
+            _refuse_compiled(target_of(*args, **kwargs))
+            return original(*args, **kwargs)
+
+        setattr(owner, name, checked)
+
+    for name in ("setattr", "delattr"):
+        guard(pytest.MonkeyPatch, name, lambda _, target, *args, **kwargs: target)
+    guard(mock._patch, "__enter__", lambda patcher: patcher.getter())
