@@ -1,1 +1,1 @@
-"""Bodies agree: potential fields, the safety rows of links, bodies and walls, and the barrier filter."""
+"""Motion control: behaviours, path planning, deadlock resolution, topology control and the safety filter."""

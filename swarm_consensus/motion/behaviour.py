@@ -1,12 +1,15 @@
-"""Behaviours: laws that say where a robot would like to go, registered by name.
+"""The behaviour interface: controllers that compute a robot's preferred velocity.
 
-A law is a function of a `Situation`. It knows nothing of safety: the barrier filter comes after it. One that remembers
-something from tick to tick is a class, made once for each robot from a `Briefing`, and called with each `Situation`. A
-world file names either as ``package.module:name``, or by the name under which ``@law("name")`` or
-``@behaviour("name")`` registered it.
-On an errand to a dock a robot does not ask its law; if that has a method ``meanwhile``, it calls it instead, and says
-to laws of its name what that returns, if it is not None. The base asks its law as all others do, says what that says,
-and stays.
+A behaviour maps a `Situation` to a `PreferredVelocity` once per tick. It need not avoid collisions or maintain links,
+because the safety filter runs after it. A stateless behaviour is a function. A stateful one is a callable class,
+constructed once per robot from a `Briefing`. A world file selects either as ``package.module:name``, or by the name
+registered with ``@law("name")`` or ``@behaviour("name")``.
+
+While a robot travels to a dock, its behaviour is not called. If the behaviour has a method ``meanwhile(situation)``,
+that is called instead, and its result is sent like `PreferredVelocity.note` unless it is None. The base robot calls its
+behaviour and sends its notes like any other robot, but does not move.
+
+Positions and velocities are in the world frame. In array shapes, d is 2 for a ground robot and 3 for an aerial one.
 """
 
 from __future__ import annotations
@@ -27,165 +30,301 @@ from swarm_consensus.motion.potential import repelled
 from swarm_consensus.motion.safety.obstacles import Prism
 
 Aside: TypeAlias = Callable[[Array, Array], Array]
-"""From where a robot would head for and its goal, (d,) m each, to where it heads so that no wall cuts its links."""
+"""Maps a waypoint and its goal, (d,) m each, to an adjusted waypoint at which no wall cuts the robot's links."""
 Way: TypeAlias = Callable[[Array, Array], Array]
-"""From a position to a place, (d,) m each: where to head for."""
+"""Maps a position and a goal, (d,) m each, to the next waypoint, (d,) m."""
 Rise: TypeAlias = Callable[[Array, Array], float]
-"""From a position to another robot, (d,) m each: how far to climb so as to be above walls with it, m."""
+"""Maps the positions of this robot and another, (d,) m each, to the climb, m, needed to cross walls together."""
 _NO_SLOTS = np.zeros((0, 3))
 
 
 @dataclass(frozen=True, slots=True)
 class Peak:
-    """A place that matters: a Gaussian bump of a density over the plane."""
+    """A Gaussian peak of the importance density over the plane."""
 
     at: Array  # (2,) m
     width: float  # m, standard deviation
-    weight: float  # of the bump's top, beside a uniform density of 1
+    weight: float  # height of the peak, relative to a uniform density of 1
 
 
 @dataclass(frozen=True, slots=True)
 class Shape:
-    """What a formation changes to."""
+    """A scheduled change of formation."""
 
-    at: float  # s, since the mission began
-    slots: Array  # (s, 3) m, about its centre
+    at: float  # s, since the start of the mission
+    slots: Array  # (s, 3) m, relative to the centre of the formation
 
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """What the mission asks of one robot; a behaviour reads what it needs."""
+    """The mission parameters of one robot. Each behaviour reads only the fields that it needs.
+
+    Attributes
+    ----------
+    behaviour : str
+        Name of the behaviour.
+    goal : Array or None
+        Goal position, shape (3,), m. None if the mission has no goal or does not reveal it to this robot.
+    altitude : float
+        Altitude at which the robot started the mission, m; unchanged by a restart. 0 for a ground robot.
+    grounded : bool
+        Whether ground robots come along. If so, the robot does not fly over a wall that would hide them.
+    slots : Array
+        Formation slots relative to the centre of the formation, shape (s, 3), m.
+    spacing : float or None
+        Desired distance between neighbours, m. None lets the behaviour choose.
+    density : tuple of Peak
+        Regions that should be covered more densely.
+    leader : int or None
+        Index of the robot that the others follow.
+    agreed_goal : str or None
+        Name of the quantity whose current value, or of the mapped field whose peak, is the goal [x, y], m.
+    agreed_speed : str or None
+        Name of the choice whose current value limits the speed, m/s, once all robots have agreed on it.
+    spread : float or None
+        Time for which a seeking swarm spreads out before it gathers, s.
+    base : int or None
+        Index of the stationary robot to which the others stay connected.
+    points : Array
+        Points to visit in order, shape (p, 2), m.
+    options : Mapping
+        Free-form options of a user-defined behaviour.
+    centre : int or None
+        Index of the robot at the centre of a formation. None if the formation is centred on a position.
+    shapes : tuple of Shape
+        Formations that follow the first one, in order.
+    sight : float or None
+        Sensing range, m. None lets the behaviour choose.
+    cruise : float or None
+        Cruise speed of a flock, m/s. None means each robot's own speed limit.
+    """
 
     behaviour: str
-    goal: Array | None = None  # (3,) m; None: the mission names no goal, or does not tell this robot
-    altitude: float = 0.0  # m, at which the robot began, also before a crash; 0 on the ground
-    grounded: bool = False  # whether robots that can't fly come along: it does not cross a wall that would hide them
-    slots: Array = field(default_factory=lambda: _NO_SLOTS)  # (s, 3) m, of a formation, about its centre
-    spacing: float | None = None  # m, wished between neighbours; None: the behaviour's own choice
-    density: tuple[Peak, ...] = ()  # where robots are wanted more
-    leader: int | None = None  # roster index of whom the others follow
-    agreed_goal: str | None = None  # the quantity, or mapped field, whose present value, or peak, is the goal, [x, y] m
-    agreed_speed: str | None = None  # the choice whose present value limits the speed, m/s, once all agreed on it
-    spread: float | None = None  # s, for which a swarm that seeks spreads before it gathers
-    base: int | None = None  # roster index of the robot that stays where it is, and to which the others keep a way
-    points: Array = field(default_factory=lambda: _NO_SLOTS[:, :2])  # (p, 2) m, to be visited in turn
-    options: Mapping[str, Any] = field(default_factory=dict)  # for a user's own law
-    centre: int | None = None  # roster index of the robot about which a formation stands; None: it stands about a place
-    shapes: tuple[Shape, ...] = ()  # of a formation, after its first one, in their order
-    sight: float | None = None  # m, how far the robot sees; None: the behaviour's own choice
-    cruise: float | None = None  # m/s, at which a flock travels; None: each at its own limit
+    goal: Array | None = None
+    altitude: float = 0.0
+    grounded: bool = False
+    slots: Array = field(default_factory=lambda: _NO_SLOTS)
+    spacing: float | None = None
+    density: tuple[Peak, ...] = ()
+    leader: int | None = None
+    agreed_goal: str | None = None
+    agreed_speed: str | None = None
+    spread: float | None = None
+    base: int | None = None
+    points: Array = field(default_factory=lambda: _NO_SLOTS[:, :2])
+    options: Mapping[str, Any] = field(default_factory=dict)
+    centre: int | None = None
+    shapes: tuple[Shape, ...] = ()
+    sight: float | None = None
+    cruise: float | None = None
 
     def above(self, place: Array, position: Array) -> Array:
-        """Return a place, (d,) m, at the altitude of a robot that goes there, but not lower than it began.
+        """Return `place`, (d,) m, at the altitude of `position`, but no lower than the starting altitude.
 
-        It may have fallen or landed, and low walls are in no map of who began above them.
+        The robot may have fallen or landed, and its map omits the walls that are below its starting altitude.
         """
         return np.concatenate((place[:2], np.maximum(position[2:], self.altitude)))
 
 
 def level(position: Array, other: Array) -> float:
-    """Stay at your altitude."""
+    """Return no climb: the default of `Briefing.rise`."""
     return 0.0
 
 
 class Briefing(msgspec.Struct, frozen=True):
-    """What a behaviour is told before the mission; nothing in it changes afterwards."""
+    """The configuration of a behaviour, constant during the mission.
+
+    Attributes
+    ----------
+    task : Task
+        Mission parameters.
+    index : int
+        Index of this robot in the roster.
+    count : int
+        Number of robots in the swarm.
+    dims : int
+        d: 2 for a ground robot, 3 for an aerial one.
+    period : float
+        Duration of a tick, s.
+    speed : float
+        Speed limit of this robot, m/s.
+    link : float
+        Maximum length of a maintained link to a robot of the same kind, m.
+    clearance : float
+        Minimum distance from the setpoint to obstacles and the geofence, m.
+    fence : Array
+        Corners of the geofence, shape (m, 2), m.
+    obstacles : tuple of Prism
+        Obstacles of the map.
+    guidance : ShortestPaths
+        Shortest-path planner for this map.
+    way : callable
+        ``way(position, goal)``, (d,) m each, returns the next waypoint, (d,) m, towards any point, such as another
+        robot. The path crosses over walls if none leads around them.
+    rise : callable
+        ``rise(position, other)``, (d,) m each, returns the climb, m, needed to cross walls with another robot.
+    speeds : tuple of float
+        Speed limit of every robot, by robot index, m/s.
+    """
 
     task: Task
-    index: int  # own place in the roster
-    count: int  # robots in the swarm
-    dims: int  # 2 on the ground, 3 in the air
-    period: float  # s, duration of a tick
-    speed: float  # m/s, own limit
-    link: float  # m, longest distance at which a link to one of its own kind is kept
-    clearance: float  # m, smallest distance of the own reference to obstacles and fence
-    fence: Array  # (m, 2) m
+    index: int
+    count: int
+    dims: int
+    period: float
+    speed: float
+    link: float
+    clearance: float
+    fence: Array
     obstacles: tuple[Prism, ...]
-    guidance: ShortestPaths  # shortest ways in this map
-    way: Way  # to wherever others are, over walls where none leads round them
-    rise: Rise = level  # to come along over walls with another robot
-    speeds: tuple[float, ...] = ()  # m/s, limit of each robot of the roster
+    guidance: ShortestPaths
+    way: Way
+    rise: Rise = level
+    speeds: tuple[float, ...] = ()
 
 
 def straight(ahead: Array, goal: Array) -> Array:
-    """Head for where you would, where no wall cuts links."""
+    """Return the waypoint unchanged: the default of `Situation.beside`, for worlds in which no wall cuts links."""
     return ahead
 
 
 class Situation(msgspec.Struct, frozen=True):
-    """What a law sees at one tick: this robot, its goal and the others as it knows them."""
+    """The input of a behaviour at one tick: the robot's state, its goal and the last known state of k other robots.
 
-    tick: int  # of the swarm's clock
-    position: Array  # (d,) m, own reference
-    velocity: Array  # (d,) m/s, of the own reference in the period before
-    goal: Array | None  # (d,) m; None: the mission names no goal
-    waypoint: Way | None  # to the mission's goal
-    others: NDArray[np.intp]  # (k,) roster indexes of the living others
-    offset: Array  # (k, d) m, own reference minus the last known one of each of them
-    distance: Array  # (k,) m, to each of them (in space, also for a robot that moves in the plane)
-    separation: Array  # (k,) m, smallest distance allowed to each of them
-    other_velocity: Array  # (k, d) m/s, of each other's reference when it was last heard itself; 0 if it never was
-    linked: NDArray[np.bool_]  # (k,) those whose link this robot holds
-    pushing: NDArray[np.bool_]  # (k,) those that say they are far from their goal and not let through
-    speed: float  # m/s, own limit
-    count: int  # robots in the swarm
-    notes: tuple[tuple[int, Raw], ...] = ()  # what laws of this name said, heard since the last tick: sender and words
-    dead: tuple[Prism, ...] = ()  # what keeps ways as far from those who lie dead as the filter does, where walls are
-    beside: Aside = straight  # only for goals to which a way was asked for: others have no field to look into
-    charge: float | None = None  # share of the battery's capacity that is left; None: no battery is sensed
-    readings: tuple[float, ...] = ()  # of the robot's sensors, in the order of the world's quantities
-    base: int | None = None  # roster index of the robot that stays where it is; None: all move
+    Attributes
+    ----------
+    tick : int
+        Current tick of the swarm's clock.
+    position : Array
+        Setpoint of this robot, shape (d,), m.
+    velocity : Array
+        Velocity of the setpoint during the previous tick, shape (d,), m/s.
+    goal : Array or None
+        Goal position, shape (d,), m. None if the mission has no goal.
+    waypoint : callable or None
+        ``waypoint(position, goal)``, (d,) m each, returns the next waypoint, (d,) m, to the mission's goal.
+    others : ndarray of int
+        Indices of the other robots that are not lost, shape (k,).
+    offset : Array
+        This robot's setpoint minus the last known setpoint of each other robot, shape (k, d), m.
+    distance : Array
+        Distance to each other robot, shape (k,), m. Measured in 3D, also for a ground robot.
+    separation : Array
+        Minimum allowed distance to each other robot, shape (k,), m.
+    other_velocity : Array
+        Setpoint velocity of each other robot as last received directly from it, shape (k, d), m/s; else 0.
+    linked : ndarray of bool
+        Whether this robot maintains a link to each other robot, shape (k,).
+    pushing : ndarray of bool
+        Whether each other robot reports that it is blocked far from its goal, shape (k,).
+    speed : float
+        Speed limit of this robot, m/s.
+    count : int
+        Number of robots in the swarm.
+    notes : tuple of (int, Raw)
+        Sender index and MessagePack payload of each note received from the same behaviour since the last tick.
+    dead : tuple of Prism
+        In maps with walls, obstacles that keep paths as far from lost robots as the safety filter requires.
+    beside : callable
+        ``beside(waypoint, goal)``, (d,) m each, adjusts a waypoint so that no wall cuts the robot's links. Valid only
+        for a goal to which a path has been requested, since it reads that goal's distance field.
+    charge : float or None
+        Remaining fraction of the battery capacity, 0 to 1. None without a battery sensor.
+    readings : tuple of float
+        Sensor readings, in the order and the units of the world file's quantities.
+    base : int or None
+        Index of the stationary robot. None if all robots move.
+    """
+
+    tick: int
+    position: Array
+    velocity: Array
+    goal: Array | None
+    waypoint: Way | None
+    others: NDArray[np.intp]
+    offset: Array
+    distance: Array
+    separation: Array
+    other_velocity: Array
+    linked: NDArray[np.bool_]
+    pushing: NDArray[np.bool_]
+    speed: float
+    count: int
+    notes: tuple[tuple[int, Raw], ...] = ()
+    dead: tuple[Prism, ...] = ()
+    beside: Aside = straight
+    charge: float | None = None
+    readings: tuple[float, ...] = ()
+    base: int | None = None
 
     @property
     def moving(self) -> NDArray[np.bool_]:
-        """Tell which of the others move, (k,): all but the base."""
+        """Mask of the other robots that move, shape (k,): all except the base."""
         return np.asarray(self.others != (-1 if self.base is None else self.base))
 
     @property
     def widest(self) -> float:
-        """Return the largest of the smallest distances allowed, m; 0 where there are no others."""
+        """The largest entry of `separation`, m; 0 if there are no other robots."""
         return max(self.separation.tolist(), default=0.0)
 
     def towards(self, goal: Array) -> Array:
-        """Return where to head for, round the walls if the goal is the mission's, shape (d,), m."""
+        """Return the next waypoint, shape (d,), m. It avoids walls if `goal` is the mission's goal."""
         return goal if self.waypoint is None else self.beside(self.waypoint(self.position, goal), goal)
 
     def repulsion(self, width: float, speed: float) -> Vector:
-        """Return how all others together push it away (`potential.Repulsion`), m/s; the third is 0 in the plane."""
+        """Return the total repulsion from the other robots (`potential.Repulsion`), m/s; z is 0 in the plane."""
         return repelled(self.offset, self.distance, self.separation, width, speed)
 
 
 class PreferredVelocity(msgspec.Struct, frozen=True):
-    """What a law asks for."""
+    """The output of a behaviour. The safety filter passes on the nearest safe velocity.
 
-    velocity: Array  # (d,) m/s
-    arrived: bool  # True: the robot is where it should be, and need not push on if others are in the way
-    pushing: bool = False  # True: if the robot is blocked now, it asks those who have arrived to make way
-    left: float | None = None  # m, to where it wants to: links give way to who has least left; None: it calls nobody
-    guided: bool = True  # False: nothing leads it round walls, so one that they hold up steps aside on its own
-    note: bytes | None = None  # words for laws of this name on robots in reach, msgpack, as few bytes as will do
-    keeps_course: bool = False  # True: it does not turn aside where others block it, as there is no room for that
+    Attributes
+    ----------
+    velocity : Array
+        Preferred velocity of the setpoint, shape (d,), m/s.
+    arrived : bool
+        Whether the robot is at its goal, so that it need not get past robots that block it.
+    pushing : bool
+        Whether the robot, when blocked, asks robots that have arrived to move aside.
+    left : float or None
+        Remaining distance to the goal, m. Linked robots yield to the one with the least. None sends no yield request.
+    guided : bool
+        Whether the velocity follows a path around walls. If False, the robot sidesteps when a wall blocks it.
+    note : bytes or None
+        MessagePack payload for the same behaviour on the robots in radio range. Keep it as short as possible.
+    keeps_course : bool
+        If True, the robot does not sidestep when other robots block it. Use this where there is no space to.
+    """
+
+    velocity: Array
+    arrived: bool
+    pushing: bool = False
+    left: float | None = None
+    guided: bool = True
+    note: bytes | None = None
+    keeps_course: bool = False
 
 
-Wish = PreferredVelocity  # as laws know it that were written for version 0.1
+Wish = PreferredVelocity  # the name in version 0.1
 Law: TypeAlias = Callable[[Situation], PreferredVelocity]
 Maker: TypeAlias = Callable[[Briefing], Law]
-MAKERS: dict[str, Maker] = {}  # all that are registered, by name
+MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name
 OURS = "swarm_consensus.motion.behaviours"
 
 
 def behaviour(name: str) -> Callable[[Maker], Maker]:
-    """Register under a name what makes a law from a briefing.
+    """Return a decorator that registers a behaviour factory: a class or function that takes a `Briefing`.
 
     Raises
     ------
     ValueError
-        If the name is taken: two laws of one name would make a mission mean two things.
+        If the name is already registered.
     """
 
     def register(maker: Maker) -> Maker:
         if not maker.__module__.startswith(OURS):
-            import_module(OURS)  # so that nobody takes the name of one of ours before that is there
+            import_module(OURS)  # register the built-in names first, so that a plugin cannot take one
         if name in MAKERS:
             raise ValueError(f"behaviour '{name}' is registered already, by {MAKERS[name].__module__}")
         MAKERS[name] = maker
@@ -195,12 +334,12 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
 
 
 def law(name: str) -> Callable[[Law], Law]:
-    """Register under a name a law that needs no briefing and remembers nothing.
+    """Return a decorator that registers a stateless behaviour: a function of a `Situation`.
 
     Raises
     ------
     ValueError
-        As `behaviour`.
+        If the name is already registered.
     """
 
     def register(function: Law) -> Law:

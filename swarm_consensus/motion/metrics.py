@@ -1,7 +1,7 @@
-"""How well a swarm moves together: numbers of a set of positions and velocities, for reports and for studies.
+"""Flocking metrics of a set of positions and velocities.
 
-Each is about the robots that are passed in; leave out the dead. Where there is nothing to measure (nobody, or nobody
-who moves) it is NaN.
+Pass only the live robots. Positions and velocities have shape (..., n, d), in m and m/s, and results have shape (...).
+A metric is NaN where it is undefined, for example without robots.
 
 References
 ----------
@@ -18,25 +18,17 @@ from numpy.typing import ArrayLike, NDArray
 
 from swarm_consensus.arrays import Array, length
 
-REST = 0.05  # m/s, below which a robot stands and its velocity's direction means nothing
+REST = 0.05  # m/s, speed below which a robot has stopped and has no heading
 
 
 def order(velocity: ArrayLike) -> Array:
-    r"""Mean cosine of the angle between the velocities of two robots, over all pairs of robots that move.
+    r"""Return the mean cosine of the angle between two velocities, over all pairs of the m moving robots.
 
     .. math:: \frac{1}{m (m - 1)} \sum_{i \ne j} \frac{v_i \cdot v_j}{|v_i| |v_j|}
         = \frac{|\sum_i v_i / |v_i||^2 - m}{m (m - 1)}
 
-    Parameters
-    ----------
-    velocity
-        Shape (..., n, d), m/s.
-
-    Returns
-    -------
-    Array
-        Shape (...), between -1 / (m - 1) and 1: 1 where all head the same way, about 0 where each goes its own; NaN
-        where fewer than two robots move.
+    `velocity` has shape (..., n, d), m/s. The result, shape (...), lies between -1 / (m - 1) and 1. It is 1 for equal
+    headings, about 0 for random ones, and NaN if fewer than two robots move.
 
     Examples
     --------
@@ -49,24 +41,16 @@ def order(velocity: ArrayLike) -> Array:
 
 
 def polarisation(velocity: ArrayLike) -> Array:
-    r"""Length of the mean heading of the robots that move, ``|sum v_i / |v_i|| / m``.
+    """Return the length of the mean heading of the m moving robots, ``|sum v_i / |v_i|| / m``.
 
-    Parameters
-    ----------
-    velocity
-        Shape (..., n, d), m/s.
-
-    Returns
-    -------
-    Array
-        Shape (...), between 0 and 1; NaN where nobody moves.
+    `velocity` has shape (..., n, d), m/s. The result, shape (...), lies between 0 and 1; NaN if no robot moves.
     """
     total, movers = _headings(velocity)
     return np.where(movers > 0, total / np.maximum(movers, 1), np.nan)
 
 
 def _headings(velocity: ArrayLike) -> tuple[Array, NDArray[np.int_]]:
-    """Length of the sum of the directions of those who move, and how many they are, both (...)."""
+    """Return the length of the sum of the moving robots' headings, and their number."""
     vector = np.asarray(velocity, dtype=float)
     speed = length(vector)
     moves = speed > REST
@@ -75,19 +59,11 @@ def _headings(velocity: ArrayLike) -> tuple[Array, NDArray[np.int_]]:
 
 
 def velocity_mismatch(velocity: ArrayLike) -> Array:
-    r"""Kinetic energy about the mean velocity, for each robot of unit mass, K / n.
+    r"""Return the kinetic energy about the mean velocity per robot of unit mass, K / n, in m^2/s^2.
 
     .. math:: \frac{1}{2 n} \sum_i |v_i - \bar v|^2
 
-    Parameters
-    ----------
-    velocity
-        Shape (..., n, d), m/s.
-
-    Returns
-    -------
-    Array
-        Shape (...), m^2/s^2, 0 where all velocities agree; NaN for nobody.
+    `velocity` has shape (..., n, d), m/s. The result, shape (...), is 0 for equal velocities; NaN without robots.
     """
     vector = np.asarray(velocity, dtype=float)
     if not vector.shape[-2]:
@@ -97,17 +73,9 @@ def velocity_mismatch(velocity: ArrayLike) -> Array:
 
 
 def cohesion_radius(position: ArrayLike) -> Array:
-    r"""Greatest distance of a robot from the middle of all, ``max |q_i - mean q|``.
+    """Return the largest distance of a robot from the centroid, ``max |q_i - mean q|``, m.
 
-    Parameters
-    ----------
-    position
-        Shape (..., n, d), m.
-
-    Returns
-    -------
-    Array
-        Shape (...), m; NaN for nobody.
+    `position` has shape (..., n, d), m. The result has shape (...); NaN without robots.
     """
     place = np.asarray(position, dtype=float)
     if not place.shape[-2]:
@@ -116,7 +84,7 @@ def cohesion_radius(position: ArrayLike) -> Array:
 
 
 def deviation_energy(position: ArrayLike, adjacency: ArrayLike, spacing: float) -> Array:
-    r"""How far a set of robots is from a lattice of one spacing, without unit.
+    r"""Return the dimensionless deviation from a lattice, shape (...); 0 if all neighbours, if any, are d apart.
 
     .. math:: \frac{1}{d^2} \frac{1}{|E| + 1} \sum_{(i, j) \in E} (|q_j - q_i| - d)^2
 
@@ -125,15 +93,10 @@ def deviation_energy(position: ArrayLike, adjacency: ArrayLike, spacing: float) 
     position
         Shape (..., n, d), m.
     adjacency
-        Which pairs are neighbours (positive), shape (..., n, n), symmetric, zero diagonal; the paper's are those within
-        1.2 d, `swarm_consensus.graph.proximity`.
+        Positive for neighbours, shape (..., n, n), symmetric, zero diagonal. The paper uses the pairs within 1.2 d
+        (`swarm_consensus.graph.proximity`).
     spacing
-        d, m, above zero.
-
-    Returns
-    -------
-    Array
-        Shape (...); 0 where all neighbours are d apart, also where there are none.
+        Lattice spacing d > 0, m.
     """
     place = np.asarray(position, dtype=float)
     linked = np.asarray(adjacency) > 0
@@ -143,19 +106,10 @@ def deviation_energy(position: ArrayLike, adjacency: ArrayLike, spacing: float) 
 
 
 def relative_connectivity(parts: ArrayLike, count: ArrayLike) -> Array:
-    """Rank of the Laplacian as a share of the greatest possible, C = rank(L) / (n - 1), with rank(L) = n - parts.
+    """Return the normalised rank of the Laplacian, C = rank(L) / (n - 1), where rank(L) = n - parts.
 
-    Parameters
-    ----------
-    parts
-        Connected parts of the network (`swarm_consensus.graph.components`), shape (...).
-    count
-        Number of robots n, shape (...).
-
-    Returns
-    -------
-    Array
-        Shape (...), 1 for one network, 0 where nobody has a neighbour; 1 for a robot by itself and for nobody.
+    `parts` is the number of connected components (`swarm_consensus.graph.components`) and `count` is n, both of shape
+    (...). The result is 1 for a connected network or n <= 1, and 0 if no robot has a neighbour.
     """
     number = np.asarray(count)
     return np.where(number > 1, (number - np.asarray(parts)) / np.maximum(number - 1, 1), 1.0)

@@ -1,7 +1,4 @@
-"""Attraction and repulsion: the two forces that behaviours are made of.
-
-They may be as naive as they like, since the barrier filter comes last and they can hurt nobody.
-"""
+"""Attractive and repulsive potential fields for behaviours. Safety does not depend on them, but on the filter."""
 
 from __future__ import annotations
 
@@ -12,27 +9,20 @@ from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Vector, spatial, vector
 
-_TOUCHING: Final = 1e-9  # keeps quotients finite
+_TOUCHING: Final = 1e-9  # avoids division by zero
 
 
 def attraction(position: Array, waypoint: Array, goal: Array, gain: float, speed: float) -> Array:
-    r"""Velocity towards a waypoint, proportional to the distance to the goal up to a speed.
+    r"""Return the velocity towards a waypoint, (d,) m/s: proportional to the distance to the goal, and saturated.
 
     .. math:: v = \min(\gamma |g - x|, V) \, (p - x) / |p - x|
 
     Parameters
     ----------
     position, waypoint, goal
-        x, p and g, shape (d,), m; where the goal is in sight it is the waypoint.
-    gain
-        gamma, 1/s.
-    speed
-        V, m/s.
-
-    Returns
-    -------
-    Array
-        Shape (d,), m/s.
+        x, p and g, shape (d,), m. A visible goal is its own waypoint.
+    gain, speed
+        gamma, 1/s, and the speed limit V, m/s.
     """
     here, there = spatial(position), spatial(waypoint)
     x, y, z = attracted(here, there, there if waypoint is goal else spatial(goal), gain, speed)
@@ -40,7 +30,7 @@ def attraction(position: Array, waypoint: Array, goal: Array, gain: float, speed
 
 
 def attracted(here: Vector, there: Vector, aim: Vector, gain: float, speed: float) -> Vector:
-    """Return the same of plain numbers: x, p and g, m; m/s."""
+    """Return `attraction`, m/s, for x, p and g as tuples of floats, m."""
     x, y, z = there[0] - here[0], there[1] - here[1], there[2] - here[2]
     u, v, w = aim[0] - here[0], aim[1] - here[1], aim[2] - here[2]
     distance, remaining = math.sqrt(x * x + y * y + z * z), math.sqrt(u * u + v * v + w * w)
@@ -50,16 +40,11 @@ def attracted(here: Vector, there: Vector, aim: Vector, gain: float, speed: floa
 
 @mypyc_attr(free_list_len=1)
 class Repulsion:
-    r"""Velocity away from others that are near, growing linearly as they come nearer than S + width.
+    r"""Accumulates a velocity away from nearby robots, which grows linearly below the distance S + w.
 
     .. math:: v = V \sum_j \min(1, \max(0, (S_j + w - |o_j|) / w)) \, o_j / |o_j|
 
-    Parameters
-    ----------
-    width
-        w, distance over which it fades to nothing beyond S, m.
-    speed
-        V, m/s.
+    `width` is w, m, and `speed` is V, m/s.
     """
 
     def __init__(self, width: float, speed: float) -> None:
@@ -67,7 +52,7 @@ class Repulsion:
         self._x = self._y = self._z = 0.0
 
     def add(self, x: float, y: float, z: float, distance: float, separation: float) -> None:
-        """Add what one of them does: o, own position minus its, ``|o|`` and S, m."""
+        """Add one robot, given the offset o from it to this robot, the distance ``|o|`` and the separation S, m."""
         share = (separation - distance) / self._width + 1.0
         if share > 0.0:
             strength = self._speed * min(share, 1.0) / max(distance, _TOUCHING)
@@ -77,31 +62,26 @@ class Repulsion:
 
     @property
     def velocity(self) -> Vector:
-        """Their sum, m/s."""
+        """The total repulsion, m/s."""
         return self._x, self._y, self._z
 
 
 def repulsion(offset: Array, distance: Array, separation: Array, width: float, speed: float) -> Array:
-    """Return the `Repulsion` of others that are given by arrays.
+    """Return the `Repulsion` from k robots, shape (d,), m/s.
 
     Parameters
     ----------
     offset, distance, separation
-        o, shape (k, d), ``|o|`` and S, shape (k,), m.
+        o, shape (k, d), and ``|o|`` and S, shape (k,), m.
     width, speed
         w, m, and V, m/s.
-
-    Returns
-    -------
-    Array
-        Shape (d,), m/s.
     """
     x, y, z = repelled(offset, distance, separation, width, speed)
     return vector(x, y, z, offset.shape[1])
 
 
 def repelled(offset: Array, distance: Array, separation: Array, width: float, speed: float) -> Vector:
-    """Return the same as plain numbers, m/s."""
+    """Return `repulsion` as a tuple of floats, m/s."""
     found = Repulsion(width, speed)
     distances: list[float] = distance.tolist()
     separations: list[float] = separation.tolist()
@@ -113,14 +93,14 @@ def repelled(offset: Array, distance: Array, separation: Array, width: float, sp
 
 
 def saturate(velocity: Array, speed: float) -> Array:
-    """Shorten a velocity (d,) to at most `speed`, m/s, keeping its direction."""
+    """Limit a velocity, shape (d,), to `speed`, m/s, keeping its direction."""
     before = spatial(velocity)
     after = shortened(before[0], before[1], before[2], speed)
     return velocity if after == before else vector(after[0], after[1], after[2], len(velocity))
 
 
 def shortened(x: float, y: float, z: float, speed: float) -> Vector:
-    """Return the same of plain numbers, m/s."""
+    """Return `saturate` as a tuple of floats, m/s."""
     fast = math.sqrt(x * x + y * y + z * z)
     if fast <= speed:
         return x, y, z

@@ -1,4 +1,4 @@
-"""Whole swarms: each robot does what it would on board, and together they keep apart and linked."""
+"""The batch step matches the per-robot computation, and preserves separation and links."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from swarm_consensus.motion.safety.links import keep_linked
 from swarm_consensus.motion.safety.separation import keep_apart
 
 
-def test_nobody_near_and_a_crowd_of_any_size() -> None:
+def test_no_neighbours_and_crowds_of_any_size() -> None:
     assert padded(pairs_within(np.array([[0.0, 0.0], [9.0, 0.0]]), 1.0), 2).mask.sum() == 0
     nobody = padded(pairs_within(np.zeros((0, 2)), 1.0), 0)
     assert nobody.index.shape == (0, 1)
@@ -63,7 +63,7 @@ def scattered(rng: np.random.Generator, robots: int, dims: int) -> np.ndarray:
 def alone(
     swarm: step.Flock, position: np.ndarray, velocity: np.ndarray, robot: int, linked: np.ndarray
 ) -> tuple[np.ndarray, bool]:
-    """Decide for one robot as it would on board, with limits for all others; return whether it is held, too."""
+    """Compute one robot's velocity with constraints for all others, and whether it is blocked."""
     others = np.flatnonzero(np.arange(len(position)) != robot)
     offset = position[robot] - position[others]
     near = others[np.linalg.norm(offset, axis=1) <= swarm.sight]
@@ -99,7 +99,7 @@ def test_each_robot_does_what_it_would_on_board(seed: int, robots: int, dims: in
         np.testing.assert_allclose(out.velocity[robot], expected, atol=1e-8)
 
 
-def test_who_does_not_know_how_fast_it_is_stands_still_and_those_out_of_sight_go_on() -> None:
+def test_robot_with_nan_velocity_stops_and_distant_robots_continue() -> None:
     position = np.array([[0.0, 0.0], [5.0, 0.0], [6.0, 0.0]])
     velocity = np.array([[np.nan, 0.0], [0.2, 0.0], [0.2, 0.0]])
     out = step.swarm_step(flock(2), position, velocity, padded(pairs_within(position, 1.6), 3))
@@ -108,7 +108,7 @@ def test_who_does_not_know_how_fast_it_is_stands_still_and_those_out_of_sight_go
     assert out.velocity[1:].any(axis=1).all()
 
 
-def test_velocities_in_whole_numbers_are_not_cut_to_such() -> None:
+def test_integer_velocities_are_not_truncated() -> None:
     position, velocity = np.array([[0, 0], [40, 0]]), np.array([[0, 0], [1, 0]])
     out = step.swarm_step(flock(2), position, velocity, padded(pairs_within(position, 1.6), 2))
     # towards the cruising speed of 0.5 m/s by 1 / s in a period of 0.05 s
@@ -118,7 +118,7 @@ def test_velocities_in_whole_numbers_are_not_cut_to_such() -> None:
 def walked(dims: int) -> tuple[float, float]:
     """Smallest distance of any two, and greatest length of a link, on a walk of 150 steps."""
     position = scattered(np.random.default_rng(5), 40, dims)
-    # all fly towards the middle, and in a lattice narrower than their separation nobody gives way by himself
+    # all fly to the centre, with a spacing below the separation, so that only the filter keeps them apart
     swarm, velocity = flock(dims, spacing=0.3), 0.55 * np.sign(position.mean(axis=0) - position)
     pairs = pairs_within(position, swarm.reach - swarm.speed * swarm.period)
     links, least, most = padded(pairs, len(position)), np.inf, 0.0
@@ -149,7 +149,7 @@ def test_sight_too_short_and_a_gain_too_large_are_refused_together() -> None:
     assert len(caught.value.problems) == 2
 
 
-def test_a_place_that_is_no_number_is_refused() -> None:
+def test_non_finite_position_is_refused() -> None:
     position = np.array([[0.0, np.nan], [1.0, 0.0]])
     with pytest.raises(ValueError, match="finite"):
         step.swarm_step(flock(2), position, np.zeros((2, 2)), padded(np.zeros((0, 2), dtype=np.intp), 2))

@@ -1,4 +1,4 @@
-"""Behaviours from a user's own modules: found by name, and told where they fail."""
+"""User-defined behaviours: loading by name, validation of results, and error reports."""
 
 from __future__ import annotations
 
@@ -76,18 +76,18 @@ def module(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.Fixt
 
 
 @pytest.mark.parametrize("name", ["plain", "registered", "Made"])
-def test_robots_go_by_a_law_of_any_module(module: str, name: str) -> None:
+def test_behaviour_loads_from_any_module(module: str, name: str) -> None:
     verdict = judged_run(parse(WORLD.format(f"{module}:{name}"), ""), 0)
     assert verdict.held
     assert verdict.notes == ()
     assert (max(verdict.metrics["path_length_m"].values()) > 0.15) is (name == "Made")
 
 
-def test_a_law_is_found_by_the_name_under_which_its_module_registered_it(module: str) -> None:
+def test_behaviour_is_found_by_its_registered_name(module: str) -> None:
     assert maker_of(f"{module}:{module[:12]}") is BEHAVIOURS[module[:12]]
 
 
-def test_a_law_is_found_that_a_package_offers(module: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_behaviour_is_found_by_entry_point(module: str, monkeypatch: pytest.MonkeyPatch) -> None:
     entry = EntryPoint("gather", f"{module}:Made", laws.GROUP)
     monkeypatch.setattr("importlib.metadata.entry_points", lambda group: [entry] if group == laws.GROUP else [])
     assert maker_of("gather").__name__ == "Made"
@@ -95,7 +95,7 @@ def test_a_law_is_found_that_a_package_offers(module: str, monkeypatch: pytest.M
         maker_of("gathr")
 
 
-def test_a_law_that_is_registered_late_counts_and_no_name_of_ours_is_taken() -> None:
+def test_late_registration_works_and_built_in_names_are_reserved() -> None:
     @law("latecomer")
     def latecomer(situation: Situation) -> PreferredVelocity:
         return PreferredVelocity(0.0 * situation.position, arrived=True)
@@ -114,10 +114,10 @@ def test_a_law_that_is_registered_late_counts_and_no_name_of_ours_is_taken() -> 
         ("fails", ".py:18: ZeroDivisionError: division by zero"),
         ("flat", "returned a velocity of shape (1,), must be (2,)"),
         ("lost", "returned the velocity [nan, nan], must be finite"),
-        ("mute", "returned a NoneType, must be a Wish"),
+        ("mute", "returned NoneType, expected PreferredVelocity"),
     ],
 )
-def test_a_robot_whose_law_fails_stands_and_the_verdict_names_the_line(module: str, name: str, says: str) -> None:
+def test_failing_behaviour_stops_the_robot_and_the_verdict_names_the_line(module: str, name: str, says: str) -> None:
     verdict = judged_run(parse(WORLD.format(f"{module}:{name}"), ""), 0)
     assert says in verdict.notes[0]
     assert verdict.notes[0].startswith("a stood at 0.05 s: its behaviour")
@@ -133,7 +133,7 @@ def test_a_robot_whose_law_fails_stands_and_the_verdict_names_the_line(module: s
         ("{}_lacks:law", "_lacks.py:1: ModuleNotFoundError: No module named 'missing'"),
     ],
 )
-def test_a_law_that_can_not_be_had_is_named_by_the_check(module: str, tmp_path: Path, name: str, says: str) -> None:
+def test_check_reports_a_behaviour_that_cannot_be_loaded(module: str, tmp_path: Path, name: str, says: str) -> None:
     (tmp_path / f"{module}_broken.py").write_text("x = 1\ndef (:\n")
     (tmp_path / f"{module}_lacks.py").write_text("import missing\n")
     with pytest.raises(InputError) as refused:
@@ -143,13 +143,13 @@ def test_a_law_that_can_not_be_had_is_named_by_the_check(module: str, tmp_path: 
     assert says in problem
 
 
-def test_laws_of_long_names_talk_under_a_short_one() -> None:
+def test_long_names_get_a_short_topic() -> None:
     assert topic_of("rendezvous") == "rendezvous"
     assert len(topic_of("my_package.my_module:my_law")) == 12
     assert topic_of("my_package.my_module:my_law") != topic_of("my_package.my_module:my_laws")
 
 
-def test_a_law_may_return_a_plain_list() -> None:
+def test_behaviour_may_return_a_plain_list() -> None:
     class Stub:
         position = np.zeros(2)
 

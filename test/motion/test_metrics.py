@@ -1,4 +1,4 @@
-"""How well a swarm moves together: the truths of known figures, and what no number may depend on."""
+"""Flocking metrics: known configurations and invariances."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ vectors = arrays(float, st.tuples(st.integers(2, 8), st.integers(2, 3)), element
 # --- degenerate
 
 
-def test_of_nobody_there_is_nothing_to_measure() -> None:
+def test_metrics_are_undefined_without_robots() -> None:
     nobody = np.zeros((0, 3))
     for measure in (order, polarisation, velocity_mismatch, cohesion_radius):
         assert np.isnan(measure(nobody)), measure
@@ -45,7 +45,7 @@ def test_one_robot_agrees_with_itself() -> None:
     assert relative_connectivity(1, 1) == 1.0
 
 
-def test_who_stands_has_no_heading() -> None:
+def test_stopped_robot_has_no_heading() -> None:
     assert np.isnan(order(np.full((3, 2), 0.1 * REST)))
     assert np.isnan(polarisation(np.zeros((3, 2))))
     with_stander = np.array([[1.0, 0.0], [1.0, 0.0], [0.0, -0.5 * REST]])
@@ -53,10 +53,10 @@ def test_who_stands_has_no_heading() -> None:
     assert polarisation(with_stander) == pytest.approx(1.0)
 
 
-# --- unit truths
+# --- known values
 
 
-def test_four_winds() -> None:
+def test_four_orthogonal_headings() -> None:
     # pairs: four at right angles (0), two opposite (-1): -2 / 6; the mean velocity is zero: 4 * 1 / (2 * 4)
     assert order(COMPASS) == pytest.approx(-1.0 / 3.0)
     assert polarisation(COMPASS) == pytest.approx(0.0)
@@ -103,7 +103,7 @@ def test_nothing_depends_on_the_frame(values: np.ndarray, angle: float, shift: f
     links = proximity(values, 4.0)
     turned = values @ turn.T
     speeds = np.linalg.norm(values, axis=1)
-    if np.abs(speeds - REST).min() > 1e-9:  # turning rounds
+    if np.abs(speeds - REST).min() > 1e-9:  # rotation causes rounding error
         for measure in (order, polarisation):
             assert measure(turned) == pytest.approx(measure(values), abs=1e-9, nan_ok=True)
     for measure in (velocity_mismatch, cohesion_radius):

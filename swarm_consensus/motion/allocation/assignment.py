@@ -1,4 +1,4 @@
-"""Assignment: which robot takes which place, for whoever sees all of them; robots among themselves use `auction`."""
+"""Centralised optimal assignment of robots to slots. `auction` is the distributed counterpart."""
 
 from __future__ import annotations
 
@@ -10,25 +10,17 @@ from swarm_consensus.errors import InputError
 
 
 def assign(positions: Array, slots: Array) -> NDArray[np.intp]:
-    r"""Give every robot a slot of its own such that the total squared distance is least.
+    r"""Return each robot's slot, shape (n,), such that the total squared distance is minimal.
 
     .. math:: \min_\pi \sum_i |x_i - s_{\pi(i)}|^2
 
-    Squares rather than distances, since then no two straight ways cross in the plane: were they to cross, trading the
-    two slots would make the sum smaller. The choice does not depend on where the slots' centre is, when there are as
-    many slots as robots.
+    With squared distances no two point robots meet on synchronised straight paths, since swapping slots would lower
+    the sum. With as many slots as robots, the result does not depend on the centre of the slots.
 
     Parameters
     ----------
-    positions
-        x, shape (n, d), m.
-    slots
-        s, shape (m, d), m, m at least n.
-
-    Returns
-    -------
-    NDArray
-        pi, shape (n,): the index of each robot's slot, no two the same.
+    positions, slots
+        x, shape (n, d), and s, shape (m, d) with m >= n, in metres.
 
     Raises
     ------
@@ -38,14 +30,14 @@ def assign(positions: Array, slots: Array) -> NDArray[np.intp]:
     References
     ----------
     D. F. Crouse, "On implementing 2D rectangular assignment algorithms", IEEE Transactions on Aerospace and Electronic
-    Systems 52, 2016: the shortest augmenting paths that scipy uses.
+    Systems 52, 2016: the shortest augmenting path algorithm that SciPy uses.
 
     Examples
     --------
     >>> assign(np.array([[0.0, 0.0], [1.0, 0.0]]), np.array([[2.0, 0.0], [1.0, 0.0]])).tolist()
     [1, 0]
     """
-    from scipy.optimize import linear_sum_assignment  # noqa: PLC0415 - it takes long to load, and few worlds need it
+    from scipy.optimize import linear_sum_assignment  # noqa: PLC0415 - slow to import and rarely needed
 
     if len(slots) < len(positions):
         raise InputError([f"slots has {len(slots)} places for {len(positions)} robots, must have one for each"])

@@ -1,20 +1,18 @@
-r"""The auction: robots that hear only each other share out slots, one for each, at nearly the least total cost.
+"""Distributed auction algorithm: assigns one slot to each robot at near-minimal total cost.
 
-Each robot keeps, for every slot, the highest bid it has heard of: price and bidder. A robot that leads for no slot bids
-for the one that is worth most to it net of price, as much more than the present price as the slot is better for it than
-the next best, and `step` on top (Bertsekas 1988). Robots tell each other their tables and keep of each slot the higher
-bid, of equal ones that of the lower index (Zavlanos, Spesivtsev and Pappas 2008).
+Each robot stores the highest known bid, price and bidder, for every slot. A robot that is not the highest bidder of any
+slot bids for the slot with the best benefit net of price. It raises the price by that slot's advantage over the second
+best, plus `step` (Bertsekas 1988). Robots exchange their tables and keep the higher bid for each slot; ties go to the
+lower robot index (Zavlanos, Spesivtsev and Pappas 2008).
 
-*Why it needs no reliable network.* A slot's bid is one number, ``price * 512 + 256 - bidder``, and merging is the
-maximum of these numbers: idempotent, commutative and associative. So loss, delay, duplication and reordering cost time
-only.
+*Unreliable networks.* A bid is encoded as ``price * 512 + 256 - bidder`` and tables are merged by maximum, which is
+idempotent, commutative and associative. Loss, delay, duplication and reordering therefore only cost time.
 
-*Why it ends, and how well.* Prices only rise, and none rises above what the bidders' benefits differ by, plus steps,
-as long as a slot is left on which nobody bid. Where every robot hears of every other again and again, whoever
-was outbid learns of it and bids; when every slot has a bid, each is led by one robot. A robot bids such that its slot
-is, at its new price, worth at most `step` less to it than any other at the price that it knows; other prices only rise
-from there. Hence the total benefit is within n * step of the best one (epsilon complementary slackness), for n robots
-and n slots.
+*Termination and optimality.* Prices only rise, and while some slot has no bid they are bounded by the spread of the
+benefits plus steps. If information keeps reaching every robot, an outbid robot eventually bids again; once every slot
+has a bid, each has exactly one highest bidder. After a bid, the slot's net benefit is within `step` of the best one at
+the prices known to the bidder, and other prices only rise. For n robots and n slots the total benefit is thus within n
+* step of the optimum (epsilon complementary slackness).
 
 References
 ----------
@@ -32,39 +30,38 @@ from numpy.typing import NDArray
 
 from swarm_consensus.errors import UNREADABLE
 
-_BASE = 512  # of a bid's number: more than there are robots
+_BASE = 512  # radix of the bid encoding; exceeds the number of robots
 _NOBODY = 256  # bidder of a slot without a bid
-MOST = 2**31 - 1  # highest price: a bid then takes five bytes
-_WIDTH = 5  # bytes of a bid on the air
-_PART = 140  # bids in one message: it stays below 720 bytes
+MOST = 2**31 - 1  # maximum price, so that a bid fits into five bytes
+_WIDTH = 5  # bytes per encoded bid
+_PART = 140  # bids per message, which keeps it below 720 bytes
 
 
-class _Words(msgspec.Struct, array_like=True, frozen=True):
-    """A part of a table on the air."""
+class _TablePart(msgspec.Struct, array_like=True, frozen=True):
+    """The wire format of consecutive bids."""
 
     first: int  # slot of the first bid
-    bids: bytes  # _WIDTH bytes each, least significant first
+    bids: bytes  # _WIDTH bytes each, little-endian
 
 
 _encoder = msgspec.msgpack.Encoder()
-_decoder = msgspec.msgpack.Decoder(_Words)
+_decoder = msgspec.msgpack.Decoder(_TablePart)
 
 
 class Auction:
-    """One robot's side of the auction: `hear` what others say, `bid` once a tick, and say `words`.
+    """One robot's auction state. Each tick, `merge` the received tables, `bid`, and send `words`.
 
     Parameters
     ----------
     index
-        The robot's place in the roster, 0 to 255.
+        Robot index, 0 to 255.
     benefits
-        What each slot is worth to it, shape (m,), whole numbers; at least as many slots as there are robots, else
-        the auction does not end. They must not change. What they differ by counts, and is cut at a quarter of `MOST`.
+        Constant integer benefit of each slot, shape (m,). Only differences matter; they are clipped at `MOST` / 4. The
+        auction terminates only if there are at least as many slots as robots.
     step
-        By how much a bid is higher than needed, in the unit of the benefits, at least 1: larger ends sooner, but
-        farther from the best.
+        Bid increment epsilon, at least 1, in the unit of the benefits. A larger one is faster but less optimal.
     part
-        Bids in one message, at most.
+        Maximum number of bids per message.
     """
 
     def __init__(self, index: int, benefits: NDArray[np.int64], step: int, part: int = _PART) -> None:
@@ -72,18 +69,18 @@ class Auction:
         self._benefits = np.maximum(benefits - benefits.max(initial=0), -(MOST // 4))
         self._step, self._part = step, part
         self._bids = np.zeros(len(benefits), dtype=np.int64)
-        self._said = 0  # slot with which the next message begins
+        self._next_slot = 0  # first slot of the next message
 
     @property
     def slot(self) -> int | None:
-        """The slot for which this robot leads, as far as it knows."""
+        """The slot for which this robot is the highest known bidder."""
         mine = np.flatnonzero(self.bidders == self._index)
-        # two after a restart, when bids of the former life come back: then the better one
+        # after a restart, bids from the previous run can win a second slot: take the better one
         return int(mine[np.argmax(self._benefits[mine])]) if mine.size else None
 
     @property
     def bidders(self) -> NDArray[np.int64]:
-        """Who leads for each slot, shape (m,); 256 where nobody does."""
+        """The highest bidder of each slot, shape (m,); 256 if there is no bid."""
         return np.asarray(_NOBODY - self._bids % _BASE)
 
     @property
@@ -92,12 +89,12 @@ class Auction:
         return np.asarray(self._bids // _BASE)
 
     def take(self, slot: int) -> None:
-        """Bid for a slot whoever leads for it, since that one is no more."""
+        """Outbid the holder of a slot, which is a lost robot."""
         price = min(int(self.prices[slot]) + self._step, MOST)
         self._bids[slot] = max(int(self._bids[slot]), price * _BASE + _NOBODY - self._index)
 
     def bid(self) -> int | None:
-        """Bid if this robot leads for no slot; return the slot for which it leads then, None if there is none."""
+        """Bid unless this robot already holds a slot. Return the slot that it holds afterwards, if any."""
         slot = self.slot
         if slot is not None or not len(self._bids):
             return slot
@@ -111,34 +108,29 @@ class Auction:
         return self.slot
 
     def words(self) -> bytes:
-        """Return the table as a message, msgpack; a long one in parts, one after another."""
-        first = self._said
+        """Encode the table as MessagePack. Successive calls return successive parts of a long table."""
+        first = self._next_slot
         part, end = self._bids[first : first + self._part], first + self._part
-        self._said = end if end < len(self._bids) else 0
-        return _encoder.encode(_Words(first, part.astype("<i8").view(np.uint8).reshape(-1, 8)[:, :_WIDTH].tobytes()))
+        self._next_slot = end if end < len(self._bids) else 0
+        return _encoder.encode(
+            _TablePart(first, part.astype("<i8").view(np.uint8).reshape(-1, 8)[:, :_WIDTH].tobytes())
+        )
 
     def merge(self, words: bytes | Raw) -> bool:
-        """Merge what another robot said.
-
-        Returns
-        -------
-        bool
-            True if the two tables differed: then somebody does not know all yet. What is no part of a table of this
-            size is passed over.
-        """
+        """Merge a received table and return whether it differed from the local one. Malformed input is ignored."""
         try:
-            said = _decoder.decode(words)
+            message = _decoder.decode(words)
         except UNREADABLE:
             return False
-        count, rest = divmod(len(said.bids), _WIDTH)
-        if rest or said.first < 0 or said.first + count > len(self._bids):
+        count, rest = divmod(len(message.bids), _WIDTH)
+        if rest or message.first < 0 or message.first + count > len(self._bids):
             return False
         wide = np.zeros((count, 8), dtype=np.uint8)
-        wide[:, :_WIDTH] = np.frombuffer(said.bids, dtype=np.uint8).reshape(count, _WIDTH)
-        heard = wide.reshape(-1).view("<i8").astype(np.int64)
-        if (heard % _BASE > _NOBODY).any() or (heard // _BASE > MOST).any():
+        wide[:, :_WIDTH] = np.frombuffer(message.bids, dtype=np.uint8).reshape(count, _WIDTH)
+        received = wide.reshape(-1).view("<i8").astype(np.int64)
+        if (received % _BASE > _NOBODY).any() or (received // _BASE > MOST).any():
             return False
-        own = self._bids[said.first : said.first + count]
-        differed = not np.array_equal(own, heard)
-        np.maximum(own, heard, out=own)
+        own = self._bids[message.first : message.first + count]
+        differed = not np.array_equal(own, received)
+        np.maximum(own, received, out=own)
         return differed

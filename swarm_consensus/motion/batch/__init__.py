@@ -1,5 +1,4 @@
-"""Whole swarms at once, for studies of up to ten thousand robots: a loop over the laws and limits of `motion`.
+"""Batch simulation of flocking with up to 10,000 robots, using the same constraints and QP as a real robot.
 
-`neighbours` finds who is near whom, and `filtering` has the loops, which are compiled: the flocking law, whom each
-robot must mind, and its limits and its filter, as on board. `step` puts them together.
+`neighbours` finds nearby pairs, `filtering` contains the compiled loops, and `step` combines them.
 """

@@ -1,4 +1,4 @@
-"""The name under which programs ask for the compiled step: `step` is compiled itself."""
+"""Compatibility alias of `step`, which is itself compiled."""
 
 from swarm_consensus.motion.batch.step import swarm_step
 

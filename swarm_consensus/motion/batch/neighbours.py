@@ -1,7 +1,6 @@
-"""Who is near whom: pairs from a k-d tree, laid out as one row of neighbours for each robot.
+"""Neighbour search with a k-d tree, and a padded array layout for the result.
 
-A row is as wide as the most crowded robot needs. There is no greatest number of neighbours, since a neighbour that
-is left out is a collision that nobody looks at.
+The number of neighbours is not capped, since an omitted neighbour could cause an undetected collision.
 """
 
 from __future__ import annotations
@@ -20,14 +19,14 @@ _RADIX = np.iinfo(np.uint16).max  # numpy sorts 16-bit integers by radix, ten ti
 
 @dataclass(frozen=True)
 class Near:
-    """Neighbours of each of n robots, k of the most crowded one and at least 1."""
+    """The neighbours of n robots, padded to the largest neighbour count k (at least 1)."""
 
-    index: NDArray[np.intp]  # (n, k) robots, packed to the left; where there are fewer, the robot's own number
-    count: NDArray[np.intp]  # (n,) how many of them are neighbours
+    index: NDArray[np.intp]  # (n, k) robot indices, left-aligned and padded with the robot's own index
+    count: NDArray[np.intp]  # (n,) number of neighbours
 
     @property
     def mask(self) -> NDArray[np.bool_]:
-        """Where a neighbour stands, shape (n, k)."""
+        """Which entries of `index` are neighbours, shape (n, k)."""
         return np.asarray(np.arange(self.index.shape[1]) < self.count[:, None])
 
     @cached_property
@@ -38,44 +37,19 @@ class Near:
 
 
 def pairs_within(position: Array, radius: float) -> NDArray[np.intp]:
-    """Return all pairs i < j of robots at most `radius`, m, apart.
+    """Return all pairs i < j at most `radius`, m, apart, shape (p, 2).
 
-    Parameters
-    ----------
-    position
-        Shape (n, d), m.
-    radius
-        Greatest distance, m.
-
-    Returns
-    -------
-    Array of int
-        Shape (p, 2), each pair once.
-
-    Raises
-    ------
-    ValueError
-        If a position is not finite.
+    `position` has shape (n, d), m. Raises ValueError if a position is not finite.
     """
-    # splitting at the middle of the box builds in half the time, and swarms are spread evenly enough to search it fast
+    # midpoint splits halve the build time, and queries stay fast because swarms are evenly spread
     tree = cKDTree(position, balanced_tree=False, compact_nodes=False)
     return np.asarray(tree.query_pairs(radius, output_type="ndarray"))
 
 
 def padded(pairs: NDArray[np.intp], robots: int) -> Near:
-    """Lay out pairs as neighbours of each robot.
+    """Convert unique pairs, shape (p, 2), to neighbour rows for `robots` robots.
 
-    Parameters
-    ----------
-    pairs
-        Shape (p, 2), each pair once, in either order.
-    robots
-        n.
-
-    Returns
-    -------
-    Near
-        In the order of the pairs: those that name the robot first, then those that name it second.
+    Each row lists the pairs in which the robot is first, then those in which it is second, in input order.
     """
     source, other = np.concatenate((pairs[:, 0], pairs[:, 1])), np.concatenate((pairs[:, 1], pairs[:, 0]))
     order = np.argsort(source.astype(np.uint16) if robots <= _RADIX else source, kind="stable")
@@ -87,6 +61,6 @@ def padded(pairs: NDArray[np.intp], robots: int) -> Near:
 
 
 def rank_in_group(count: NDArray[np.intp]) -> NDArray[np.intp]:
-    """Return 0, 1, .. within each group of a list sorted by group, of groups of sizes `count`, shape (sum,)."""
+    """Return 0, 1, ... within each of consecutive groups of sizes `count`, shape (sum,)."""
     start = np.cumsum(count) - count
     return np.asarray(np.arange(count.sum()) - np.repeat(start, count))

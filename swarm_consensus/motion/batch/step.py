@@ -1,9 +1,8 @@
-r"""One step of a whole swarm that knows where everybody is: neighbours, the flocking law, safety limits, filter.
+"""One step of a whole swarm with perfect information: neighbour search, flocking and the safety filter.
 
-The law is that of the behaviour `flocking` (`motion.flock`), for all robots at once. The limits are those on board
-(`separation`, `links`), with what perfect information leaves of the uncertainty: how far another may move within the
-period, rho = V T. So S1 and S2 of docs/guarantees.md hold in studies as well, for references: a pair starting at least
-S apart stays so, and a link that starts within R is kept.
+The controller is that of the `flocking` behaviour and the constraints are those of `separation` and `links`. The only
+uncertainty is the other robot's motion within the period, rho = V T. Guarantees S1 and S2 of docs/guarantees.md
+therefore hold for the setpoints: pairs that start at least S apart stay so, and links that start within R are kept.
 """
 
 from __future__ import annotations
@@ -24,22 +23,22 @@ from swarm_consensus.motion.behaviours.common.flock import FOLLOW, SIGHT, pair_w
 
 @dataclass(frozen=True, slots=True)
 class Flock:
-    """What all robots of a swarm have in common.
+    """The parameters that all robots share.
 
     Raises
     ------
     InputError
-        If robots could be out of sight and yet too near, or the gain uses up more than the slack in a period.
+        If the sensing range is too short for the separation or the spacing, or the gain exceeds 1 / period.
     """
 
-    cruise: Array  # (d,) m/s, velocity at which the flock wants to go
-    spacing: float  # m, of the lattice; below the separation the limits alone keep robots apart
-    separation: float  # S, m, smallest distance allowed between references
-    reach: float  # R, m, greatest distance allowed between the ends of a link
-    sight: float  # m, up to which robots know of each other
-    speed: float  # V, m/s, limit
+    cruise: Array  # (d,) m/s, desired velocity of the flock
+    spacing: float  # m, lattice spacing; below `separation`, only the constraints keep robots apart
+    separation: float  # S, m, minimum distance between setpoints
+    reach: float  # R, m, maximum link length
+    sight: float  # m, sensing range
+    speed: float  # V, m/s, speed limit
     period: float  # T, s
-    gain: float  # gamma, 1/s, share of the slack of a limit that may be used up per second
+    gain: float  # gamma, 1/s, CBF gain: fraction of a constraint's slack that may be used per second
 
     def __post_init__(self) -> None:
         problems = []
@@ -62,29 +61,24 @@ class Flock:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """What n robots do in a period."""
+    """The result of one period for n robots."""
 
     velocity: Array  # (n, d) m/s
-    held: NDArray[np.bool_]  # (n,) a limit leaves no direction: the robot stands still
-    feasible: NDArray[np.bool_]  # (n,) False: the filter failed, the robot stands still
+    held: NDArray[np.bool_]  # (n,) True if a constraint allows no direction, so the robot stops
+    feasible: NDArray[np.bool_]  # (n,) False if the QP failed, so the robot stops
 
 
 def swarm_step(flock: Flock, position: Array, velocity: Array, links: Near) -> Step:
-    """Return the velocities of one period.
+    """Return the velocities for one period. They satisfy the speed limit and all constraints.
 
     Parameters
     ----------
     flock
-        The swarm's numbers.
+        Parameters of the swarm.
     position, velocity
-        Shape (n, d), d 2 or 3, m and m/s; the velocities are those of the period before.
+        Positions, m, and the previous period's velocities, m/s; shape (n, d), d = 2 or 3.
     links
-        Links held, from `padded`; both ends hold each.
-
-    Returns
-    -------
-    Step
-        No velocity is above the speed limit or breaks a limit.
+        Links that both ends maintain, from `padded`.
 
     Raises
     ------
@@ -99,7 +93,7 @@ def swarm_step(flock: Flock, position: Array, velocity: Array, links: Near) -> S
     >>> place = np.random.default_rng(0).uniform(0.0, 60.0, (1000, 2))
     >>> speeds, cruise = np.zeros_like(place), np.array([0.5, 0.0])
     >>> swarm = Flock(cruise, spacing=1.6, separation=0.5, reach=2.0, sight=2.0, speed=1.0, period=0.05, gain=3.0)
-    >>> kept = padded(pairs_within(place, swarm.reach), len(place))  # links that all of them keep
+    >>> kept = padded(pairs_within(place, swarm.reach), len(place))  # the links to maintain
     >>> for _ in range(200):
     ...     speeds = swarm_step(swarm, place, speeds, kept).velocity
     ...     place = place + swarm.period * speeds
@@ -112,17 +106,17 @@ def swarm_step(flock: Flock, position: Array, velocity: Array, links: Near) -> S
     place, before = _numbers(position, robots, dims), _numbers(velocity, robots, dims)
     lengths2, step = squared_lengths(place, pairs), flock.speed * flock.period
     weights, cruise = pair_weights(np.asarray(lengths2), flock.spacing), _numbers(flock.cruise[None], 1, dims)
-    wish = flocking(place, before, pairs, weights, cruise, FOLLOW, flock.period, flock.speed)
+    preferred = flocking(place, before, pairs, weights, cruise, FOLLOW, flock.period, flock.speed)
     held_links = vec[i64](links.ends.T.ravel())
     held, feasible = filter_all(
-        place, wish, pairs, lengths2, held_links, flock.separation, flock.reach, dims, step, flock.gain
+        place, preferred, pairs, lengths2, held_links, flock.separation, flock.reach, dims, step, flock.gain
     )
-    passed = np.array(wish).reshape(-1, 3)[:, :dims]
-    return Step(passed, np.array(held, dtype=bool), np.array(feasible, dtype=bool))
+    filtered = np.array(preferred).reshape(-1, 3)[:, :dims]
+    return Step(filtered, np.array(held, dtype=bool), np.array(feasible, dtype=bool))
 
 
 def _numbers(vectors: Array, count: int, dims: int) -> vec[float]:
-    """Return vectors (count, dims) as three numbers each."""
+    """Flatten vectors of shape (count, dims) to three numbers each."""
     columns = np.zeros((3, count))
     columns[:dims] = vectors.reshape(count, dims).T
     return vec[float](columns.T.ravel())

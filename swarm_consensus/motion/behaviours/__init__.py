@@ -1,4 +1,4 @@
-"""The behaviours that ship: a module each, which registers its own under its name when it is imported."""
+"""The built-in behaviours. Each module registers the behaviour of its name when it is imported."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not modu
 
 
 def shipped(name: str) -> Maker:
-    """Return what makes the law of one of them."""
+    """Import a built-in behaviour and return its factory."""
     import_module(f"{__name__}.{name}")
     return MAKERS[name]
 
 
 def __getattr__(name: str) -> Any:
-    """Return all behaviours as ``BEHAVIOURS``, by name, with those that others register, before or after."""
+    """Provide ``BEHAVIOURS``: the live registry of built-in and user behaviours, by name."""
     if name != "BEHAVIOURS":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     for each in SHIPPED:

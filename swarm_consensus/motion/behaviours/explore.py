@@ -1,10 +1,9 @@
-"""Explore: robots see all of an area while they stay linked to a base, and then come back to it.
+"""Frontier-based exploration: robots explore an area while connected to a base, then return to it.
 
-Each keeps a survey of what has been seen, says it to its neighbours and takes in theirs. It heads for the nearest place
-from which something unseen can be seen, first among those to which no robot it knows of is nearer (Yamauchi, "Frontier-
-based exploration using multiple robots", 1998). Where links hold two robots up, the one nearer to its place goes first,
-and the other comes along (`robot.calls`). If a robot does not get through all the same, it leaves that place to others
-for a while, each time for twice as long.
+Robots exchange and merge their grids of explored cells. Each moves to the nearest frontier cell, preferring cells to
+which it is the nearest robot (Yamauchi, "Frontier-based exploration using multiple robots", 1998). If a link blocks two
+robots, the one nearer to its target goes first and the other follows (`robot.yield_requests`). A robot that remains
+blocked avoids its target for a while, with exponential back-off.
 """
 
 from __future__ import annotations
@@ -24,50 +23,45 @@ from swarm_consensus.motion.potential import attraction
 from swarm_consensus.motion.safety.obstacles import Prism, in_the_way
 
 GAIN = 1.0  # 1/s
-LOOK = 0.25  # s, between two looks around
-PLAN = 0.5  # s, between two choices of where to go
-SAY = 0.5  # s, between two notes
-PATIENCE = 3.0  # s, without getting on before a place is left to others; up to half as much again
-AVOID = 15.0  # s, for which it is at first
-AROUND = 1.5  # m, with what lies this near to it
-TRIED = 12  # of the nearest places to which no way leads over cells
-HOME = 2.5  # m, from the base counts as back
-ROW = 0.4  # m farther for each robot of the swarm, if it stands behind others that are back
-BESIDE = 0.3  # m, beyond the separation: as near as this it is behind one of them
+LOOK = 0.25  # s between sensor updates
+PLAN = 0.5  # s between target selections
+SAY = 0.5  # s between notes
+PATIENCE = 3.0  # s without progress before a target is abandoned; up to 50 % more, by robot index
+AVOID = 15.0  # s, initial back-off
+AROUND = 1.5  # m, radius around an abandoned target that is avoided too
+TRIED = 12  # nearest frontier cells to try with the path planner when the grid has no path
+HOME = 2.5  # m, distance from the base that counts as returned
+ROW = 0.4  # m per robot, added to HOME for a robot that is queued behind returned ones
+BESIDE = 0.3  # m beyond the separation, within which a robot is queued behind another
 STILL = 0.05  # m/s
 
 
 @behaviour("explore")
 class Explore:
-    """See what nobody has seen; the base stays where it is, and its survey counts as well.
-
-    Parameters
-    ----------
-    briefing
-        The task names the base.
-    """
+    """Explore the area. The base (`Task.base`) does not move, but contributes what it sees."""
 
     def __init__(self, briefing: Briefing) -> None:
-        # who flies sees over walls, and passes them
+        # an aerial robot sees and flies over low walls
         self._task, self._clearance = briefing.task, briefing.clearance
         walls = in_the_way(briefing.obstacles, self._task.altitude, self._clearance)
         self._sight = self._task.sight or SIGHT
         self._survey = AreaSurvey(briefing.fence, walls, briefing.clearance, self._sight)
         self._index, self._base = briefing.index, briefing.task.base
         self._way, self._guidance = briefing.way, briefing.guidance
-        spread = briefing.index * 0.618034 % 1.0  # golden ratio: neighbours in the roster differ most
+        spread = briefing.index * 0.618034 % 1.0  # golden ratio: consecutive indices differ most
         self._patience = PATIENCE * (1.0 + 0.5 * spread) / briefing.period
-        self._look, self._plan, self._say = (max(1, round(s / briefing.period)) for s in (LOOK, PLAN, SAY))
-        self._avoid = np.full(len(self._survey.seen), round(AVOID / briefing.period))  # ticks, the next time
-        self._shunned = np.zeros(len(self._survey.seen), dtype=int)  # tick until which each cell is left to others
+        self._sense_ticks, self._plan, self._note_ticks = (
+            max(1, round(s / briefing.period)) for s in (LOOK, PLAN, SAY)
+        )
+        self._avoid = np.full(len(self._survey.seen), round(AVOID / briefing.period))  # ticks, next back-off
+        self._shunned = np.zeros(len(self._survey.seen), dtype=int)  # tick until which each cell is avoided
         self._target: int | None = None  # cell
-        self._place: Array | None = None  # (2,) m, where it goes; None: nowhere
+        self._place: Array | None = None  # (2,) m, current destination
         self._left = 0.0  # m, to the target when it was chosen
-        self._progress = 0  # tick at which the robot last got on
-        self._dead: tuple[Prism, ...] = ()  # of whom the survey knows
+        self._progress = 0  # tick of the last progress
+        self._dead: tuple[Prism, ...] = ()  # lost robots already passed to the survey
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Listen, look, choose and go."""
         note = self.meanwhile(situation)
         still = np.zeros(len(situation.position))
         if self._index == self._base:
@@ -84,23 +78,23 @@ class Explore:
         return PreferredVelocity(velocity, arrived=False, note=note, left=None if self._target is None else self._left)
 
     def meanwhile(self, situation: Situation) -> bytes | None:
-        """Listen, look, and say what has been seen so far: on errands, too."""
-        for _, words in situation.notes:
-            self._listen(words)
+        """Merge received grids, sense, and return the note to send. This also runs on the way to a dock."""
+        for _, payload in situation.notes:
+            self._receive(payload)
         phase = situation.tick + self._index
-        if phase % self._look == 0:
+        if phase % self._sense_ticks == 0:
             self._survey.look(situation.position[:2], self._sight - STRAY)
-        return msgspec.msgpack.encode(self._survey.words()) if phase % self._say == 0 else None
+        return msgspec.msgpack.encode(self._survey.words()) if phase % self._note_ticks == 0 else None
 
-    def _listen(self, words: Raw) -> None:
-        """Take in another's survey; what is none changes nothing."""
+    def _receive(self, payload: Raw) -> None:
+        """Merge another robot's grid, ignoring a malformed one."""
         try:
-            self._survey.merge(msgspec.msgpack.decode(words, type=bytes))
+            self._survey.merge(msgspec.msgpack.decode(payload, type=bytes))
         except UNREADABLE:
             return
 
     def _give_up(self, situation: Situation) -> None:
-        """Leave the present target and what is near it to others if it can't be reached for now."""
+        """Abandon the target and its surroundings if the robot has made no progress for too long."""
         moving = float(situation.velocity @ situation.velocity) > (0.2 * situation.speed) ** 2
         if moving or self._target is None:
             self._progress = situation.tick
@@ -112,14 +106,14 @@ class Explore:
             self._progress, self._target = situation.tick, None
 
     def _choose(self, situation: Situation) -> None:
-        """Pick the next place to look from, or the way back to the base."""
+        """Select the next frontier cell, or else the base."""
         here = situation.position[:2]
         if situation.dead is not self._dead:
             self._dead = situation.dead
             self._survey.bury(in_the_way(self._dead, self._task.altitude, self._clearance))
         frontier = self._survey.viewpoints()
         frontier = frontier[self._shunned[frontier] <= situation.tick]
-        moving = situation.others != (-1 if self._base is None else self._base)  # the base takes no place
+        moving = situation.others != (-1 if self._base is None else self._base)  # the base takes no target
         others = here - situation.offset[moving, :2]
         self._target = None
         if len(frontier):
@@ -131,23 +125,23 @@ class Explore:
         self._place = self._home(situation) if self._target is None else self._survey.centres[self._target]
 
     def _behind_a_gap(self, here: Array, frontier: NDArray[np.intp]) -> tuple[int | None, float]:
-        """Return a cell to which only a way leads that is narrower than cells, and how far it is, m."""
+        """Return a cell that is reachable only through a gap narrower than the grid, and its distance, m."""
         away = self._survey.centres[frontier] - here
         near = frontier[np.argsort(inner(away, away), kind="stable")[:TRIED]]
-        # asked from there to here, so that ways are looked for to one place only
+        # plan from each cell to the robot, so that only one distance field is computed
         ways = [(self._guidance.distance(self._survey.centres[cell], here), cell) for cell in near.tolist()]
         left, cell = min(ways, key=lambda way: way[0], default=(math.inf, None))
         return (cell, left) if math.isfinite(left) else (None, math.inf)
 
     def _home(self, situation: Situation) -> Array | None:
-        """Return where the base is, (2,) m; None if that is near, or not known."""
+        """Return the position of the base, (2,) m; None if it is unknown or the robot has returned."""
         row = np.flatnonzero(situation.others == self._base)
         if not len(row) or self._is_back(situation, int(row[0])):
             return None
         return np.asarray(situation.position[:2] - situation.offset[row[0], :2])
 
     def _is_back(self, situation: Situation, base: int) -> bool:
-        """Tell whether a robot is at the base, or behind one that stands there already, as not all may fit."""
+        """Return whether the robot is at the base, or queued behind a robot that has stopped nearer to it."""
         away, offset = float(situation.distance[base]), situation.offset
         if away <= HOME or away > HOME + ROW * situation.count:
             return away <= HOME
@@ -158,7 +152,7 @@ class Explore:
 
 
 def _nearest(frontier: NDArray[np.intp], lengths: Array) -> int | None:
-    """Return the nearest cell, of those to which no other is nearer if there are any; None if no way leads to one."""
+    """Return the nearest reachable cell, if any, preferring cells to which no other robot is nearer."""
     own = lengths[0, frontier]
     if not np.isfinite(own).any():
         return None

@@ -1,12 +1,10 @@
-"""Flocking: a lattice of robots at equal distances that travels as one, with no leader and no fixed places.
+"""Flocking: robots travel as a lattice with equal spacing, without a leader or fixed slots.
 
-The law gives an acceleration; the wish is the velocity that it leads to within a tick. It acts in the horizontal plane,
-so that rovers and multirotors flock together, each multirotor at the altitude of its goal. Walls are left to the
-guidance, which leads each robot round them, and to the barrier filter: the paper's beta agents would do the same once
-more.
+The preferred velocity is the flocking acceleration integrated over one tick. It acts in the horizontal plane, so that
+ground and aerial robots flock together; aerial robots fly at the altitude of their goal. The path planner and the
+safety filter handle walls, so the beta agents of Olfati-Saber's paper are not needed.
 
-All travel side by side, as the middle of the flock would: were each to head for the goal itself, they would crowd on
-the way there, and push each other back.
+Robots move parallel to the flock's centroid. If each headed for the goal itself, they would crowd and repel each other.
 """
 
 from __future__ import annotations
@@ -26,54 +24,49 @@ from swarm_consensus.motion.behaviours.common.flock import (
 from swarm_consensus.motion.potential import saturate
 
 CLIMB = 1.0  # 1/s, towards the altitude of the goal
-LINK_SHARE = 3.0  # without a wish the spacing is this part of a link, so that a robot hears more than one shell
-EAGER = 1.1  # of the cruising speed is asked for: who is pushed now forwards, now back, then still keeps it on average
-DRAG = 0.15  # of the speed limit: by less a body lags behind a wish, by more something is in the way
+LINK_SHARE = 3.0  # link range / default spacing, so that more than one shell of the lattice is in range
+EAGER = 1.1  # factor on the cruise speed, so that a robot that is pushed back and forth keeps it on average
+DRAG = 0.15  # fraction of the speed limit: a smaller velocity error is vehicle lag, a larger one an obstruction
 
 
 @behaviour("flocking")
 class Flocking:
-    """Keep the spacing to those near by, take their velocity, and follow the way to the goal; the base is none of them.
-
-    Parameters
-    ----------
-    briefing
-        The task's goal is where the flock travels; without one it settles where it is. Its spacing is the lattice's.
-    """
+    """Keep `Task.spacing`, align with the neighbours and travel to the goal, if any. The base is not a neighbour."""
 
     def __init__(self, briefing: Briefing) -> None:
         self._period, self._cruise = briefing.period, briefing.task.cruise or math.inf
         self._spacing = briefing.task.spacing or max(briefing.link / LINK_SHARE, 2.5 * briefing.clearance)
         # a hexagonal lattice takes sqrt(3) / 2 d^2 for each robot
         self._radius = self._spacing * math.sqrt(briefing.count * math.sqrt(3.0) / (2.0 * math.pi))  # m
-        self._asked = np.zeros(2)  # m/s, the wish of the tick before
+        self._previous = np.zeros(2)  # m/s, preferred velocity of the previous tick
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Return the velocity of the next period."""
         velocity = situation.velocity[:2]
         near = np.flatnonzero((situation.distance < SIGHT * self._spacing) & situation.moving)
         offset = situation.offset[near, :2]
         push = flock_acceleration(offset, velocity - situation.other_velocity[near, :2], self._spacing)
-        # what a body lags behind is no news: taken for the present velocity, it would be lost anew in each tick
-        velocity = velocity + saturate(self._asked - velocity, DRAG * situation.speed)
+        # compensate for vehicle lag, which would otherwise be lost again at every tick
+        velocity = velocity + saturate(self._previous - velocity, DRAG * situation.speed)
         arrived, cruise = True, min(self._cruise, situation.speed)
         climb = np.zeros(len(situation.position) - 2)  # m/s: none on the ground, and none without a goal
         if situation.goal is not None:
             ahead = situation.towards(situation.goal)
-            way = self._way(situation, situation.goal, ahead)
-            push += way_acceleration(way, velocity, EAGER * cruise, FOLLOW)
+            remaining = self._remaining(situation, situation.goal, ahead)
+            push += way_acceleration(remaining, velocity, EAGER * cruise, FOLLOW)
             climb = CLIMB * (ahead - situation.position)[2:]
             arrived = math.dist(situation.goal[:2], situation.position[:2]) <= self._radius + 0.5 * self._spacing
-        wish = saturate(np.concatenate((velocity + push * self._period, climb)), cruise)
-        self._asked = wish[:2]
-        return PreferredVelocity(velocity=wish, arrived=arrived, guided=False)
+        preferred = saturate(np.concatenate((velocity + push * self._period, climb)), cruise)
+        self._previous = preferred[:2]
+        return PreferredVelocity(velocity=preferred, arrived=arrived, guided=False)
 
-    def _way(self, situation: Situation, goal: Array, ahead: Array) -> Array:
-        """Return how far is left to go, and where to, (2,) m: to the own place in the flock about the goal."""
+    def _remaining(self, situation: Situation, goal: Array, ahead: Array) -> Array:
+        """Return the remaining displacement, (2,) m, to the robot's position in the flock around the goal."""
         here = situation.position[:2]
-        if not np.array_equal(ahead[:2], goal[:2]):  # round a wall each finds its own way
-            way = ahead[:2] - here
-            return way * (math.dist(goal[:2].tolist(), here.tolist()) / max(math.hypot(*way.tolist()), 1e-9))
-        # own place from the middle of all that live
+        if not np.array_equal(ahead[:2], goal[:2]):  # each robot follows its own path around a wall
+            remaining = ahead[:2] - here
+            return remaining * (
+                math.dist(goal[:2].tolist(), here.tolist()) / max(math.hypot(*remaining.tolist()), 1e-9)
+            )
+        # position relative to the centroid of the live robots
         place = situation.offset[:, :2].sum(axis=0) / (len(situation.offset) + 1)
         return goal[:2] + saturate(place, self._radius) - here

@@ -1,7 +1,6 @@
-"""Follow: one robot, the leader, heads for the goal; the others come along in a loose bunch behind it.
+"""Leader following: the leader moves to the goal and the others follow in a loose group.
 
-The leader alone knows the goal. The others know where it is by news that travel the whole network, so that nobody
-needs to hear the leader itself.
+Only the leader knows the goal. Its position is relayed through the network, so followers need no direct link to it.
 """
 
 from __future__ import annotations
@@ -14,14 +13,14 @@ from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situat
 from swarm_consensus.motion.behaviours.common.chase import Chase, is_near
 from swarm_consensus.motion.potential import attraction
 
-GAIN = 1.0  # 1/s, attraction: full speed from about a metre on
-NEAR = 0.05  # m: the leader is there
-HOME = 1.0  # m, nearer to its goal than this the leader asks nobody to make way
+GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
+NEAR = 0.05  # m, the leader's arrival tolerance
+HOME = 1.0  # m, distance from the goal within which the leader does not ask others to yield
 
 
 @behaviour("follow")
 class Follow:
-    """Lead, or follow the leader round the walls; without a leader alive, stay."""
+    """Lead, or follow the leader around walls. Followers stop if the leader is lost."""
 
     def __init__(self, briefing: Briefing) -> None:
         self._leader = briefing.task.leader
@@ -29,7 +28,6 @@ class Follow:
         self._chase = Chase(briefing)
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Return what to do at one tick."""
         return self._lead(situation) if self._leads else self._follow(situation)
 
     def _lead(self, situation: Situation) -> PreferredVelocity:
@@ -44,6 +42,6 @@ class Follow:
         found = np.flatnonzero(situation.others == self._leader)
         if not found.size:
             return PreferredVelocity(np.zeros_like(situation.position), arrived=True)
-        place = int(found[0])
-        arrived = is_near(situation, place)
-        return PreferredVelocity(self._chase.velocity(situation, place), arrived=arrived, pushing=not arrived)
+        row = int(found[0])
+        arrived = is_near(situation, row)
+        return PreferredVelocity(self._chase.velocity(situation, row), arrived=arrived, pushing=not arrived)

@@ -1,6 +1,6 @@
-"""Go-to: each robot heads for its own goal, and once there makes way for those who are not.
+"""Go-to: each robot moves to its own goal, and then yields to robots that have not arrived.
 
-Those who were told no goal follow those who were: a few who know lead the many who don't (`motion.hearsay`).
+Robots without a goal follow those that have one (`gradient_propagation`).
 """
 
 from __future__ import annotations
@@ -13,32 +13,31 @@ from swarm_consensus.motion.behaviours.common.gradient_propagation import Gradie
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.potential import attraction, saturate
 
-GAIN = 1.0  # 1/s, attraction: full speed from about a metre on
-NEAR = 0.05  # m, counts as there
-HOME = 1.0  # m, nearer than this a robot makes way instead of asking for it
+GAIN = 1.0  # 1/s, attraction gain: full speed beyond about 1 m
+NEAR = 0.05  # m, arrival tolerance
+HOME = 1.0  # m, distance from the goal within which a robot yields instead of asking others to
 
 
 @behaviour("go_to")
 class GoTo:
-    """Head for the goal; without one, follow those who know one."""
+    """Move to the goal or, without one, follow the robots that have one."""
 
     def __init__(self, briefing: Briefing) -> None:
-        self._hearsay = GradientPropagation(briefing)
+        self._gradient = GradientPropagation(briefing)
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Return what to do at one tick."""
-        self._hearsay.update(situation)
+        self._gradient.update(situation)
         if situation.goal is None:
-            return self._hearsay.follow(situation)
-        return replace(go_to(situation, situation.goal), note=self._hearsay.words())
+            return self._gradient.follow(situation)
+        return replace(go_to(situation, situation.goal), note=self._gradient.words())
 
 
 def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
-    """Head for a goal round the walls.
+    """Move to a goal around the walls.
 
-    Robots that stand at their goals can wall another in. So one that is far from its goal and blocked says so in its
-    beacon, and those that are at home step aside. None waits for an answer: who does not hear it stays, and the slip of
-    the blocked one goes on looking for another way.
+    Robots at their goals can enclose another one. A robot that is blocked far from its goal reports this in its beacon,
+    and robots that have arrived move aside. No reply is needed: if the beacon is lost, the right-hand rule keeps
+    searching for another route.
     """
     offset = goal - situation.position
     distance2 = float(offset @ offset)

@@ -1,4 +1,4 @@
-"""Rendezvous: the swarm gathers at the goal, or when there is none at its base, or else in its own middle."""
+"""Rendezvous: the swarm gathers at the goal, else at its base, else at its centroid."""
 
 from __future__ import annotations
 
@@ -8,26 +8,16 @@ from swarm_consensus.arrays import Array, spatial, vector
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
 from swarm_consensus.motion.potential import attracted, shortened
 
-GAIN: Final = 0.8  # 1/s, attraction: full speed from about a metre on
-WIDTH: Final = 0.4  # m, beyond the separation, over which the others push
+GAIN: Final = 0.8  # 1/s, attraction gain: full speed beyond about 1 m
+WIDTH: Final = 0.4  # m, range of the repulsion beyond the separation
 
 
 @law("rendezvous")
 def rendezvous(situation: Situation) -> PreferredVelocity:
-    """Head for the meeting point round the walls, and in sight of it keep a loose distance to the others.
+    """Move to the meeting point around the walls, and keep a loose spacing once it is visible.
 
-    Not before: at a door the push of those who want to pass it as well cancels the pull, and all stand there for ever.
-
-    Parameters
-    ----------
-    situation
-        The goal is the meeting point; without one it is where the base stands, to which all can be linked there, or the
-        mean of all known references, own one included.
-
-    Returns
-    -------
-    Wish
-        Arrived once inside the disc that the swarm fills when it stands packed about the meeting point.
+    Repulsion is off until then, because at a door it would cancel the attraction and cause a deadlock. A robot has
+    arrived once it is inside the disc that the packed swarm would fill.
     """
     goal = situation.goal
     if goal is None:
@@ -35,7 +25,7 @@ def rendezvous(situation: Situation) -> PreferredVelocity:
     ahead, speed, widest = situation.towards(goal), situation.speed, situation.widest
     here, aim, dims = spatial(situation.position), spatial(goal), len(goal)
     x, y, z = attracted(here, aim if ahead is goal else spatial(ahead), aim, GAIN, speed)
-    if not widest:  # nobody else is there
+    if not widest:  # no other robots
         return PreferredVelocity(velocity=vector(x, y, z, dims), arrived=True)
     if ahead is goal:
         u, v, w = situation.repulsion(WIDTH, 0.5 * speed)
@@ -51,7 +41,7 @@ def rendezvous(situation: Situation) -> PreferredVelocity:
 
 
 def _middle(situation: Situation) -> Array:
-    """Place of the base, or mean of the swarm, in the plane; who flies stays at its altitude: rovers can't come up."""
+    """Return the base's position or the centroid, at this robot's altitude, since ground robots cannot climb."""
     middle, offset = situation.position.copy(), situation.offset[:, :2]
     at_base = offset[~situation.moving]
     middle[:2] -= at_base[0] if len(at_base) else offset.sum(axis=0) / (1 + len(offset))

@@ -1,4 +1,4 @@
-"""Seek: the swarm spreads to measure, and then gathers where the map that it makes meanwhile has its maximum."""
+"""Source seeking: the swarm spreads out to map a field, then gathers at the field's maximum."""
 
 from __future__ import annotations
 
@@ -10,13 +10,7 @@ from swarm_consensus.motion.behaviours.rendezvous import rendezvous
 
 @behaviour("seek")
 class Seek:
-    """Spread as `coverage` does until a time, then gather as `rendezvous` does at the present goal.
-
-    Parameters
-    ----------
-    briefing
-        The task's `spread` says how long, s; its `agreed_goal` names the map.
-    """
+    """Run `coverage` for `Task.spread` seconds, then `rendezvous` at the peak of the field `Task.agreed_goal`."""
 
     def __init__(self, briefing: Briefing) -> None:
         self._spreading = Coverage(briefing, at_once=False)
@@ -24,7 +18,6 @@ class Seek:
         self._clock = MissionClock(briefing.period)
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Return the way to the middle of the own cell, or to the maximum as this robot knows it."""
         if situation.tick < self._clock.begun(situation.tick) + self._spread or situation.goal is None:
             return self._spreading(situation)
         return rendezvous(situation)

@@ -1,1 +1,1 @@
-"""What gets robots on that hold each other up: each by itself, since no answer may come."""
+"""Deadlock resolution that needs no reply from other robots."""

@@ -1,17 +1,14 @@
-"""Which way round a wall: the one on which those go whom one is linked to.
+"""Homotopy alignment: linked robots pass each wall on the same side.
 
-A held link is a line of sight where walls block the radio. Two ends that pass a pillar on different sides hold each
-other up for ever: neither may go on, since the line would meet the pillar, and neither knows a reason to turn back. So
-one side gives way. The way of the robot that is nearest to the goal leads. Everyone compares with it where its own way
-would lead: if both ways, and the links from one robot to the other, go round a wall, then it heads for the next robot
-along these links instead, until its own way passes on the right side. A chain that is wound about a wall so comes off
-it: its end may be near the goal on the far side, and yet goes back, since its only links to the others lead back.
+Where walls block the radio, a maintained link needs line of sight. Two linked robots that pass a pillar on opposite
+sides deadlock, since any further motion would cut the link. To resolve this, the path of the robot nearest to the goal
+is the reference. Every other robot forms a loop from its own path, the reference path and the chain of links between
+the two robots. If the loop encloses a wall, the robot follows the next robot of the chain until its own path passes on
+the same side. This also unwinds a chain that is wrapped around a wall, even if its end is near the goal.
 
-Where walls let the radio pass, two ends may go round one on different sides as long as their link reaches across. Who
-is held back by it, since it is as long as it may be, does the same.
+Where walls do not block the radio, the rule applies only to a robot that is held back by a link at its maximum length.
 
-Robots know the links, and who is where, from claims that are passed on. These are some seconds old at worst: that may
-cost time, and no safety rests on it.
+Links and positions come from relayed link advertisements, which can be seconds old. That costs time, never safety.
 """
 
 from __future__ import annotations
@@ -31,58 +28,43 @@ from swarm_consensus.motion.safety.tangents import pieces_of
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Network:
-    """The links of a swarm, as one robot knows them."""
+    """The link graph as one robot knows it."""
 
-    links: Array  # (n, n) 1.0 where both ends hold one, else 0
-    places: Array  # (n, 3) m, where robots were as they said so; NaN: never heard
+    links: Array  # (n, n) 1.0 where both ends maintain the link, else 0
+    places: Array  # (n, 3) m, advertised positions; NaN if never received
 
 
 class HomotopyAlignment:
-    """One robot's ways round walls that block the radio.
+    """Decides whether the robot with index `own` must follow a neighbour around a wall.
 
-    Parameters
-    ----------
-    own
-        Its place in the roster.
-    guidance
-        Ways round what blocks it.
-    walls
-        That links can be caught on.
-    through
-        Whether the radio passes walls. Then only links count that hold the robot back; else any may be cut.
+    `guidance` is its path planner, and `walls` are those that a link can catch on. If the radio passes `through` walls,
+    only links that hold the robot back are considered.
     """
 
     def __init__(self, own: int, guidance: ShortestPaths, walls: Sequence[Prism], through: bool = False) -> None:
         self._own = own
         self._through = through
-        self.held_back: set[int] = set()  # whose links did so since the newest network was looked at
+        self.held_back: set[int] = set()  # robots whose link has held this one back since the last network update
         self._guidance = guidance
         pieces = pieces_of(walls)
-        self._inside = pieces.corners.mean(axis=1)  # (w, 2) m: what goes round that goes round the convex piece of wall
+        self._inside = pieces.corners.mean(axis=1)  # (w, 2) m, an interior point of each convex wall piece
         self._heights = pieces.heights
         self._network: Network | None = None
         self._followed: int | None = None
 
     def followed(self, position: Array, network: Network, goal: Array) -> int | None:
-        """Return which robot to head for so that both pass all walls on one side, or None if they do anyway.
+        """Return the robot to follow, or None if the paths already pass all walls on the same side.
 
-        Parameters
-        ----------
-        position
-            Of the robot's reference, (3,) m.
-        network
-            The newest that is known; as long as it is the same object, the answer is too.
-        goal
-            The robot's, shape (d,), m, d 2 or 3.
+        `position` is the setpoint, (3,) m, and `goal` has shape (d,), m. The result is cached per `network` object.
         """
         if network is not self._network:
             self._network = network
-            self._followed = self._looked_for(position, network, goal)
+            self._followed = self._find_followed(position, network, goal)
             self.held_back.clear()
         return self._followed
 
-    def _looked_for(self, position: Array, network: Network, goal: Array) -> int | None:
-        if self._through and self._followed is None and not self.held_back:  # no link counts
+    def _find_followed(self, position: Array, network: Network, goal: Array) -> int | None:
+        if self._through and self._followed is None and not self.held_back:  # no link is relevant
             return None
         holding_up = self._holding_up(network)
         if not holding_up.any():
@@ -93,37 +75,25 @@ class HomotopyAlignment:
         return chain[1] if self._is_split(position, network.places[chain[1:]], goal) else None
 
     def _holding_up(self, network: Network) -> NDArray[np.bool_]:
-        """Tell which links count, (n,); who gives way goes on doing so when they hold it back no more."""
+        """Return which links are relevant, (n,). Once a robot is following, all its links stay relevant."""
         linked = network.links[self._own] > 0.0
         if self._through and self._followed is None:
             linked &= np.isin(np.arange(len(linked)), [*self.held_back])
         return np.asarray(linked)
 
     def _is_split(self, position: Array, chain: Array, goal: Array) -> bool:
-        """Tell whether a wall is between the own way and that of the last of a chain of others, (k, 3) m."""
+        """Return whether a wall lies between this robot's path and that of the last robot of `chain`, (k, 3) m."""
         leading = self._guidance.way(chain[-1], goal)
         loop = np.concatenate((self._guidance.way(position, goal), leading[::-1], chain[::-1, :2]))
-        # a link with both ends above a wall slides over it, and what hangs on it comes off
+        # a link with both ends above a wall passes over it, which frees the chain
         altitude = np.concatenate((position[2:], chain[:, 2]))
         high = self._heights > np.minimum(altitude[1:], altitude[:-1]).max()
         return bool(windings(loop, self._inside[high]).any())
 
 
 def chain_of(network: Network, own: int, guidance: ShortestPaths, goal: Array) -> list[int]:
-    """Return the robots on the shortest way along links, from a robot to the one of its network nearest to a goal.
-
-    Parameters
-    ----------
-    network
-        Of n robots.
-    own
-        Where the chain begins.
-    guidance
-        Says how near they are, round walls.
-    goal
-        Shape (d,), d 2 or 3, m.
-    """
-    from scipy.sparse.csgraph import dijkstra  # noqa: PLC0415 - it takes long to load, and a check needs none
+    """Return the shortest chain of linked robots from `own` to the connected robot nearest to `goal`, (d,) m."""
+    from scipy.sparse.csgraph import dijkstra  # noqa: PLC0415 - slow to import, and `check` does not need it
 
     apart = np.sqrt(((network.places[:, None] - network.places) ** 2).sum(axis=-1))
     lengths = np.where(network.links > 0.0, apart, 0.0)
@@ -137,10 +107,9 @@ def chain_of(network: Network, own: int, guidance: ShortestPaths, goal: Array) -
 
 
 def _nearest(places: Array, guidance: ShortestPaths, goal: Array, robots: Sequence[int]) -> int:
-    """Return which robot is nearest to a goal round the walls; of several the first.
+    """Return the robot with the shortest path to the goal; ties go to the lowest index.
 
-    Only those are asked for their way whose straight one is not longer than the best. Ways begin and end where there is
-    room, which may be nearer.
+    The straight distance prunes the search, with a margin because path ends are projected onto the free space.
     """
     straight = length(places[:, :2] - goal[:2])
     best, found = math.inf, robots[0]
@@ -154,7 +123,7 @@ def _nearest(places: Array, guidance: ShortestPaths, goal: Array, robots: Sequen
 
 
 def windings(loop: Array, points: Array) -> Array:
-    """Return how often a closed polygon (k, 2) goes round each of some points (w, 2): whole numbers, (w,)."""
+    """Return the winding numbers, (w,), of a closed polygon (k, 2) about the points (w, 2)."""
     spokes = (loop - points[:, None]) @ (1.0, 1.0j)
-    turned = np.angle(np.roll(spokes, -1, axis=1) * spokes.conj())  # 0 from or to the point itself
+    turned = np.angle(np.roll(spokes, -1, axis=1) * spokes.conj())  # 0 if a corner coincides with the point
     return np.asarray(np.rint(turned.sum(axis=1) / (2.0 * np.pi)))

@@ -1,17 +1,15 @@
-"""Standing still by turns: what frees two robots whose line of sight touches a wall on either side.
+"""Time slicing: blocked robots take turns to stop, so that the other one can move.
 
-Neither may go on alone, since the line would come too near to one wall or the other if the far end moved as well. That
-it will not move is all that is missing. So who is held fast by a line of sight stands still every other second, and
-says so beforehand. Whoever hears it counts on it; who does not loses time, and no safety.
+If a link's line of sight touches walls on both sides, neither end may move, because the other end might move too. A
+robot that is blocked in this way stops every other second and announces it in advance. A robot that receives the
+announcement relies on it; losing it costs time, never safety.
 
-Nobody agrees on who stands. In each second robots look at one binary digit of their place in the roster, and in the
-next at its opposite. Any two places differ in some digit: so soon the one stands while the other goes on, and then the
-other way round.
+No agreement is needed. In one time slot a robot stops if a given bit of its index is 0, and in the next if it is 1. Any
+two indices differ in some bit, so each robot of a pair eventually moves while the other is stopped.
 
-Bodies that go on for a while when their node dies need the same beside each other. Each may be anywhere within what it
-goes in that time, so that all who start nearer than that stand for ever. There one at a time goes on, in the order of
-the roster, and all stand who are held fast, or have nowhere to go. A turn is longer by that while, in which a promise
-that ends is worth nothing any more.
+Vehicles with a command timeout need the same when they are close together. Each may travel on for that time, so robots
+that start within that distance would never move. They move one at a time in index order, while all that are blocked or
+idle stop. A slot is longer by the timeout, during which an expiring announcement cannot be relied on.
 """
 
 from __future__ import annotations
@@ -23,71 +21,50 @@ from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.motion.safety.limits import Limit
 
 TURN: Final = 1.0  # s
-HELD: Final = 0.05  # of its wish: who gets on by less is held fast
-_HOME: Final = 0.05  # m/s: who wishes less has nowhere to go
+HELD: Final = 0.05  # fraction of the preferred speed below which a robot is blocked
+_HOME: Final = 0.05  # m/s, preferred speed below which a robot is idle
 
 
 class TimeSlicing:
-    """When one robot stands still.
+    """The stop schedule of the robot `index` out of `count`.
 
-    Parameters
-    ----------
-    index
-        Its place in the roster.
-    count
-        Robots in the roster.
-    rate
-        Ticks a second.
-    silence
-        The longest for which any of them goes on when its node dies, s.
+    `rate` is in ticks per second. `silence` is the longest command timeout of any vehicle, s.
     """
 
     def __init__(self, index: int, count: int, rate: int, silence: float = 0.0) -> None:
         self._index, self._count, self._digits = index, count, max(1, (count - 1).bit_length())
         self._turn = max(1, round((TURN + silence) * rate))
         self._silent = silence > 0.0
-        self._free = 0  # tick at which it last got on
-        self.until = 0  # tick until which it said that it stands still
+        self._free = 0  # tick of the last progress
+        self.until = 0  # tick until which the robot has announced a stop
 
     def promised(self, tick: int, velocity: Vector) -> int:
-        """Return for how many ticks after this one it surely stays, also if its node dies now.
+        """Return for how many ticks after this one the robot is certain to stay, even if its node crashes.
 
-        Parameters
-        ----------
-        tick
-            The present one.
-        velocity
-            Of its reference in this period, m/s: a body that obeys a dead node goes on with it for a while.
+        `velocity` is the current setpoint velocity, m/s, which the vehicle would keep until its command timeout.
         """
         return 0 if self._silent and velocity != (0.0, 0.0, 0.0) else max(0, self.until - tick - 1)
 
     def stay(self, tick: int) -> None:
-        """Promise to stand for another turn: a drone on the ground does, so that others can come close."""
+        """Announce a stop for another slot. A landed drone does this so that others can come close."""
         self.until = tick + self._turn
 
     def learn(self, tick: int, asked: Vector, velocity: Vector, active: Sequence[Limit]) -> None:
-        """Decide whether the robot stands from the next tick on.
+        """Decide whether the robot stops from the next tick on. Call this only in ticks in which it is not stopped.
 
-        Parameters
-        ----------
-        tick
-            The present one, in which it does not stand.
-        asked, velocity
-            What went into the filter, and what that let through, m/s.
-        active
-            The limits that shaped it.
+        `asked` and `velocity` are the input and output of the safety filter, m/s, and `active` its active constraints.
         """
         kinds = {limit.kind for limit in active}
         seen = "sight" in kinds
-        wished, turn = dot(asked, asked), (tick + 1) // self._turn
+        speed2, turn = dot(asked, asked), (tick + 1) // self._turn
         if self._silent and not seen:
-            crowded = wished < _HOME * _HOME or "near" in kinds or "link" in kinds
-            fast = crowded and dot(asked, velocity) <= HELD * wished
-            stands = turn % self._count != self._index
+            crowded = speed2 < _HOME * _HOME or "near" in kinds or "link" in kinds
+            blocked = crowded and dot(asked, velocity) <= HELD * speed2
+            stops = turn % self._count != self._index
         else:
-            fast = seen and dot(asked, velocity) < HELD * wished
-            stands = self._index >> (turn // 2 % self._digits) & 1 == turn & 1
-        if not fast:
+            blocked = seen and dot(asked, velocity) < HELD * speed2
+            stops = self._index >> (turn // 2 % self._digits) & 1 == turn & 1
+        if not blocked:
             self._free = tick
-        if stands and tick - self._free >= self._turn:
+        if stops and tick - self._free >= self._turn:
             self.until = (turn + 1) * self._turn

@@ -1,7 +1,6 @@
-"""What blocks the way, asked for one place or one straight way at a time, many times a second.
+"""A uniform grid of obstacle edges, for fast point and segment queries.
 
-Its edges lie in the cells of a grid, so that only those near a way are looked at. All answers are exact but for
-round-off: who asks keeps more than that away from an edge.
+Results are exact up to rounding error, so callers must keep a larger margin from the edges.
 """
 
 from __future__ import annotations
@@ -13,12 +12,12 @@ import numpy as np
 import shapely
 from mypy_extensions import i64
 
-_MOST: Final = 200  # cells in either direction
-_SLACK: Final = 1e-9  # m, by which a way is taken to be wider where cells are looked for
+_MOST: Final = 200  # maximum number of cells per axis
+_SLACK: Final = 1e-9  # m, margin when selecting cells
 
 
 class _Edge:
-    """From (x, y) to (u, v), m."""
+    """The segment from (x, y) to (u, v), m."""
 
     __slots__ = ("u", "v", "x", "y")
 
@@ -26,7 +25,7 @@ class _Edge:
         self.x, self.y, self.u, self.v = x, y, u, v
 
     def meets(self, x: float, y: float, u: float, v: float) -> bool:
-        """Tell whether it has a point in common with a straight way from (x, y) to (u, v)."""
+        """Return whether the edge intersects the segment from (x, y) to (u, v)."""
         along_x, along_y = self.u - self.x, self.v - self.y
         one, other = (
             along_x * (y - self.y) - along_y * (x - self.x),
@@ -40,7 +39,7 @@ class _Edge:
             return False
         if one != 0.0 or other != 0.0:
             return True
-        # on one line
+        # collinear
         return (
             max(x, u) >= min(self.x, self.u)
             and max(self.x, self.u) >= min(x, u)
@@ -49,12 +48,12 @@ class _Edge:
         )
 
     def enters(self, corners: list[tuple[float, float]]) -> bool:
-        """Tell whether it has a point in common with a convex polygon, counter-clockwise."""
-        first, last = 0.0, 1.0  # shares of the edge between which it may be inside
+        """Return whether the edge intersects a convex polygon with counter-clockwise corners."""
+        first, last = 0.0, 1.0  # parameter range of the edge that may be inside
         a, b = corners[-1]
         for c, d in corners:
             side_x, side_y = c - a, d - b
-            begins = side_x * (self.y - b) - side_y * (self.x - a)  # positive: inside of this side
+            begins = side_x * (self.y - b) - side_y * (self.x - a)  # positive on the inner side
             ends = side_x * (self.v - b) - side_y * (self.u - a)
             if begins < 0.0 and ends < 0.0:
                 return False
@@ -67,13 +66,7 @@ class _Edge:
 
 
 class EdgeGrid:
-    """Polygons that block the way.
-
-    Parameters
-    ----------
-    shape
-        All of them, in the plane, m.
-    """
+    """A spatial index of the polygons of `shape`, m."""
 
     def __init__(self, shape: shapely.Geometry) -> None:
         points, ring = shapely.get_coordinates(shapely.get_rings(shapely.get_parts(shape)), return_index=True)
@@ -96,7 +89,7 @@ class EdgeGrid:
                     self._cells[line * self._columns + number].append(edge)
 
     def holds(self, x: float, y: float) -> bool:
-        """Tell whether a place, m, is inside."""
+        """Return whether a point, m, is inside a polygon."""
         inside = False
         for edge in self._rows[self._line(y)]:
             if (edge.y > y) != (edge.v > y):
@@ -106,15 +99,15 @@ class EdgeGrid:
         return inside
 
     def cuts(self, x: float, y: float, u: float, v: float) -> bool:
-        """Tell whether a straight way from (x, y) to (u, v), m, comes upon what blocks it."""
+        """Return whether the segment from (x, y) to (u, v), m, intersects a polygon."""
         return self.holds(x, y) or self._meets([(x, y), (u, v)])
 
     def cuts_into(self, corners: list[tuple[float, float]]) -> bool:
-        """Tell whether an edge comes into a convex polygon, by its corners in any order, m."""
+        """Return whether an edge intersects the convex hull of `corners`, m."""
         return self._meets(_hull(corners))
 
     def _meets(self, corners: list[tuple[float, float]]) -> bool:
-        """Look through the cells that a convex shape touches, line by line."""
+        """Test the edges in the cells that a convex shape touches, row by row."""
         low, high = corners[0][1], corners[0][1]
         for _, y in corners:
             low, high = min(low, y), max(high, y)
@@ -122,7 +115,7 @@ class EdgeGrid:
         (x, y), (u, v) = corners[0], corners[1]
         first, last = self._line(low - _SLACK), self._line(high + _SLACK)
         for line in range(first, last + 1):
-            # the outermost lines also have what is beyond them
+            # the outermost rows extend to infinity
             south = low if line == first else self._south + float(line) * self._side - _SLACK
             north = high if line == last else self._south + float(line + 1) * self._side + _SLACK
             west, east = _between(corners, south, north)
@@ -143,7 +136,7 @@ class EdgeGrid:
 
 
 def _between(corners: list[tuple[float, float]], south: float, north: float) -> tuple[float, float]:
-    """Return how far west and east a convex shape reaches between two lines, m."""
+    """Return the x range of a convex shape between two values of y, m."""
     west, east = math.inf, -math.inf
     a, b = corners[-1]
     for c, d in corners:
@@ -162,7 +155,7 @@ def _between(corners: list[tuple[float, float]], south: float, north: float) -> 
 
 
 def _hull(points: list[tuple[float, float]]) -> list[tuple[float, float]]:
-    """Return the corners of the smallest convex polygon about some points, counter-clockwise."""
+    """Return the convex hull, counter-clockwise (monotone chain)."""
     points = sorted(points)
     found: list[tuple[float, float]] = []
     for side in (points, points[::-1]):

@@ -1,7 +1,4 @@
-"""A map cut into cells, and the moves between free ones: for counting what was seen, and how far off what is left is.
-
-Ways to places don't lead over cells: `path_planner` finds them exactly, however narrow a door is.
-"""
+"""The 8-connected graph of an occupancy grid, for exploration. Paths come from `path_planner`, which is exact."""
 
 from __future__ import annotations
 
@@ -18,19 +15,10 @@ _MOVES = ((1, 0), (0, 1), (1, 1), (1, -1))
 
 
 def moves(free: NDArray[np.bool_], width: float, height: float) -> csr_array[np.float64]:
-    """Lengths of the moves between free cells and their eight neighbours; a diagonal needs both its corners free.
+    """Return the lengths of the moves between free cells, shape (a b, a b), m, each move once.
 
-    Parameters
-    ----------
-    free
-        Shape (a, b); cell (i, j) has the number i b + j.
-    width, height
-        Of a cell along the first and the second axis, m.
-
-    Returns
-    -------
-    csr_array
-        Shape (a b, a b), m; each move once, from the lower column on.
+    `free` has shape (a, b), and cell (i, j) has the index i b + j. `width` and `height` are the cell size along the two
+    axes, m. A diagonal move also needs both adjacent cells free.
     """
     number = np.arange(free.size).reshape(free.shape)
     rows, columns, lengths = [], [], []
@@ -48,16 +36,9 @@ def moves(free: NDArray[np.bool_], width: float, height: float) -> csr_array[np.
 
 
 def unhindered(graph: csr_array[np.float64], centres: Array, blocked: shapely.Geometry) -> csr_array[np.float64]:
-    """Leave out moves that lead through what is blocked: between large cells a thin wall may stand that covers neither.
+    """Remove the moves that cross `blocked`, since a thin wall can lie between two free cells.
 
-    Parameters
-    ----------
-    graph
-        As `moves` returns it.
-    centres
-        Of the cells, shape (a b, 2), m.
-    blocked
-        Walls, widened by what is kept from them; prepared.
+    `graph` comes from `moves`, `centres` has shape (a b, 2), m, and `blocked` is the prepared, inflated walls.
     """
     found = graph.tocoo()
     ends = np.stack((centres[found.row], centres[found.col]), axis=1)

@@ -1,12 +1,12 @@
-r"""Heading for one corner after another without looking for the whole way at each tick.
+"""Waypoint caching: follow a path corner by corner without replanning at every tick.
 
-A way that was the shortest from where it was looked for, p, round a corner c, stays so on the line from p to c. Beside
-that line, at q, another way may be shorter, but by no more than |q - p| + |q - c| - |p - c|: it would lead on from p,
-too. So a robot keeps a corner as long as it sees it, has to bend there, and loses no more than `NOTICED` by it. That
-depends on where the robot has been, and on no clock.
+A shortest path from p via the corner c stays shortest along the segment from p to c. From a point q beside that
+segment, another path is shorter by at most ``|q - p| + |q - c| - |p - c|``, since it could also be taken from p. A
+robot keeps its corner while the corner is visible, the path bends there, and this bound is at most `NOTICED`. The
+result depends only on the robot's past positions, not on time.
 
-Whether it sees a place is not asked at each tick either. Where nothing stands in the hull of that place and a square
-about the robot, it sees it from all of the square.
+Visibility is cached too. If the convex hull of the corner and a square around the robot is free, the corner is visible
+from the whole square.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from typing import Final
 from swarm_consensus.arrays import Array, norm, spatial, vector
 from swarm_consensus.motion.planning.path_planner import HAIR, ShortestPaths
 
-NOTICED: Final = 0.001  # m, by which a way may be longer than the shortest
-STRAIGHT: Final = 10.0 * HAIR  # m, off the line to what comes after a corner: so near to it a way hardly bends
-GOALS: Final = 4  # at a time whose corners are kept
-AROUND: Final = 0.25  # m, half the side of the square from which a place is seen at once
+NOTICED: Final = 0.001  # m, allowed excess over the shortest path
+STRAIGHT: Final = 10.0 * HAIR  # m, offset from the next segment below which the path counts as straight
+GOALS: Final = 4  # number of goals with a cached corner
+AROUND: Final = 0.25  # m, half the side of the visibility square
 
 
 class _Leg:
-    """A straight part of a way, (2,) m each: where it begins, the corner at its end, and where it leads on to."""
+    """A path segment, given by its start, its end corner and the following point, (2,) m each."""
 
     def __init__(self, corners: Array) -> None:
         points: list[list[float]] = corners.tolist()
@@ -36,82 +36,59 @@ class _Leg:
         self._turned = (self.at_x - self.x) * self._on_y - (self.at_y - self.y) * self._on_x
 
     def serves(self, x: float, y: float) -> bool:
-        """Tell whether a way from a place, m, bends round the corner, and is nearly as short as any."""
+        """Return whether a path from (x, y), m, bends at the corner and is nearly shortest."""
         left = norm(self.at_x - x, self.at_y - y)
         if norm(x - self.x, y - self.y) + left - self._whole > NOTICED:
             return False
         turn = (self.at_x - x) * self._on_y - (self.at_y - y) * self._on_x
-        # where it hardly bends, what comes after the corner may be in sight
+        # if the path is nearly straight, the following point may already be visible
         return turn * self._turned > 0.0 and abs(turn) > STRAIGHT * (left + self._on)
 
 
 class _Heading:
-    """What a robot heads for on its way to one goal.
+    """The cached waypoint `place`, (2,) m, for one goal. `leg` is None if the waypoint is the goal itself."""
 
-    Parameters
-    ----------
-    ways
-        In its map.
-    place
-        That it heads for, shape (2,), m.
-    leg
-        Of its way; None: that is the goal itself, in sight.
-    """
-
-    def __init__(self, ways: ShortestPaths, place: Array, leg: _Leg | None) -> None:
+    def __init__(self, planner: ShortestPaths, place: Array, leg: _Leg | None) -> None:
         self.leg = leg
-        self._ways, self.place = ways, place
-        self._x = self._y = math.inf  # m, the middle of the last square
+        self._planner, self.place = planner, place
+        self._x = self._y = math.inf  # m, centre of the last square
         self._free = False
 
     def is_seen(self, x: float, y: float) -> bool:
-        """Tell whether a position, m, is in a square where there is room, and from all of which the place is seen."""
+        """Return whether (x, y), m, lies in a free square from all of which the waypoint is visible."""
         if abs(x - self._x) > AROUND or abs(y - self._y) > AROUND:
-            self._x, self._y, self._free = x, y, self._ways.overlooks(x, y, AROUND, self.place)
+            self._x, self._y, self._free = x, y, self._planner.overlooks(x, y, AROUND, self.place)
         return self._free
 
 
 class KeptCorner:
-    """What one robot heads for on its ways round walls.
+    """One robot's waypoint cache for a path planner."""
 
-    Parameters
-    ----------
-    ways
-        In its map.
-    """
-
-    def __init__(self, ways: ShortestPaths) -> None:
-        self._ways, self._open = ways, ways.open
-        self._headings: dict[tuple[float, float], _Heading] = {}  # by the goal
+    def __init__(self, planner: ShortestPaths) -> None:
+        self._planner, self._open = planner, planner.open
+        self._headings: dict[tuple[float, float], _Heading] = {}  # by goal
 
     def waypoint(self, position: Array, goal: Array) -> Array:
-        """Return where to head for, as `ShortestPaths.waypoint`, on a way that is longer by `NOTICED` at most.
-
-        Parameters
-        ----------
-        position, goal
-            Shape (d,), d 2 or 3, m.
-        """
+        """Return the next waypoint like `ShortestPaths.waypoint`, on a path at most `NOTICED` longer."""
         if self._open:
             return goal
         to = spatial(goal)
         key = (to[0], to[1])
         heading = self._headings.get(key)
         if heading is None or not self._leads_on(heading, position):
-            heading = self._anew(key, position, goal)
+            heading = self._replan(key, position, goal)
         leg = heading.leg
         return goal if leg is None else vector(leg.at_x, leg.at_y, to[2], len(goal))
 
-    def _anew(self, key: tuple[float, float], position: Array, goal: Array) -> _Heading:
-        """Look for the way."""
+    def _replan(self, key: tuple[float, float], position: Array, goal: Array) -> _Heading:
         self._headings.pop(key, None)
-        corners = self._ways.next_corners(position, goal)
+        corners = self._planner.next_corners(position, goal)
         if len(self._headings) == GOALS:
             del self._headings[next(iter(self._headings))]
         if len(corners) > 1:
-            heading = _Heading(self._ways, corners[1], _Leg(corners))
+            heading = _Heading(self._planner, corners[1], _Leg(corners))
         else:
-            heading = _Heading(self._ways, self._ways.room_at(goal), None)
+            heading = _Heading(self._planner, self._planner.room_at(goal), None)
         self._headings[key] = heading
         return heading
 
@@ -119,6 +96,6 @@ class KeptCorner:
         here, leg = spatial(position), heading.leg
         if heading.is_seen(here[0], here[1]):
             return leg is None or leg.serves(here[0], here[1])
-        room = self._ways.room_at(position)
-        here = spatial(room)
-        return (leg is None or leg.serves(here[0], here[1])) and self._ways.is_free(room, heading.place)
+        nearest_free = self._planner.room_at(position)
+        here = spatial(nearest_free)
+        return (leg is None or leg.serves(here[0], here[1])) and self._planner.is_free(nearest_free, heading.place)

@@ -1,8 +1,7 @@
-"""Over walls: the way of a robot that flies, where none leads round them.
+"""Paths over walls, for an aerial robot that has no path around them.
 
-At the altitude of its goal a wall may close the way from fence to fence. Then the robot climbs where it is, to the
-lowest altitude at which a way leads to its goal, goes on up there, and comes down on the far side. Where walls block
-the radio it comes down only once those are across whose link it holds: only up there do they see it over the wall.
+The robot climbs vertically to the lowest altitude at which a path to the goal exists, crosses, and descends. Where
+walls block the radio, it descends only after its linked neighbours have crossed, to keep line of sight to them.
 """
 
 from __future__ import annotations
@@ -18,23 +17,16 @@ from swarm_consensus.motion.planning.kept_corner import KeptCorner
 from swarm_consensus.motion.planning.path_planner import guidance_among, guidance_past
 from swarm_consensus.motion.safety.obstacles import Prism, in_the_way
 
-_SPARE: Final = 0.05  # m, above what must be kept from the top of a wall: without it there is no way over
-_ROOM: Final = 0.3  # m, above that, if the ceiling allows: others see it over the wall even on news 0.3 s old
+_SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a wall
+_ROOM: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old
 NOBODY: Final = np.zeros((0, 3))
-_NEARLY: Final = 0.05  # m, below its altitude at which a robot goes on: it nears it ever more slowly
+_NEARLY: Final = 0.05  # m, altitude tolerance, since the climb converges asymptotically
 
 
 def free_parts(polygons: Sequence[Array], fence: Array, clearance: float) -> list[shapely.Polygon]:
-    """Return the parts of the plane in which a robot can move, and between which no way leads.
+    """Return the connected components of the free space.
 
-    Parameters
-    ----------
-    polygons
-        Corners of each wall, shape (m, 2), m.
-    fence
-        Corners of the fence, shape (m, 2), m.
-    clearance
-        Smallest distance at which it passes a wall and the fence, m.
+    `polygons` (the walls) and `fence` are corners of shape (m, 2), m. `clearance`, m, applies to both.
     """
     walls = shapely.union_all([shapely.Polygon(polygon) for polygon in polygons]).buffer(clearance)
     free = shapely.Polygon(fence).buffer(-clearance).difference(walls)
@@ -42,22 +34,15 @@ def free_parts(polygons: Sequence[Array], fence: Array, clearance: float) -> lis
 
 
 def part_of(parts: Sequence[shapely.Polygon], place: Array) -> int:
-    """Return which part a place (d,), m, is in, or the nearest to it."""
+    """Return the index of the component that contains, or is nearest to, `place`, (d,) m."""
     point = shapely.Point(place[:2])
     return min(range(len(parts)), key=lambda part: parts[part].distance(point), default=-1)
 
 
 class Level:
-    """The ways at one altitude.
+    """The path planner at one setpoint `altitude`, m.
 
-    Parameters
-    ----------
-    altitude
-        Of the robot's reference, m.
-    walls, fence, clearance
-        What is in its way, and how near it passes that.
-    dead
-        Robots that lie there, as walls: a change of the map, which costs less than a new one.
+    `dead` are lost robots as obstacles. They are added incrementally, which is cheaper than building a new map.
     """
 
     def __init__(
@@ -74,11 +59,11 @@ class Level:
 
     @property
     def whole(self) -> bool:
-        """Whether a way leads from everywhere to everywhere."""
+        """Whether the free space is connected."""
         return len(self._parts) < 2
 
     def joins(self, start: Array, end: Array) -> bool:
-        """Tell whether a way leads from one place to another; above a wall none begins, since nobody can sink there."""
+        """Return whether a path joins two points. None starts above a wall, where a robot cannot descend."""
         if self.whole:
             return True
         above = shapely.contains_xy(self._walls, *start[:2])
@@ -86,16 +71,9 @@ class Level:
 
 
 class Overflight:
-    """Ways of one robot to goals at one altitude; one on the ground has a ceiling of 0, and goes round.
+    """Path planning to goals at one `altitude`, m, using higher levels up to `ceiling`, m, where needed.
 
-    Parameters
-    ----------
-    altitude
-        Of the goals, m.
-    ceiling
-        Highest altitude of its reference, m.
-    walls, fence, clearance, dead
-        As for `Level`.
+    A ground robot has a ceiling of 0. The other parameters are as in `Level`.
     """
 
     def __init__(
@@ -113,14 +91,10 @@ class Overflight:
                 self._levels.append(Level(min(top + _ROOM, ceiling), walls, fence, clearance, dead))
 
     def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
-        """Return where to head for, shape (3,), m: as `Guidance.waypoint`, or up, or on over a wall.
+        """Return the next waypoint, (3,) m: around the walls, straight up, or across a wall.
 
-        Parameters
-        ----------
-        position, goal
-            Shape (3,), m.
-        followers
-            Robots that must come across before this one comes down, (k, 3) m.
+        `position` and `goal` have shape (3,), m. The robots at `followers`, (k, 3) m, must cross before this one
+        descends.
         """
         lowest = self._levels[0]
         level = lowest if len(self._levels) == 1 else self._level([position, *followers], goal)
@@ -130,22 +104,16 @@ class Overflight:
         return np.array([ahead[0], ahead[1], level.altitude])
 
     def leads(self, position: Array, goal: Array) -> bool:
-        """Tell whether a way is known between two places, (d,) m, of which neither is in what blocks it."""
+        """Return whether a path exists at some level between two points, (d,) m, outside the obstacles."""
         return any(level.guidance.leads(position, goal) for level in self._levels)
 
     def rise(self, position: Array, other: Array) -> float:
-        """Return how far a robot has to climb, m, to be above the walls in its way that another one is above.
-
-        Parameters
-        ----------
-        position, other
-            Shape (3,), m.
-        """
+        """Return the climb, m, needed to clear the blocking walls that `other` is above. Positions are (3,) m."""
         passed = [level.altitude for level in self._levels[1:] if other[2] > level.passed]
         rise = max(passed, default=0.0) - float(position[2])
         return rise if rise > _NEARLY else 0.0
 
     def _level(self, places: Sequence[Array], goal: Array) -> Level:
-        """Return the lowest level at which ways lead from all places to the goal; if there is none, the lowest."""
+        """Return the lowest level at which all `places` have a path to the goal, or else the lowest level."""
         fit = (level for level in self._levels if all(level.joins(place, goal) for place in places))
         return next(fit, self._levels[0])

@@ -1,11 +1,8 @@
-r"""Path planning: where to head for so that the way round the walls is the shortest, without local minima.
+"""Exact shortest paths around polygonal walls, on a visibility graph.
 
-A robot can be wherever the fence, drawn in by its clearance, leaves room beside the walls, widened by it. The shortest
-way between two places there is a taut rope, which bends only at corners that it lies round. So the ways are those in
-the graph of corners that see each other (`visibility`): exact, however small a door is beside the site.
-
-Near a wall a robot may stand a little nearer than its clearance, and so may its goal. Ways lead from and to the nearest
-place where there is room.
+The free space is the geofence shrunk by the clearance, minus the walls inflated by it. A shortest path in it bends only
+at corners, so it lies in the visibility graph (`visibility`). The planner has no local minima and finds a door of any
+width, however large the site. A start or goal slightly inside the clearance is projected onto the free space.
 """
 
 from __future__ import annotations
@@ -23,40 +20,42 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.visibility_graph import Sights, VisibilityGraph
 
-KEPT: Final = 128  # goals at a time whose ways are known: one that moves must not fill the memory
-MAPS: Final = 8  # at a time in one process
-GRAZE: Final = 0.9  # of the clearance: a robot that slides along a wall still sees along it
-GRAZED: Final = 0.3  # m, nearer to a wall than its clearance a robot may be, and still has ways
-HAIR: Final = 1e-4  # m, by which what blocks a view is thinner than what its corners lie on
-ROUND: Final = 4  # corners for each quarter of a circle about the end of a wall
-THIN: Final = 1e-8  # m, by which what closes a link is thinner: round-off doesn't close those along its border
-_HERE: Final = 1e-9  # m: a way of no length would be none
+KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
+MAPS: Final = 8  # cached maps per process
+GRAZE: Final = 0.9  # fraction of the clearance used by `sees`, so that a robot sliding along a wall can see along it
+GRAZED: Final = 0.3  # m, how far inside the clearance a path may start or end
+HAIR: Final = 1e-4  # m, by which obstacles are shrunk for visibility tests
+ROUND: Final = 4  # corners per quarter circle of an inflated wall
+THIN: Final = 1e-8  # m, by which a closed region is shrunk so that rounding keeps the edges along its boundary
+_HERE: Final = 1e-9  # m, minimum edge length, since a zero length means no edge
 _NOTHING: Final = shapely.Polygon()
-FIRST: Final = 32  # corners, the most promising ones, that are looked at first
-LOOKING: Final = 16  # corners at a time that look around once a way may lead round them
-SURE: Final = 1e-6  # m, beyond the shortest way known: what is as long but for round-off counts, whoever asked before
+FIRST: Final = 32  # size of the first batch of candidate corners
+LOOKING: Final = 16  # corners expanded per batch
+SURE: Final = 1e-6  # m, tolerance on the shortest known length, so that ties do not depend on earlier queries
 
 
 class _Field(NamedTuple):
-    """Ways from each corner to one goal, as far as links are known."""
+    """The distance field of one goal, over the edges known so far."""
 
-    near: Sights  # of corners from which the goal is in sight, to the goal
-    known: int  # links between corners
-    distance: Array  # (n,) m; infinite: none
+    near: Sights  # edges from the goal to the corners visible from it
+    known: int  # number of graph edges when the field was computed
+    distance: Array  # (n,) m; infinite if unreachable
     following: NDArray[np.int32]  # (n,) the next corner; n: the goal itself
 
 
 class ShortestPaths:
-    """Shortest ways to goals in one map.
+    """The shortest-path planner of one map.
+
+    Positions and goals have shape (d,), m, with d = 2 or 3. Planning uses only x and y.
 
     Parameters
     ----------
     walls
-        Everything that blocks the way, as one geometry in the plane, m.
+        All obstacles as one 2D geometry, m.
     fence
-        Corners of the fence, shape (m, 2), m.
+        Corners of the geofence, shape (m, 2), m.
     clearance
-        Smallest distance at which a robot passes a wall, m.
+        Minimum distance from walls, m.
     """
 
     def __init__(self, walls: shapely.Geometry, fence: Array, clearance: float) -> None:
@@ -65,47 +64,44 @@ class ShortestPaths:
         if self._open:
             return
         inside = shapely.Polygon(fence)
-        self._free = _room(walls, inside, clearance)
-        self._taken: tuple[shapely.Geometry, ...] = ()  # of that, and not yet cut off
+        self._free = _free_space(walls, inside, clearance)
+        self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
         self._graph = VisibilityGraph(self._free)
         around = shapely.box(*inside.buffer(1.0 + clearance).bounds)
-        self._solid: tuple[shapely.Geometry, ...] = (around.difference(_room(walls, inside, clearance - HAIR)),)
-        self._edges: tuple[EdgeGrid, ...] = (EdgeGrid(self._solid[0]),)  # of the same
+        self._solid: tuple[shapely.Geometry, ...] = (around.difference(_free_space(walls, inside, clearance - HAIR)),)
+        self._edges: tuple[EdgeGrid, ...] = (EdgeGrid(self._solid[0]),)  # spatial index of `_solid`
         self._near: tuple[shapely.Geometry, ...] = (walls.buffer(GRAZE * clearance),)
-        self._take_up()
+        self._reset()
 
-    def _take_up(self) -> None:
-        """Make ready for questions."""
+    def _reset(self) -> None:
+        """Prepare the geometries and reset the caches."""
         for each in (*self._solid, *self._near):
             shapely.prepare(each)
-        self._fields: dict[bytes, _Field] = {}  # by the goal
-        self._drawn: dict[tuple[float, float], Array] = {}  # the nearest room to a place that has none
-        self._parts: NDArray[np.object_] | None = None  # of the free space, between which no way leads
+        self._fields: dict[bytes, _Field] = {}  # by goal
+        self._projections: dict[tuple[float, float], Array] = {}  # projections onto the free space
+        self._parts: NDArray[np.object_] | None = None  # connected components of the free space
 
     @property
     def open(self) -> bool:
-        """Tell whether nothing is ever in the way: all straight ways are free."""
+        """Whether the map has no obstacles."""
         return self._open
 
     @property
     def free(self) -> shapely.Geometry:
-        """Where the middle of a robot can be, unless all ways are free."""
+        """The free space of the robot's centre. Undefined if the map is `open`."""
         if self._taken:
             self._free, self._taken = self._free.difference(shapely.union_all(self._taken)), ()
         return self._free
 
     def without(self, closed: shapely.Geometry) -> ShortestPaths:
-        """Return the ways in the same map where robots don't enter a part of it with their middles.
-
-        Only what lies near that part, or sees it, is looked at anew.
-        """
-        # no gap is left between it and the walls
+        """Return a planner in which the robot's centre may not enter `closed`. The graph is updated incrementally."""
+        # inflate the region so that no gap remains between it and the walls
         return self._changed([closed.buffer(HAIR * wide) for wide in (10.0, 10.0 - THIN / HAIR, 9.0, 0.0)])
 
     def past(self, walls: shapely.Geometry) -> ShortestPaths:
-        """Return the ways in the same map with more walls; it costs as little as `without`.
+        """Return a planner with additional walls, updated incrementally like `without`.
 
-        They are those of a new map, but for a millimetre where corners of new and old walls nearly meet.
+        Paths match those of a new map to within 1 mm, the error where new and old corners nearly coincide.
         """
         if self._open:
             return ShortestPaths(walls, self._fence, self._clearance)
@@ -115,7 +111,7 @@ class ShortestPaths:
         )
 
     def _changed(self, wider: Sequence[shapely.Geometry]) -> ShortestPaths:
-        """Return the ways where a part is closed, given as it is and ever thinner: for links, for views, and grazed."""
+        """Close a region, given in four shrinking sizes: for the free space, graph edges, visibility and `sees`."""
         closed, core, solid, near = wider
         other = ShortestPaths(_NOTHING, self._fence, self._clearance)
         other._open = False
@@ -123,22 +119,11 @@ class ShortestPaths:
         other._free, other._taken = self._free, (*self._taken, closed)
         other._solid, other._near = (*self._solid, solid), (*self._near, near)
         other._edges = (*self._edges, EdgeGrid(solid))
-        other._take_up()
+        other._reset()
         return other
 
     def waypoint(self, position: Array, goal: Array) -> Array:
-        """Return where to head for.
-
-        Parameters
-        ----------
-        position, goal
-            Shape (d,), d 2 or 3, m; the third coordinate is left to the goal's.
-
-        Returns
-        -------
-        Array
-            Shape (d,), m: the goal itself where it is in sight, or where no way is known.
-        """
+        """Return the next waypoint, (d,) m, at the goal's altitude; the goal itself if it is visible or unreachable."""
         if self._open:
             return goal
         corner, _ = self._ahead(self.room_at(position), self.room_at(goal))
@@ -149,7 +134,7 @@ class ShortestPaths:
         return ahead
 
     def way(self, position: Array, goal: Array) -> Array:
-        """Return the corners of the way, from a position to a goal, (k, 2) m; straight where no way is known."""
+        """Return the points of the path, (k, 2) m; a straight line if the goal is unreachable."""
         points = [position[:2]]
         if not self._open:
             end = self.room_at(goal)
@@ -160,35 +145,26 @@ class ShortestPaths:
         return np.array([*points, goal[:2]])
 
     def distance(self, position: Array, goal: Array) -> float:
-        """Return how long the way is, m; infinite where there is none, or one end is within what blocks it.
-
-        Parameters
-        ----------
-        position, goal
-            Shape (d,), d 2 or 3, m; only the plane counts.
-        """
+        """Return the path length, m; infinite if there is no path or an end is inside an obstacle."""
         if self._open:
             return math.dist(position[:2], goal[:2])
         start, end = self.room_at(position), self.room_at(goal)
         return self._ahead(start, end)[1] if _near_by(start, position) and _near_by(end, goal) else math.inf
 
     def leads(self, position: Array, goal: Array) -> bool:
-        """Tell whether there is a way, without looking for it; arguments as for `distance`."""
+        """Return whether a path exists, without computing it."""
         if self._open:
             return True
         start, end = self.room_at(position), self.room_at(goal)
         return _near_by(start, position) and _near_by(end, goal) and self._joined(start, end)
 
     def sees(self, start: Array, end: Array) -> bool:
-        """Tell whether the straight way between two points, (d,) m, keeps almost the clearance from every wall."""
+        """Return whether the segment between two points, (d,) m, keeps almost the clearance from every wall."""
         line = shapely.LineString((start[:2], end[:2]))
         return self._open or not any(near.intersects(line) for near in self._near)
 
     def next_corners(self, position: Array, goal: Array) -> Array:
-        """Return where the way begins, the corner to head for and where it leads on to from there, (3, 2) m.
-
-        Less where the goal is in sight, or no way is known: the beginning alone.
-        """
+        """Return the first three points of the path, (3, 2) m; only the start if the goal is visible or unreachable."""
         start, end = self.room_at(position), self.room_at(goal)
         corner, _ = self._ahead(start, end)
         if corner is None:
@@ -197,76 +173,68 @@ class ShortestPaths:
         return np.array((start, at[corner], end if following == len(at) else at[following]))
 
     def is_free(self, start: Array, end: Array) -> bool:
-        """Tell whether a robot can go straight from one place where it has room to another, (2,) m."""
+        """Return whether the segment between two points of the free space, (2,) m, is collision-free."""
         (x, y), (u, v) = start.tolist(), end.tolist()
         return not any(edges.cuts(x, y, u, v) for edges in self._edges)
 
     def overlooks(self, x: float, y: float, half: float, end: Array) -> bool:
-        """Tell whether a robot has room in all of a square about x, y, and can go straight to a place, (2,) m, from it.
-
-        Parameters
-        ----------
-        x, y, half
-            Middle of the square, and half its side, m.
-        end
-            m.
-        """
+        """Return whether the square with centre (x, y) and half-side `half`, m, is free and all of it sees `end`."""
         west, east, south, north = x - half, x + half, y - half, y + half
         u, v = end.tolist()
         corners = [(west, south), (east, south), (east, north), (west, north), (u, v)]
         return not any(edges.holds(x, y) or edges.cuts_into(corners) for edges in self._edges)
 
     def prepare(self, goal: Array) -> None:
-        """Find the ways to a goal now, so that no tick has to."""
+        """Precompute the distance field of a goal, so that no tick has to."""
         if not self._open:
             self._field(self.room_at(goal))
 
     def room_at(self, place: Array) -> Array:
-        """Return the nearest place where the robot has room, (2,) m."""
+        """Return the nearest collision-free point, (2,) m."""
         x, y = place[:2].tolist()
         inside = any(edges.holds(x, y) for edges in self._edges)
         if not inside:
             return place[:2]
-        drawn = self._drawn.get((x, y))
-        if drawn is None:  # who stands beside a wall asks again and again
-            if len(self._drawn) == KEPT:
-                self._drawn.clear()
-            drawn = self._drawn[x, y] = self._drawn_in(place[:2])
-        return drawn
+        projection = self._projections.get((x, y))
+        if projection is None:  # a robot stopped beside a wall repeats the same query
+            if len(self._projections) == KEPT:
+                self._projections.clear()
+            projection = self._projections[x, y] = self._project(place[:2])
+        return projection
 
-    def _drawn_in(self, place: Array) -> Array:
-        """Return the nearest place of the free space itself, (2,) m."""
+    def _project(self, place: Array) -> Array:
+        """Project a point onto the free space, (2,) m."""
         if self.free.is_empty or shapely.intersects_xy(self.free, *place):
             return place
         return np.asarray(shapely.get_coordinates(shapely.shortest_line(self.free, shapely.Point(place)))[0])
 
     def _sees(self, here: Array, places: Array) -> NDArray[np.bool_]:
-        """Tell which places, (k, 2) m, a robot can go to straight."""
+        """Return which `places`, (k, 2) m, are visible from `here`."""
         lines = np.empty((len(places), 2, 2))
         lines[:, 0], lines[:, 1] = here, places
         paths = shapely.linestrings(lines)
         return np.asarray(~np.any([shapely.intersects(solid, paths) for solid in self._solid], axis=0))
 
     def _ahead(self, here: Array, goal: Array) -> tuple[int | None, float]:
-        """Return the corner to head for, and how long the way is, m; None: the goal, or infinitely long: no way."""
+        """Return the next corner and the path length, m. The corner is None if the goal is visible or unreachable."""
         if self.is_free(here, goal):
             return None, math.dist(here, goal)
-        here = self._drawn_in(here)  # a hair beyond the border, where it may be, it is on the wrong side of corners
+        here = self._project(here)  # a point just outside the free space would be on the wrong side of corners
         away = length(self._graph.corners.at - here)
-        away[away < _HERE] = math.inf  # who stands on a corner is past it
+        away[away < _HERE] = math.inf  # a robot on a corner has passed it
         while True:
             total = self._field(goal).distance + away
             corner, least = self._first(here, total)
             if self._graph.whole or (corner is None and not self._joined(here, goal)):
                 return corner, least
-            # a shorter way has a corner that has not looked around so far, and the first of them is no farther off
+            # a shorter path must use an unexpanded corner, and the first of these has a total below the best
             open_ = np.flatnonzero(~self._graph.looked & (total < least + SURE))
             if not len(open_):
                 return corner, least
             self._graph.look_from(open_[np.argsort(total[open_], kind="stable")[:LOOKING]])
 
     def _first(self, here: Array, total: Array) -> tuple[int | None, float]:
-        """Return the corner in sight over which the way is shortest, of so many m for each, and how long that is."""
+        """Return the visible corner with the smallest path length `total`, and that length, m."""
         at = self._graph.corners.at
         looked, many = 0, FIRST
         while looked < len(at):
@@ -284,7 +252,7 @@ class ShortestPaths:
         return None, math.inf
 
     def _joined(self, here: Array, goal: Array) -> bool:
-        """Tell whether two places where there is room are in one part of it."""
+        """Return whether two free points are in the same connected component."""
         if self._parts is None:
             self._parts = shapely.get_parts(self.free)
             shapely.prepare(self._parts)
@@ -294,7 +262,7 @@ class ShortestPaths:
 
     def _part_of(self, place: Array) -> int:
         within = np.flatnonzero(shapely.intersects_xy(self._parts, *place))
-        # at an edge round-off decides
+        # on the boundary, rounding can put a point outside every component
         return int(within[0] if len(within) else shapely.distance(self._parts, shapely.Point(place)).argmin())
 
     def _field(self, goal: Array) -> _Field:
@@ -308,17 +276,17 @@ class ShortestPaths:
         return field
 
     def _beside(self, goal: Array) -> Sights:
-        """Return the links of a goal, which is one more corner."""
+        """Return the edges of the goal, which is treated as one more corner."""
         at = self._graph.corners.at
         near = np.flatnonzero(self._graph.corners.bend(slice(None), goal - at))
         near = near[self._sees(goal, at[near])]
         return Sights(near, np.full(len(near), len(at)), np.maximum(length(at[near] - goal), _HERE))
 
     def _computed(self, near: Sights) -> _Field:
-        """Find the ways from all corners."""
+        """Run Dijkstra's algorithm from the goal."""
         count, links = len(self._graph.corners.at), self._graph.links
         every = links.joined(near)
-        from scipy.sparse import csr_array  # noqa: PLC0415 - it takes long to load, and a check needs no ways
+        from scipy.sparse import csr_array  # noqa: PLC0415 - slow to import, and `check` does not need it
         from scipy.sparse.csgraph import dijkstra  # noqa: PLC0415
 
         graph = csr_array((every.length, (every.first, every.second)), (count + 1, count + 1))
@@ -326,28 +294,21 @@ class ShortestPaths:
         return _Field(near, len(links.first), distance[0, :-1], following[0, :-1])
 
 
-def _near_by(room: Array, place: Array) -> bool:
-    """Tell whether a robot at a place still has ways, which begin where there is room."""
-    return math.dist(room, place[:2]) <= GRAZED
+def _near_by(projected: Array, place: Array) -> bool:
+    """Return whether a point is close enough to its projection for a path to start or end there."""
+    return math.dist(projected, place[:2]) <= GRAZED
 
 
-def _room(walls: shapely.Geometry, fence: shapely.Polygon, clearance: float) -> shapely.Geometry:
-    """Return where the middle of a robot can be."""
+def _free_space(walls: shapely.Geometry, fence: shapely.Polygon, clearance: float) -> shapely.Geometry:
+    """Return the free space of the robot's centre."""
     return fence.buffer(-clearance, quad_segs=ROUND).difference(walls.buffer(clearance, quad_segs=ROUND))
 
 
 def guidance_among(polygons: Collection[Array], fence: Array, clearance: float) -> ShortestPaths:
-    """Return the ways among walls; robots of one process that know the same walls share a map.
+    """Return the planner for the given walls, shared by all robots of a process that have the same map.
 
-    Parameters
-    ----------
-    polygons
-        Corners of each wall, shape (m, 2), m.
-    fence
-        Corners of the fence, shape (m, 2), m. Where it is not convex, straight ways may lead out of it, so that its
-        inward corners are walls too.
-    clearance
-        Smallest distance at which a robot passes a wall, m.
+    `polygons` and `fence` are corners of shape (m, 2), m, and `clearance` is in m. The concavities of the geofence are
+    added as walls, since a straight path could leave it there.
     """
     inside = shapely.Polygon(fence)
     hull = inside.convex_hull
@@ -357,15 +318,15 @@ def guidance_among(polygons: Collection[Array], fence: Array, clearance: float) 
     return _shared(shapely.to_wkb(shapely.union_all(walls)), fence.tobytes(), clearance)
 
 
-def guidance_past(ways: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
-    """Return the ways past more walls, given as for `guidance_among`; robots of one process share them, too."""
+def guidance_past(planner: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
+    """Return a shared planner with additional walls, given as in `guidance_among`."""
     walls = shapely.union_all([shapely.Polygon(polygon) for polygon in polygons])
-    return ways if walls.is_empty else _past(ways, shapely.to_wkb(walls))
+    return planner if walls.is_empty else _past(planner, shapely.to_wkb(walls))
 
 
 @lru_cache(maxsize=MAPS)
-def _past(ways: ShortestPaths, walls: bytes) -> ShortestPaths:
-    return ways.past(shapely.from_wkb(walls))
+def _past(planner: ShortestPaths, walls: bytes) -> ShortestPaths:
+    return planner.past(shapely.from_wkb(walls))
 
 
 @lru_cache(maxsize=MAPS)

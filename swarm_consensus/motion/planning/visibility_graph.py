@@ -1,7 +1,7 @@
-"""The graph on which shortest ways are looked for: corners of a free space, and which of them see each other.
+"""The visibility graph of the corners of a free space.
 
-In a site of some hundred walls all corners look around at the start. Where there are more, most never matter: they look
-once a way may lead round them. Where a part of the space is closed, links through it go, and those of its corners come.
+For maps of up to a few hundred walls the whole graph is built at once. In larger maps a corner is expanded (its edges
+are computed) only when a path may use it. Closing a region removes the edges through it and adds its corners.
 """
 
 from __future__ import annotations
@@ -16,23 +16,23 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.visibility import Corners, Lookout, Places, corners_of
 
-WHOLE = 4096  # corners that all look around at the start
-_LEAST = 1e-12  # m, between corners: what is closed may have one where the free space has one
+WHOLE = 4096  # largest number of corners for which the whole graph is built at once
+_LEAST = 1e-12  # m, minimum edge length: a corner of a closed region may coincide with one of the free space
 
 
 class Sights(NamedTuple):
-    """Pairs of corners that see each other, each once."""
+    """Edges: pairs of mutually visible corners, each once."""
 
-    first: Places  # (k,) the lower number
+    first: Places  # (k,) the lower index
     second: Places  # (k,)
     length: Array  # (k,) m
 
     def some(self, which: NDArray[np.bool_] | Places) -> Sights:
-        """Return those."""
+        """Return the selected edges."""
         return Sights(self.first[which], self.second[which], self.length[which])
 
     def joined(self, other: Sights) -> Sights:
-        """Return these and others."""
+        """Return both sets of edges, concatenated."""
         return Sights(
             np.concatenate((self.first, other.first)),
             np.concatenate((self.second, other.second)),
@@ -41,43 +41,32 @@ class Sights(NamedTuple):
 
 
 class VisibilityGraph:
-    """The corners of a free space and what is known of their links.
-
-    Parameters
-    ----------
-    free
-        Polygons without points in common.
-    """
+    """The corners of `free`, a set of disjoint polygons, and the edges computed so far."""
 
     def __init__(self, free: shapely.Geometry) -> None:
         self.corners: Corners = corners_of(free)
         count = len(self.corners.at)
         self.links = Sights(np.zeros(0, dtype=np.intp), np.zeros(0, dtype=np.intp), np.zeros(0))
-        self.looked: NDArray[np.bool_] = np.zeros(count, dtype=bool)  # whose links are all known
+        self.looked: NDArray[np.bool_] = np.zeros(count, dtype=bool)  # which corners are expanded
         self.whole = not count
         self._free, self._own = free, count
-        self._closed: tuple[shapely.Geometry, ...] = ()  # parts of the free space that are none
+        self._closed: tuple[shapely.Geometry, ...] = ()  # regions removed from the free space
         self._lookout = Lookout(free, self.corners)
         if 0 < count <= WHOLE:
             self.look_from(np.arange(count))
 
-    def look_from(self, who: Places) -> None:
-        """Learn all links of some corners, (k,), that have not looked around so far."""
-        first, second = self._lookout.seen_from(who)
+    def look_from(self, indices: Places) -> None:
+        """Expand the given corners, (k,), which must not be expanded yet."""
+        first, second = self._lookout.seen_from(indices)
         new = ~(self.looked[first] | self.looked[second])
-        self._learn(first[new], second[new])
-        self.looked[who] = True
+        self._add_edges(first[new], second[new])
+        self.looked[indices] = True
         self.whole = bool(self.looked.all())
 
     def without(self, closed: shapely.Geometry, core: shapely.Geometry) -> VisibilityGraph:
-        """Return the graph of the same space with a part closed: only the corners of that part look around.
+        """Return a copy of the graph with the region `closed` removed. Only that region's corners are expanded.
 
-        Parameters
-        ----------
-        closed
-            That part.
-        core
-            The same but for a hair at its border, along which ways lead.
+        `core` is the region shrunk slightly, so that paths along its boundary stay valid.
         """
         other = copy(self)
         other.looked = self.looked.copy()
@@ -94,13 +83,13 @@ class VisibilityGraph:
         return self.corners.at[self.links.first], self.corners.at[self.links.second]
 
     def _add(self, new: Corners) -> None:
-        """Take in corners that are none of the free space's own, and their links."""
+        """Add the corners of a closed region, and their edges."""
         before, count = len(self.corners.at), len(new.at)
         self.corners = Corners(*map(np.concatenate, zip(self.corners, new, strict=True)))
         self.looked = np.concatenate((self.looked, np.ones(count, dtype=bool)))
         which, own = self._lookout.seen_by(new)
-        self._learn(own, which + before)
-        # among each other, and to those that were taken in before
+        self._add_edges(own, which + before)
+        # edges among the new corners, and to those added earlier
         first, second = np.triu_indices(before + count - self._own, 1)
         recent = second + self._own >= before
         first, second = first[recent] + self._own, second[recent] + self._own
@@ -109,10 +98,10 @@ class VisibilityGraph:
         first, second = first[taut], second[taut]
         shapely.prepare(self._free)
         seen = shapely.covers(self._free, shapely.linestrings(np.stack((at[first], at[second]), axis=1)))
-        self._learn(first[seen], second[seen])
+        self._add_edges(first[seen], second[seen])
 
-    def _learn(self, first: Places, second: Places) -> None:
-        """Note links, unless they lead through what is closed."""
+    def _add_edges(self, first: Places, second: Places) -> None:
+        """Store edges, except those that cross a closed region."""
         at = self.corners.at
         found = Sights(first, second, np.maximum(length(at[first] - at[second]), _LEAST))
         for core in self._closed:
@@ -121,12 +110,16 @@ class VisibilityGraph:
 
 
 def _crossing(closed: shapely.Geometry, starts: Array, ends: Array) -> NDArray[np.bool_]:
-    """Tell which lines, from and to (k, 2) m, touch what is closed; only those near by are looked at closely."""
+    """Return which segments, ends (k, 2) m, intersect `closed`. A bounding circle prunes the exact test."""
     west, south, east, north = shapely.bounds(closed).tolist()
     middle, radius = np.array([west + east, south + north]) / 2.0, float(np.hypot(east - west, north - south)) / 2.0
-    way, off = ends - starts, middle - starts
-    share = np.clip(np.einsum("kd,kd->k", off, way) / np.maximum(np.einsum("kd,kd->k", way, way), _LEAST), 0.0, 1.0)
-    near = np.flatnonzero(length(off - share[:, None] * way) <= radius * (1.0 + 1e-9))
+    direction, off = ends - starts, middle - starts
+    share = np.clip(
+        np.einsum("kd,kd->k", off, direction) / np.maximum(np.einsum("kd,kd->k", direction, direction), _LEAST),
+        0.0,
+        1.0,
+    )
+    near = np.flatnonzero(length(off - share[:, None] * direction) <= radius * (1.0 + 1e-9))
     crossing = np.zeros(len(starts), dtype=bool)
     crossing[near] = shapely.intersects(closed, shapely.linestrings(np.stack((starts[near], ends[near]), axis=1)))
     return crossing

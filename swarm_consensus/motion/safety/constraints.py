@@ -1,26 +1,24 @@
-r"""What one robot's velocity must satisfy at one tick, and the velocity nearest to a wish that does.
+r"""The quadratic program (QP) of the safety filter: the feasible velocity nearest to the preferred velocity.
 
-Every limit of this package has one form, a second-order cone in the velocity v,
+Every constraint of this package is a second-order cone constraint on the velocity v,
 
 .. math:: a \cdot v + \kappa |v| \le b, \qquad |a| = 1, \; \kappa \ge 0, \; b \ge 0.
 
-With kappa = 0 it is a half-space: "not faster than b along a". With b = 0 and 0 < kappa < 1 it is a cone of
-directions about -a with half-angle acos(kappa): "away from a, and so clearly that what is not known about the
-other robot can't make it wrong". With kappa >= 1 only v = 0 is left. Zero always satisfies it.
+With kappa = 0 it is a half-space: the speed along a is at most b. With b = 0 and 0 < kappa < 1 it is a cone about -a
+with half-angle acos(kappa), whose directions are safe despite the uncertain position of the other robot. With kappa >=
+1 only v = 0 is allowed. Zero is always feasible. Cones are replaced by inscribed pyramids, which gives the QP
 
-The filter solves
+.. math:: \min_v |v - v^*|^2 \quad\text{subject to}\quad A v \le b.
 
-.. math:: \min_v |v - v^*|^2 \quad\text{subject to}\quad A v \le b
+An active-set method solves it exactly, starting at the preferred velocity v*. Each iteration takes the most violated
+row h and solves the subproblem of h and the (at most three) active rows. Every subset that contains h and has only
+positive multipliers gives the optimum of a relaxation; the one farthest from v* solves the subproblem. That distance
+grows with each iteration, so no active set repeats and the method terminates, usually within a few iterations. (The
+problem is LP-type: M. Sharir, E. Welzl, "A combinatorial bound for linear programming and related problems", STACS
+1992.) Rows are orthogonalised before they are intersected, so even nearly parallel ones hold to rounding error.
 
-exactly, by an active set that grows. Start at v*. While a row is broken, take the one broken most, h, and solve the
-problem of h and the at most three active rows alone: of the sets of rows that hold h, those whose multipliers are all
-positive are each the answer to a part of that problem, and the one farthest from v* is its answer. The distance grows
-with every round, so no set comes twice and the rounds end (the problem is of LP type: M. Sharir, E. Welzl, "A
-combinatorial bound for linear programming and related problems", STACS 1992); a handful is usual. The vertex of two
-rows at a small angle is found by orthogonalising them, so every row is met to rounding whatever the angle.
-
-The speed limit needs no row: every bound is at least zero, so that the feasible set is convex and holds zero, and the
-projection of v* on such a set is never longer than v*. A robot in the plane has third components of 0.
+The speed limit needs no row: the feasible set is convex and contains zero, so the projection of v* onto it is never
+longer than v*. For a ground robot all z components are 0.
 """
 
 from __future__ import annotations
@@ -30,15 +28,15 @@ from typing import Any, Final
 
 from mypy_extensions import mypyc_attr
 
-TOLERANCE: Final = 1e-9  # m/s, by which a row may be missed: rows are unit vectors, so this is a speed
-_BROKEN: Final = 1e-11  # m/s, from which a row counts as broken: above rounding, below TOLERANCE
-_PARALLEL2: Final = 1e-24  # squared sine of the angle below which two rows are one
-_ROUNDS: Final = 200  # after which a robot is stopped; a handful is usual
-_SQUARE: Final = 0.7071067811865476  # a pyramid of four faces in a cone: tan of its half-angle shrinks by this
+TOLERANCE: Final = 1e-9  # m/s, allowed violation of a row (rows are unit vectors)
+_VIOLATED: Final = 1e-11  # m/s, threshold at which a row is violated: above rounding error, below TOLERANCE
+_PARALLEL2: Final = 1e-24  # squared sine of the angle below which two rows are parallel
+_ROUNDS: Final = 200  # iteration limit, after which the robot is stopped
+_SQUARE: Final = 0.7071067811865476  # scales tan(half-angle) of a cone to that of its inscribed square pyramid
 
 
 class HalfSpace:
-    """One half-space n.v <= b, n of length 1."""
+    """One row of the QP: n.v <= b, with a unit normal n."""
 
     __slots__ = ("bound", "limit", "number", "x", "y", "z")
 
@@ -47,13 +45,13 @@ class HalfSpace:
         self.y = y
         self.z = z
         self.bound = bound  # m/s
-        self.limit = limit  # what it is there for
-        self.number = number  # in the order in which they were added
+        self.limit = limit  # label of the constraint that the row belongs to
+        self.number = number  # insertion order
 
 
 @mypyc_attr(free_list_len=1)
 class FilterResult:
-    """What the filter lets through."""
+    """The filtered velocity and the active constraints."""
 
     __slots__ = ("feasible", "rows", "x", "y", "z")
 
@@ -61,12 +59,12 @@ class FilterResult:
         self.x = x  # m/s
         self.y = y
         self.z = z
-        self.rows = rows  # that hold the velocity back
-        self.feasible = feasible  # False: no velocity satisfies the rows, or the wish is not finite; it is then zero
+        self.rows = rows  # the active set
+        self.feasible = feasible  # False if the QP failed or its input is not finite; the velocity is then zero
 
     @property
     def limits(self) -> tuple[Any, ...]:
-        """What holds the velocity back, each once, in the order in which it was added."""
+        """The labels of the active constraints, without duplicates, in insertion order."""
         if not self.rows:
             return ()
         if len(self.rows) == 1:
@@ -80,28 +78,23 @@ def _number(row: HalfSpace) -> int:
 
 @mypyc_attr(free_list_len=1)
 class Constraints:
-    """The limits on one robot's velocity, one after the other as they are found.
+    """The constraints on one robot's velocity at one tick.
 
-    Parameters
-    ----------
-    dims
-        2 for a robot that moves in the plane, 3 for one that flies.
-    speed
-        Greatest speed of the robot, m/s: a half-space with a bound above it can't bind and is left out.
+    `dims` is 2 for a ground robot and 3 for an aerial one. A half-space whose bound is at least the speed limit
+    `speed`, m/s, cannot become active and is omitted.
     """
 
     def __init__(self, dims: int, speed: float) -> None:
         self.flies = dims == 3
         self._speed = speed
         self.rows: list[HalfSpace] = []
-        self.blocked: Any = None  # the limit that leaves only v = 0; None: there is none
+        self.blocked: Any = None  # label of the constraint that allows only v = 0, if any
         self._steepest = 1.0
 
     def add(self, x: float, y: float, z: float, slope: float, bound: float, limit: Any) -> None:
-        """Add a limit: the unit vector a, in the plane too, kappa, b in m/s, and what it is there for, never None.
+        """Add a constraint: unit vector a = (x, y, z), kappa = `slope`, b = `bound` in m/s, and a label (not None).
 
-        A cone becomes the pyramid inscribed in it (exact in the plane, four faces in space), so that every v that
-        satisfies the rows satisfies the limit.
+        A cone is replaced by its inscribed pyramid (exact in 2D, four faces in 3D), so the rows imply the constraint.
         """
         if bound >= self._speed:
             return
@@ -109,11 +102,11 @@ class Constraints:
             self.rows.append(HalfSpace(x, y, z, bound, limit, len(self.rows)))
         elif slope < 1.0:
             self._add_cone(x, y, z, slope, limit)
-        elif self.blocked is None or slope > self._steepest:  # also what is no number
+        elif self.blocked is None or slope > self._steepest:  # NaN also ends up here
             self.blocked, self._steepest = limit, slope
 
     def add_wedge(self, x: float, y: float, rho: float, limit: Any) -> None:
-        """Allow only horizontal velocities that lead away from every point within rho of one at (-x, -y), m."""
+        """Allow only horizontal velocities that lead away from every point within `rho` of the offset (-x, -y), m."""
         size = math.sqrt(x * x + y * y)
         if rho < size:
             slope = rho / size
@@ -128,7 +121,7 @@ class Constraints:
         if not self.flies:
             self._add_faces(x, y, z, -y, x, 0.0, slope, height, limit)
             return
-        # two vectors at right angles to the axis, and to each other
+        # an orthonormal basis of the plane normal to the axis
         if abs(x) <= abs(y) and abs(x) <= abs(z):
             p, q, r = 0.0, z, -y
         elif abs(y) <= abs(z):
@@ -143,7 +136,7 @@ class Constraints:
     def _add_faces(
         self, x: float, y: float, z: float, p: float, q: float, r: float, slope: float, height: float, limit: Any
     ) -> None:
-        """Add two faces: the axis (x, y, z) turned to either side along (p, q, r), at right angles to it."""
+        """Add two faces, whose normals are the axis (x, y, z) tilted both ways along the orthogonal (p, q, r)."""
         size = math.sqrt(slope * slope + height * height)
         aside, along = slope / size, height / size
         x, y, z = along * x, along * y, along * z
@@ -152,46 +145,46 @@ class Constraints:
         self.rows.append(HalfSpace(x - p, y - q, z - r, 0.0, limit, len(self.rows)))
 
     def along(self, x: float, y: float, z: float) -> FilterResult:
-        """Return the largest share of a velocity, m/s, that satisfies every row."""
+        """Scale a velocity, m/s, by the largest factor up to 1 that satisfies every row."""
         share = 1.0
         rows: list[HalfSpace] = []
         for row in self.rows:
             used = row.x * x + row.y * y + row.z * z
-            if used * share > row.bound + _BROKEN:
+            if used * share > row.bound + _VIOLATED:
                 share, rows = row.bound / used, [row]
         return FilterResult(share * x, share * y, share * z, rows, True)
 
     def nearest(self, x: float, y: float, z: float) -> FilterResult:
-        """Return the velocity nearest to a wish, m/s, that satisfies every row to `TOLERANCE`."""
+        """Solve the QP: return the velocity nearest to (x, y, z), m/s, that satisfies every row to `TOLERANCE`."""
         rows = self.rows
         total = x + y + z
-        if total - total != 0.0:  # the wish is not finite
+        if total - total != 0.0:  # infinite or NaN
             return FilterResult(0.0, 0.0, 0.0, [], False)
-        passed = FilterResult(x, y, z, [], True)
+        result = FilterResult(x, y, z, [], True)
         for _ in range(_ROUNDS):
-            u, v, w = passed.x, passed.y, passed.z
-            most = _BROKEN
+            u, v, w = result.x, result.y, result.z
+            most = _VIOLATED
             worst: HalfSpace | None = None
             for row in rows:
                 excess = row.x * u + row.y * v + row.z * w - row.bound
-                if not excess <= most:  # NaN counts as the largest, and stays so
+                if not excess <= most:  # NaN counts as the largest violation
                     most, worst = excess, row
                     if math.isnan(excess):
                         break
             if worst is None:
-                return passed
+                return result
             if math.isnan(most):
                 break
-            _obey(passed, x, y, z, worst)
+            _activate(result, x, y, z, worst)
         return FilterResult(0.0, 0.0, 0.0, [], False)
 
 
-def _obey(passed: FilterResult, x: float, y: float, z: float, row: HalfSpace) -> None:
-    """Move on to the answer to the problem of one row that is broken, and of the active rows alone."""
-    active = passed.rows
+def _activate(result: FilterResult, x: float, y: float, z: float, row: HalfSpace) -> None:
+    """Update `result` to the optimum of the subproblem of a violated row and the active rows."""
+    active = result.rows
     n1, n2, n3 = row.x, row.y, row.z
     excess = n1 * x + n2 * y + n3 * z - row.bound
-    a1, a2, a3 = x - excess * n1, y - excess * n2, z - excess * n3  # on the row alone
+    a1, a2, a3 = x - excess * n1, y - excess * n2, z - excess * n3  # projection onto the violated row
     b1, b2, b3 = a1, a2, a3  # the best so far
     farthest = excess * excess
     rows = [row]
@@ -203,7 +196,7 @@ def _obey(passed: FilterResult, x: float, y: float, z: float, row: HalfSpace) ->
             continue
         share = (first.x * a1 + first.y * a2 + first.z * a3 - first.bound) / sine2
         away = excess * excess + share * share * sine2
-        s1, s2, s3 = a1 - share * c1, a2 - share * c2, a3 - share * c3  # on both
+        s1, s2, s3 = a1 - share * c1, a2 - share * c2, a3 - share * c3  # projection onto both rows
         if share >= 0.0 and excess - share * along >= 0.0 and away > farthest:
             farthest = away
             b1, b2, b3, rows = s1, s2, s3, [row, first]
@@ -224,11 +217,11 @@ def _obey(passed: FilterResult, x: float, y: float, z: float, row: HalfSpace) ->
             if last >= 0.0 and middle >= 0.0 and excess - middle * along - last * beside >= 0.0 and total > farthest:
                 farthest = total
                 b1, b2, b3, rows = s1 - last * r1, s2 - last * r2, s3 - last * r3, [row, first, second]
-    passed.x, passed.y, passed.z, passed.rows = b1, b2, b3, rows
+    result.x, result.y, result.z, result.rows = b1, b2, b3, rows
 
 
 def _across(x: float, y: float, z: float, n1: float, n2: float, n3: float) -> tuple[float, float, float, float]:
-    """Return how long a vector is along a unit vector, and the rest of it, taken out twice for rounding."""
+    """Split a vector into its component along a unit vector and the remainder, orthogonalised twice for accuracy."""
     along = x * n1 + y * n2 + z * n3
     x, y, z = x - along * n1, y - along * n2, z - along * n3
     rest = x * n1 + y * n2 + z * n3

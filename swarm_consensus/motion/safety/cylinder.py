@@ -5,12 +5,12 @@ of their error bounds. The constraint keeps the estimated offset w at least S fr
 
 .. math:: f(w) = \sqrt{\max(|w_{xy}| - H, 0)^2 + \max(|w_z| - V, 0)^2} \ge S.
 
-It has the two cases of `separation`, with the same argument:
+It has the two cases of `separation`, with the same invariance proof:
 
-- f >= S + rho: the robot keeps to a half-space that certifies f >= S, whatever the other one does.
-- Otherwise it moves only so that neither the horizontal nor the vertical distance shrinks, to any point where the other
-  one may be. f grows with both distances, so f does not shrink. This rule does not depend on H and V: robots that
-  disagree on the bounds still keep the smaller ones.
+- *Certificate*, if f >= S + rho: the robot stays in a half-space in which f >= S, whatever the other robot does.
+- *Fallback*, otherwise: neither the horizontal nor the vertical distance to any possible position of the other robot
+  may shrink. f increases with both distances, so f does not shrink. This rule does not depend on H and V, so robots
+  that disagree on the bounds still respect the smaller ones.
 """
 
 from __future__ import annotations
@@ -21,20 +21,14 @@ from typing import Any, Final
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.span import RobotPlace, nearest_shares
 
-_NOTHING: Final = 1e-9  # m, keeps quotients finite
+_EPSILON: Final = 1e-9  # m, avoids division by zero
 
 
 class Gap:
-    """The distances between the segments of two robots, horizontally and vertically.
+    """The horizontal and vertical distances between the segments of two robots.
 
-    Parameters
-    ----------
-    own, other
-        Both robots.
-    radius, height
-        H and V, m.
-    column
-        Whether the other robot may descend at any time: it then occupies everything down to the ground.
+    `radius` and `height` are H and V, m. If `column` is true, the other robot may descend at any time and is treated as
+    occupying everything down to the ground.
     """
 
     def __init__(self, own: RobotPlace, other: RobotPlace, radius: float, height: float, column: bool) -> None:
@@ -47,7 +41,7 @@ class Gap:
         self.fx, self.fy = other.u + theirs * bx, other.v + theirs * by  # m, the other's nearest point in the plane
         x, y = own.u + share * ax - self.fx, own.v + share * ay - self.fy
         self.across = math.sqrt(x * x + y * y)  # m, horizontal distance
-        size = max(self.across, _NOTHING)
+        size = max(self.across, _EPSILON)
         self.nx, self.ny = x / size, y / size  # away from the other; zero where the segments cross
         self.top = max(other.z, other.w)  # m
         bottom = -math.inf if column else min(other.z, other.w)
@@ -62,24 +56,16 @@ class Gap:
 def keep_outside(
     into: Constraints, gap: Gap, apart: float, rho: float, gain: float, still: bool, escapes: bool, limit: Any
 ) -> None:
-    """Add the constraints that keep this robot clear of another one.
+    """Add the separation constraints for one other robot.
 
-    Parameters
-    ----------
-    into
-        Constraints of this robot.
-    gap
-        Between both robots.
-    apart, rho, gain, still, limit
-        As in `swarm_consensus.motion.safety.separation.keep_apart`.
-    escapes
-        Whether the other robot runs no safety filter, so that it can enclose this one. An enclosed robot may move in
-        every direction that does not approach the other's estimated position.
+    `escapes` is true if the other robot runs no safety filter, so that it can enclose this one. An enclosed robot may
+    move in every direction that does not approach the other's estimated position. The remaining parameters are as in
+    `swarm_consensus.motion.safety.separation.keep_apart`.
     """
     if gap.distance - rho - apart >= 0.0 or (still and gap.distance >= apart):
         _certify(into, gap, apart + rho, gain, limit)
     elif (still or escapes) and gap.distance < apart:
-        if gap.across > _NOTHING:
+        if gap.across > _EPSILON:
             into.add(-gap.nx, -gap.ny, 0.0, 0.0, 0.0, limit)
         if into.flies and gap.up > 0.0:
             into.add(0.0, 0.0, -gap.side, 0.0, 0.0, limit)
@@ -88,13 +74,13 @@ def keep_outside(
 
 
 def _certify(into: Constraints, gap: Gap, least: float, gain: float, limit: Any) -> None:
-    """Keep the reference beyond the plane that supports the cylinder widened by a distance, m."""
-    own, size = gap.own, max(gap.distance, _NOTHING)
+    """Keep the setpoint beyond the supporting plane of the cylinder inflated by `least`, m."""
+    own, size = gap.own, max(gap.distance, _EPSILON)
     level, steep = gap.beside / size, gap.over / size
     ahead = level * (gap.nx * (own.x - gap.fx) + gap.ny * (own.y - gap.fy) - gap.radius) - least
     ahead += steep * (gap.side * (own.z - gap.edge) - gap.height)
     x, y, z = level * gap.nx, level * gap.ny, steep * gap.side if into.flies else 0.0
-    length = max(math.sqrt(x * x + y * y + z * z), _NOTHING)
+    length = max(math.sqrt(x * x + y * y + z * z), _EPSILON)
     into.add(-x / length, -y / length, -z / length, 0.0, gain * max(ahead, 0.0) / length, limit)
 
 

@@ -1,4 +1,4 @@
-"""What limits on a velocity are there for, and several of them as arrays."""
+"""Labels that identify constraints, and constraints in array form."""
 
 from __future__ import annotations
 
@@ -11,44 +11,44 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.constraints import Constraints
 
 Kind: TypeAlias = Literal[
-    "near",  # another robot, which must not come nearer
-    "link",  # a held link, which must not grow longer
-    "sight",  # a wall beside the line of sight of a held link
+    "near",  # separation from another robot
+    "link",  # maximum length of a maintained link
+    "sight",  # line of sight of a maintained link
     "obstacle",
     "fence",
     "floor",
     "ceiling",
-    "dock",  # one that the robot must not go onto now
-    "strayed",  # its own body, farther off than its data say
+    "dock",  # a dock that the robot may not enter at present
+    "strayed",  # the tracking error exceeds the vehicle's stated bound
 ]
 
 
 class Limit(msgspec.Struct, frozen=True):
-    """What one limit on a robot's velocity is there for."""
+    """The label of a constraint: what it protects."""
 
     kind: Kind
-    robot: int | None = None  # the other one, by its place in the roster
-    name: str = ""  # of one wall or dock among several, as people read it: "obstacle 1", "dock west"
+    robot: int | None = None  # index of the other robot
+    name: str = ""  # display name of a wall or dock: "obstacle 1", "dock west"
 
     def words(self, names: Sequence[str]) -> str:
-        """Say it to people, given the names of the roster: "link rover_2", "obstacle 1", "fence"."""
+        """Format the label, given the robots' names: "link rover_2", "obstacle 1", "fence"."""
         return self.name or self.kind if self.robot is None else f"{self.kind} {names[self.robot]}"
 
 
 def kind_said(words: str) -> str:
-    """Return the kind of a limit that a robot told in the words of `Limit.words`."""
+    """Return the kind of a label formatted by `Limit.words`."""
     return words.partition(" ")[0]
 
 
 class Limits(msgspec.Struct, frozen=True):
-    """Limits on one robot's velocity (`constraints`)."""
+    """k constraints on one robot's velocity, in the form defined in `constraints`."""
 
     axis: Array  # (k, d) unit vectors
-    slope: Array  # (k,) kappa: 0 half-space, in (0, 1) cone, >= 1 hold still
+    slope: Array  # (k,) kappa: 0 is a half-space, (0, 1) a cone, >= 1 a stop
     bound: Array  # (k,) m/s, not negative; 0 where slope > 0
 
     def add_to(self, into: Constraints, known: Sequence[Limit]) -> None:
-        """Add them to a robot's; `known` says what each is there for."""
+        """Add the constraints to `into`, with the labels `known`."""
         rows = zip(self.axis.tolist(), self.slope.tolist(), self.bound.tolist(), known, strict=True)
         for (x, y, *z), slope, bound, limit in rows:
             into.add(x, y, z[0] if z else 0.0, slope, bound, limit)

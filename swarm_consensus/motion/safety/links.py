@@ -1,21 +1,23 @@
-r"""Links kept: the limit that holds two robots within R of each other, whatever was not heard.
+"""Connectivity maintenance: the constraint that keeps two linked robots within range R under any delay or packet loss.
 
-The mirror of `separation`. With w = r - q, D = ``|w|`` and rho as there, T the period and V the robot's speed limit:
+This mirrors `separation` and uses its notation: w = r - q, D = ``|w|``, n = w / D and the uncertainty radius rho. T is
+the tick period and V the speed limit. Robot i applies one of two constraints:
 
-- D^2 + (V T)^2 <= (R - rho)^2: i keeps inside the ball of radius R - rho about q; with ``|v| <= V`` this is implied by
-  n.v <= ((R - rho)^2 - D^2 - (V T)^2) / (2 |w| T), and certifies a distance of at most R for the whole period.
-- else: i moves only in directions that bring it nearer to *every* point where j may be,
-  n.v + ((rho + V T) / |w|) |v| <= 0, or holds still.
+- *Certificate*, if D^2 + (V T)^2 <= (R - rho)^2: i stays in the ball of radius R - rho about q, so the distance is at
+  most R for the whole period. With ``|v| <= V`` this follows from the discrete-time control barrier function (CBF)
+  constraint n.v <= ((R - rho)^2 - D^2 - (V T)^2) / (2 D T), a half-space.
+- *Fallback*, otherwise: i stops, or approaches *every* possible position of j, n.v + ((rho + V T) / D) ``|v|`` <= 0.
 
-At any moment in which the distance exceeds R neither robot has the first certificate, so both have the second and
-the distance does not grow: R is never exceeded if it holds at the start. Age only enters through rho, so that delay
-and loss cost speed and never the link.
+*Invariance.* Whenever the distance exceeds R, neither robot has a certificate, so both apply the fallback and the
+distance does not grow. A distance that starts at most R therefore never exceeds R. The age of the data enters only
+through rho, so delay and packet loss reduce speed but never break the link.
 
-The plain control barrier row n.v <= 0 in place of the second case is *not* safe: two robots that circle each other see
-each other late, both believe that they close in, and spiral apart at 2 V^2 age / D (`test_pairs.py` shows it).
+The plain CBF constraint n.v <= 0 is *not* a safe fallback. Two robots that circle each other with delayed data both
+appear to approach, but spiral apart at 2 V^2 age / D (`test_pairs.py` shows this).
 
-*Bodies with inertia*: the same with the greatest distance of the ends of both segments, and T + q for T. Either K_i and
-all that r_i can reach are within R - rho of both ends of K_j, or r_i only approaches every point within rho of both.
+*Vehicles with inertia.* Use the largest distance between the ends of the segments K (`trail`), and the commitment time
+in place of T. Either K_i and every point that r_i can reach are within R - rho of both ends of K_j, or r_i may only
+approach every point within rho of both ends.
 """
 
 from __future__ import annotations
@@ -26,45 +28,39 @@ from typing import Any, Final
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.span import Span
 
-_NOTHING: Final = 1e-9  # m, keeps quotients finite
-_SHALLOW: Final = 1e-6  # a cone all the same where nothing is uncertain
+_EPSILON: Final = 1e-9  # m, avoids division by zero
+_MIN_SLOPE: Final = 1e-6  # minimum kappa, so that the constraint is a cone even without uncertainty
 
 
 def keep_linked(into: Constraints, span: Span, reach: float, rho: float, step: float, gain: float, limit: Any) -> None:
-    """Add the limit that keeps one of this robot's links.
+    """Add the constraint that maintains one link. Distances are 3D, also for a ground robot.
 
     Parameters
     ----------
-    into
-        Limits of this robot. In the plane distances stay spatial.
     span
-        Of both, measured.
+        Geometry of the pair, after `Span.measure`.
     reach
-        R, greatest distance allowed, m.
-    rho
-        How far the other may be from where it was known, until the end of what this robot surely does, m.
+        R, the maximum link length, m.
+    rho, gain, limit
+        As in `swarm_consensus.motion.safety.separation.keep_apart`.
     step
-        V (T + q), the farthest that this robot comes meanwhile, m.
-    gain
-        Share of the slack that may be used up per second, 1/s; at most 1 / (T + q).
-    limit
-        What it is there for.
+        V times the commitment time: the farthest that this robot travels on one command, m.
     """
     own, other = span.own, span.other
     radius = max(reach - rho, 0.0)
     x, y, z = own.x - other.x, own.y - other.y, own.z - other.z
     slack2 = radius * radius - (x * x + y * y + z * z) - step * step
     if not (own.trails or other.trails):
-        _hold(into, x, y, z, slack2, slack2 >= 0.0, rho + step, gain, limit)
+        _add_link_constraint(into, x, y, z, slack2, slack2 >= 0.0, rho + step, gain, limit)
         return
     u, v, w = own.x - other.u, own.y - other.v, own.z - other.w
     other2 = radius * radius - (u * u + v * v + w * w) - step * step
     inside = slack2 >= 0.0 and other2 >= 0.0 and _is_tail_within(span, radius)
-    _hold(into, x, y, z, slack2, inside, rho + step, gain, limit)
-    _hold(into, u, v, w, other2, inside, rho + step, gain, limit)
+    _add_link_constraint(into, x, y, z, slack2, inside, rho + step, gain, limit)
+    _add_link_constraint(into, u, v, w, other2, inside, rho + step, gain, limit)
 
 
-def _hold(
+def _add_link_constraint(
     into: Constraints,
     x: float,
     y: float,
@@ -75,16 +71,16 @@ def _hold(
     gain: float,
     limit: Any,
 ) -> None:
-    """Keep to the ball about a place at (-x, -y, -z) from here, or only approach all that is near it."""
+    """Add the certificate if `inside`, else the fallback, for the point at the offset (-x, -y, -z)."""
     z = z if into.flies else 0.0
-    size = max(math.sqrt(x * x + y * y + z * z), _NOTHING)
-    slope = 0.0 if inside else max(open_by / size, _SHALLOW)
+    size = max(math.sqrt(x * x + y * y + z * z), _EPSILON)
+    slope = 0.0 if inside else max(open_by / size, _MIN_SLOPE)
     bound = 0.5 * gain * max(slack2, 0.0) / size if inside else 0.0
     into.add(x / size, y / size, z / size, slope, bound, limit)
 
 
 def _is_tail_within(span: Span, radius: float) -> bool:
-    """Tell whether the own tail is within a distance of both ends of the other's segment."""
+    """Return whether this robot's tail is within `radius` of both ends of the other robot's segment."""
     own, other = span.own, span.other
     x, y, z = own.u - other.x, own.v - other.y, own.w - other.z
     u, v, w = own.u - other.u, own.v - other.v, own.w - other.w

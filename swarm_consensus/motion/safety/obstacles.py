@@ -1,8 +1,7 @@
-"""Walls and the fence as convex prisms, and the limits that keep a robot clear of them.
+"""Obstacle avoidance and the geofence.
 
-Everything a robot must not enter (obstacles, and the outside of the fence) is cut into convex pieces once. The limit of
-one piece (`walls`) keeps its distance exactly; one row for each piece near by is therefore safe for any polygon, also a
-non-convex one.
+Obstacles and the outside of the geofence are decomposed once into convex prisms. One half-space constraint (`walls`)
+guarantees the clearance from one prism, so one constraint per nearby prism is safe for non-convex polygons too.
 """
 
 from __future__ import annotations
@@ -21,33 +20,25 @@ from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.safety.walls import WallPiece, keep_clear
 
-_NEIGHBOURHOOD: Final = 1.0  # m, beyond what is needed now
-_RIM: Final = 1.0  # m, thickness of the wall that stands for the outside of the fence: more than a tick's move
+_NEIGHBOURHOOD: Final = 1.0  # m, extra radius of a spatial query, so that its result can be reused
+_RIM: Final = 1.0  # m, thickness of the wall that represents the geofence; more than a robot moves in a tick
 
 
 @dataclass(frozen=True, slots=True)
 class Prism:
-    """An obstacle: a polygon that stands on the ground."""
+    """An obstacle: a polygon extruded upwards from the ground."""
 
     polygon: Array  # (m, 2) m, corners in either direction; need not be convex
     height: float  # m
 
 
 def in_the_way(walls: Sequence[Prism], altitude: float, clearance: float) -> list[Prism]:
-    """Return the walls that a reference at an altitude can't pass over, m, with so much kept from their tops, m."""
+    """Return the walls that a setpoint at `altitude`, m, cannot pass over with the given `clearance`, m."""
     return [wall for wall in walls if wall.height + clearance > altitude]
 
 
 class FreeSpace:
-    """The part of the world that robots may use, and what bounds it.
-
-    Parameters
-    ----------
-    obstacles
-        Prisms on the ground.
-    fence
-        Polygon that no robot leaves, shape (m, 2), m; empty for none.
-    """
+    """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty."""
 
     def __init__(self, obstacles: Sequence[Prism], fence: Array) -> None:
         shapes = [
@@ -60,47 +51,34 @@ class FreeSpace:
         parts = [(piece, height, source) for shape, height, source in shapes for piece in convex_pieces(shape)]
         self._pieces = [WallPiece(_corners(piece), height, source) for piece, height, source in parts]
         self._tree = STRtree([piece for piece, _, _ in parts])
-        self._asked = (0.0, 0.0, -1.0)  # where the tree was asked last, m, and for what distance
+        self._query = (0.0, 0.0, -1.0)  # x, y and radius of the last tree query, m
         self._near: list[WallPiece] = []
-        self._free = (0.0, 0.0, 0.0, 0.0)  # where no piece could bind, m, and how far around
+        self._free = (0.0, 0.0, 0.0, 0.0)  # centre and radius of a ball in which no constraint can be active, m
 
     def keep_clear(self, into: Constraints, own: RobotPlace, clearance: float, horizon: float, gain: float) -> None:
-        """Add the limits that keep a robot clear of every piece near by.
+        """Add a constraint for each nearby piece. An aerial robot may pass above obstacles.
 
-        Parameters
-        ----------
-        into
-            Limits of this robot; one that flies may pass above.
-        own
-            Where it is.
-        clearance
-            Smallest distance allowed from its reference and its tail to any piece, m.
-        horizon
-            Pieces farther away than this beyond the clearance are left out, m.
-        gain
-            Share of the slack that may be used up per second, 1/s.
+        `clearance` is the minimum distance from the robot's segment to a piece, m. Pieces more than `horizon`, m,
+        beyond the clearance are omitted. `gain` is the CBF gain, 1/s.
         """
         x, y, z = own.x, own.y, own.z
         at_x, at_y, at_z, around = self._free
         if not own.trails and norm(x - at_x, y - at_y, z - at_z) < around:
             return
         reach = clearance + horizon
-        self._look_around(x, y, reach + (norm(x - own.u, y - own.v) if own.trails else 0.0))
+        self._update_nearby(x, y, reach + (norm(x - own.u, y - own.v) if own.trails else 0.0))
         nearest = keep_clear(self._near, into, own, clearance, reach, gain)
         if nearest > reach and self._near and not own.trails:
-            asked_x, asked_y, asked = self._asked
-            unlisted = asked - norm(x - asked_x, y - asked_y) - reach
+            queried_x, queried_y, queried = self._query
+            unlisted = queried - norm(x - queried_x, y - queried_y) - reach
             self._free = (x, y, z, min(nearest - reach, unlisted))
 
-    def _look_around(self, x: float, y: float, reach: float) -> None:
-        """Note the pieces that may be within reach, in the order of the file.
-
-        The tree is asked again only once the robot has left the neighbourhood of the last answer.
-        """
-        at_x, at_y, asked = self._asked
-        if norm(x - at_x, y - at_y) + reach > asked:
-            self._asked = (x, y, reach + _NEIGHBOURHOOD)
-            found = self._tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._asked[2])
+    def _update_nearby(self, x: float, y: float, reach: float) -> None:
+        """Cache the pieces that may be within `reach`, in file order, unless the last query still covers them."""
+        at_x, at_y, queried = self._query
+        if norm(x - at_x, y - at_y) + reach > queried:
+            self._query = (x, y, reach + _NEIGHBOURHOOD)
+            found = self._tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
             self._near = [self._pieces[index] for index in sorted(found.tolist())]
 
 
@@ -109,14 +87,14 @@ def _corners(piece: Polygon) -> list[tuple[float, float]]:
 
 
 def convex_pieces(shape: shapely.Geometry) -> list[Polygon]:
-    """Cut a shape into convex polygons: itself if it is one, else the triangles of its constrained triangulation."""
+    """Decompose a shape into convex polygons, by constrained Delaunay triangulation unless it is convex."""
     if isinstance(shape, Polygon) and not shape.interiors and shape.convex_hull.equals(shape):
         return [shape]
     return list(shapely.constrained_delaunay_triangles(shape).geoms)
 
 
 def fence_corners(bounds: Sequence[Sequence[float]]) -> Array:
-    """Spell a fence out as a polygon (m, 2): two opposite corners become the rectangle between them."""
+    """Return the geofence as a polygon, shape (m, 2). Two points are opposite corners of a rectangle."""
     corners = np.array([corner[:2] for corner in bounds], dtype=float)
     if len(corners) != 2:
         return corners

@@ -1,4 +1,4 @@
-"""The two products of the plane, in plain arithmetic: exact in whole numbers, and in floats the same on any machine."""
+"""2D cross and dot products in plain arithmetic: exact for integers, and machine-independent for floats."""
 
 from __future__ import annotations
 
@@ -13,5 +13,5 @@ def turn(a: tuple[Number, Number], b: tuple[Number, Number], c: tuple[Number, Nu
 
 
 def along(origin: tuple[Number, Number], one: tuple[Number, Number], other: tuple[Number, Number]) -> Number:
-    """Return the inner product of the ways from a point to two others: positive where they lead to the same side."""
+    """Return the dot product of the vectors from `origin` to two other points."""
     return (one[0] - origin[0]) * (other[0] - origin[0]) + (one[1] - origin[1]) * (other[1] - origin[1])

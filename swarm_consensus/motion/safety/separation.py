@@ -1,24 +1,27 @@
-r"""Bodies apart: the limit that keeps two robots a distance S apart, whatever was not heard.
+"""Collision avoidance: the constraint that keeps two robots at least S apart under any delay or packet loss.
 
-Robot i at r knows that robot j was at q, and bounds how far j can be from there during the coming period by rho
-(its speed times the age of the news, plus one period). With w = r - q and D = ``|w|``:
+Robot i is at r, and the last known position of robot j is q. Until the end of the tick, j is within the uncertainty
+radius rho of q: its speed limit times the sum of the data age and one period. With w = r - q, D = ``|w|`` and n = w /
+D, robot i applies one of two constraints:
 
-- D >= S + rho: j is surely outside; i keeps to the half-space n.(r + v t - q) >= S + rho with n = w / D, which
-  certifies a distance of at least S for the whole period whatever j does.
-- D < S + rho: i moves only in directions that bring it no nearer to *any* point where j may be,
-  v.w >= ``|v|`` rho, or holds still if j may be anywhere.
+- *Certificate*, if D >= S + rho: i stays in the half-space n.(r + v t - q) >= S + rho, so the distance is at least S
+  for the whole period, whatever j does. This is a discrete-time control barrier function (CBF) constraint with the
+  barrier h = D - rho - S.
+- *Fallback*, otherwise: i must not approach *any* possible position of j, v.w >= ``|v|`` rho. If j may be in any
+  direction, i stops.
 
-So at any moment in which the distance is below S neither robot has the first certificate, both have the second,
-and the distance does not shrink: S is never undercut. This needs nothing of j but its speed bound and the same rule.
+*Invariance.* Whenever the distance is below S, neither robot has a certificate, so both apply the fallback and the
+distance does not shrink. A distance that starts at least S therefore never falls below S. The proof assumes only that j
+respects its speed limit and applies the same rule.
 
-*Bodies with inertia* come after their references. What keeps its distance is the segment K from the tail to the
-reference (`trail`), and T + q, how long a robot surely goes on as it is told now, takes the place of the period. x and
-y are the nearest points of both segments, w = x - y.
+*Vehicles with inertia* lag behind their setpoints, so the constraint applies to the segment K from the tail to the
+setpoint (`trail`). The *commitment time*, the period plus the command timeout, replaces the period. Let x and y be the
+nearest points of the two segments, and w = x - y.
 
-- ``|w|`` >= S + rho: K_i is beyond the plane n.(. - y) >= S + rho, and stays there if r_i does; the true K_j stays S
-  behind it, since it is in K_j widened by rho, which is convex.
-- else: v.(a - b) >= ``|v|`` rho for both ends a of K_i and both ends b of K_j, or hold still. Each point of K_i then
-  moves by some share of v dt, or back into K_i, and away from all of K_j.
+- If ``|w|`` >= S + rho, K_i is in the half-space n.(. - y) >= S + rho, and stays there if r_i does. The true K_j stays
+  at least S behind its boundary, since it lies in K_j inflated by rho, which is convex.
+- Otherwise i stops, or v.(a - b) >= ``|v|`` rho for both ends a of K_i and both ends b of K_j. Each point of K_i then
+  moves by a fraction of v dt, away from all of K_j, or back into K_i.
 """
 
 from __future__ import annotations
@@ -29,55 +32,53 @@ from typing import Any, Final
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.span import Span
 
-_NOTHING: Final = 1e-9  # m, keeps quotients finite
-_SHALLOW: Final = 1e-6  # a cone all the same where nothing is uncertain
+_EPSILON: Final = 1e-9  # m, avoids division by zero
+_MIN_SLOPE: Final = 1e-6  # minimum kappa, so that the constraint is a cone even without uncertainty
 
 
 def keep_apart(into: Constraints, span: Span, apart: float, rho: float, gain: float, still: bool, limit: Any) -> None:
-    r"""Add the limit that keeps this robot clear of another.
+    r"""Add the separation constraint for one other robot. Distances are 3D, also for a ground robot.
 
     .. math:: -n \cdot v \le \gamma (D - \rho - S) \quad\text{or}\quad -n \cdot v + (\rho / |w|) |v| \le 0
 
     Parameters
     ----------
-    into
-        Limits of this robot. In the plane distances stay spatial.
     span
-        Of both, measured.
+        Geometry of the pair, after `Span.measure`.
     apart
-        S, smallest distance allowed, m.
+        S, the minimum distance, m.
     rho
-        How far the other may be from where it was known, until the end of what this robot surely does, m.
+        Uncertainty radius of the other robot's position until the end of the commitment time, m.
     gain
-        gamma, share of the slack that may be used up per second, 1/s; at most 1 / (T + q).
+        gamma, the CBF gain: the fraction of the slack that may be used per second, 1/s; at most 1 / commitment time.
     still
-        Whether the other surely stands, since it is dead: who is too near to it may pass at the distance it has.
+        Whether the other robot is lost and so stationary. A robot that is too close may pass at its current distance.
     limit
-        What it is there for.
+        Label of the constraint.
     """
     if span.gap - rho - apart >= 0.0 or still:
         span.point_out()
-        size = max(span.gap, _NOTHING)
+        size = max(span.gap, _EPSILON)
         x, y, z = span.wx / size, span.wy / size, span.wz / size
         own = span.own
         ahead = x * (own.x - span.fx) + y * (own.y - span.fy) + z * (own.z - span.fz) - rho - apart
         z = z if into.flies else 0.0
-        # straight above or below, across = 0, no move in the plane brings a robot nearer: the bound has no end
-        across = max(math.sqrt(x * x + y * y + z * z), _NOTHING)
+        # directly above or below the other robot (across = 0), horizontal motion is unconstrained
+        across = max(math.sqrt(x * x + y * y + z * z), _EPSILON)
         into.add(-x / across, -y / across, -z / across, 0.0, gain * max(ahead, 0.0) / across, limit)
         return
     own, other = span.own, span.other
-    _open(into, own.x - other.x, own.y - other.y, own.z - other.z, rho, limit)
+    _add_fallback(into, own.x - other.x, own.y - other.y, own.z - other.z, rho, limit)
     if other.trails:
-        _open(into, own.x - other.u, own.y - other.v, own.z - other.w, rho, limit)
+        _add_fallback(into, own.x - other.u, own.y - other.v, own.z - other.w, rho, limit)
     if own.trails:
-        _open(into, own.u - other.x, own.v - other.y, own.w - other.z, rho, limit)
+        _add_fallback(into, own.u - other.x, own.v - other.y, own.w - other.z, rho, limit)
     if own.trails and other.trails:
-        _open(into, own.u - other.u, own.v - other.v, own.w - other.w, rho, limit)
+        _add_fallback(into, own.u - other.u, own.v - other.v, own.w - other.w, rho, limit)
 
 
-def _open(into: Constraints, x: float, y: float, z: float, rho: float, limit: Any) -> None:
-    """Let a robot move only so that no point within rho of another one's comes nearer, at (x, y, z) from that."""
+def _add_fallback(into: Constraints, x: float, y: float, z: float, rho: float, limit: Any) -> None:
+    """Add the fallback: do not approach any point within `rho` of the offset (-x, -y, -z)."""
     z = z if into.flies else 0.0
-    size = max(math.sqrt(x * x + y * y + z * z), _NOTHING)
-    into.add(-x / size, -y / size, -z / size, max(rho / size, _SHALLOW), 0.0, limit)
+    size = max(math.sqrt(x * x + y * y + z * z), _EPSILON)
+    into.add(-x / size, -y / size, -z / size, max(rho / size, _MIN_SLOPE), 0.0, limit)

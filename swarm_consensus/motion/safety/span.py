@@ -1,8 +1,4 @@
-"""Two robots beside each other: how near and how far apart they are, with bodies that trail behind their references.
-
-The segment that keeps a robot's distances goes from its tail m to its reference r (`trail`). Without inertia it is a
-point, the reference.
-"""
+"""Distances between two robots, each a segment from its tail to its setpoint (`trail`), or a point without inertia."""
 
 from __future__ import annotations
 
@@ -13,11 +9,11 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 
-_POINT: Final = 1e-12  # m^2, keeps quotients finite
+_POINT: Final = 1e-12  # m^2, avoids division by zero
 
 
 class RobotPlace:
-    """Where a robot is: its reference (x, y, z), and the tail (u, v, w) of its body, m, world frame."""
+    """A robot's setpoint (x, y, z) and tail (u, v, w), m, world frame."""
 
     __slots__ = ("trails", "u", "v", "w", "x", "y", "z")
 
@@ -25,41 +21,41 @@ class RobotPlace:
         self.x = self.u = x
         self.y = self.v = y
         self.z = self.w = z
-        self.trails = False  # its body has inertia
+        self.trails = False  # whether the vehicle has inertia
 
     def move(self, x: float, y: float, z: float) -> None:
-        """Put the reference elsewhere, and with it the tail of a body without inertia."""
+        """Set the setpoint, and also the tail if the vehicle has no inertia."""
         self.x, self.y, self.z = x, y, z
         if not self.trails:
             self.u, self.v, self.w = x, y, z
 
     def trail(self, u: float, v: float, w: float) -> None:
-        """Put the tail elsewhere, of a body with inertia."""
+        """Set the tail, and mark the vehicle as having inertia."""
         self.trails = True
         self.u, self.v, self.w = u, v, w
 
     @property
     def points(self) -> tuple[Array, Array]:
-        """The reference and the tail, (3,) m each."""
+        """The setpoint and the tail, (3,) m each."""
         return np.array([self.x, self.y, self.z]), np.array([self.u, self.v, self.w])
 
 
 class Span:
-    """What is between a robot and another one, as `measure` found it last."""
+    """The geometry of a pair of robots at the last call of `measure`."""
 
     __slots__ = ("distance", "far", "fx", "fy", "fz", "gap", "other", "own", "wx", "wy", "wz")
 
     def __init__(self, own: RobotPlace, other: RobotPlace) -> None:
         self.own = own
         self.other = other
-        self.distance = 0.0  # m, between the references
+        self.distance = 0.0  # m, between the setpoints
         self.gap = 0.0  # m, between the nearest points of both segments
-        self.far = 0.0  # m, greatest distance of two ends
-        self.wx = self.wy = self.wz = 0.0  # m, to the own nearest point from the other's
-        self.fx = self.fy = self.fz = 0.0  # m, that point of the other's
+        self.far = 0.0  # m, largest distance between an end of each segment
+        self.wx = self.wy = self.wz = 0.0  # m, from the other robot's nearest point to this robot's
+        self.fx = self.fy = self.fz = 0.0  # m, the other robot's nearest point
 
     def measure(self) -> None:
-        """Take where both are now."""
+        """Update the distances from the current positions."""
         own, other = self.own, self.other
         x, y, z = own.x - other.x, own.y - other.y, own.z - other.z
         self.distance = self.gap = self.far = math.sqrt(x * x + y * y + z * z)
@@ -67,7 +63,7 @@ class Span:
             self._measure_segments()
 
     def point_out(self) -> None:
-        """Find the nearest points, which only those need that are near each other."""
+        """Compute the nearest points. This is separate from `measure` because only close pairs need them."""
         own, other = self.own, self.other
         if not (own.trails or other.trails):  # else `measure` has found them
             self.wx, self.wy, self.wz = own.x - other.x, own.y - other.y, own.z - other.z
@@ -75,7 +71,7 @@ class Span:
 
     def _measure_segments(self) -> None:
         own, other = self.own, self.other
-        # from tail to reference of either, and between the tails
+        # a and b lead from each tail to its setpoint, c from one tail to the other
         ax, ay, az = own.x - own.u, own.y - own.v, own.z - own.w
         bx, by, bz = other.x - other.u, other.y - other.v, other.z - other.w
         cx, cy, cz = own.u - other.u, own.v - other.v, own.w - other.w
@@ -96,21 +92,16 @@ class Span:
 
 
 def nearest_shares(a: float, b: float, c: float, along: float, across: float) -> tuple[float, float]:
-    """Return how far along two segments, p + s u and q + t v, their nearest points are: s and t in 0 to 1.
+    """Return the parameters s and t, in [0, 1], of the nearest points of the segments p + s u and q + t v.
 
-    Parameters
-    ----------
-    a, b, c
-        u.u, v.v and u.v, m^2.
-    along, across
-        (p - q).u and (p - q).v, m^2.
+    `a`, `b` and `c` are u.u, v.v and u.v; `along` and `across` are (p - q).u and (p - q).v; all in m^2.
     """
     a, b = max(a, _POINT), max(b, _POINT)
-    # the best point of the one for the other's line, the best of the other for that, and the best of the one again:
-    # exact, also where they are parallel and the first is anywhere
-    share = _cut((c * across - b * along) / max(a * b - c * c, _POINT))
-    other = _cut((c * share + across) / b)
-    return _cut((c * other - along) / a), other
+    # Optimise s against the other segment's line, then t for that s, then s again. This is exact even for parallel
+    # segments, where the first s is arbitrary.
+    share = _clamp((c * across - b * along) / max(a * b - c * c, _POINT))
+    other = _clamp((c * share + across) / b)
+    return _clamp((c * other - along) / a), other
 
 
 def _distance(x: float, y: float, z: float, u: float, v: float, w: float) -> float:
@@ -118,5 +109,5 @@ def _distance(x: float, y: float, z: float, u: float, v: float, w: float) -> flo
     return math.sqrt(x * x + y * y + z * z)
 
 
-def _cut(share: float) -> float:
+def _clamp(share: float) -> float:
     return min(max(share, 0.0), 1.0)

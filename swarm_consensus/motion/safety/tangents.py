@@ -1,12 +1,12 @@
-r"""Convex walls seen from points: the nearest point, and the lines that part a point from a wall.
+r"""Nearest points, tangents and separating lines between points and convex walls.
 
-For a point x outside a convex piece P, and a distance d up to that between them, the unit normals n of the lines that
-leave all of P at least d behind x,
+Take a point x outside a convex piece P, and a distance d no larger than the distance between them. The unit normals n
+with
 
-.. math:: n \cdot (x - p) \ge d \quad \text{for all } p \in P,
+.. math:: n \cdot (x - p) \ge d \quad \text{for all } p \in P
 
-form one arc of angles about the direction from P to x. Its ends are the normals of the two tangents from x to P widened
-by d: at the lower end P lies to the right of who looks along the tangent, at the upper end to the left.
+form one arc of angles about the direction from P to x. Its ends are the normals of the two tangents from x to P
+inflated by d. Seen from x, P lies to the right of the tangent at the lower end, and to the left at the upper end.
 """
 
 from __future__ import annotations
@@ -21,23 +21,23 @@ import shapely
 from swarm_consensus.arrays import Array, inner, length
 from swarm_consensus.motion.safety.obstacles import Prism, convex_pieces
 
-_POINT = 1e-12  # m, keeps quotients finite
+_POINT = 1e-12  # m, avoids division by zero
 
 
 @dataclass(frozen=True, slots=True)
 class Pieces:
-    """Convex walls, corners counter-clockwise; those with fewer corners repeat their last one."""
+    """Convex walls with counter-clockwise corners, padded to equal length by repeating the last corner."""
 
     corners: Array  # (k, m, 2) m
-    cone: Array  # (k, m) rad, middle of the normals at each corner: between those of the two edges that meet there
-    width: Array  # (k, m) rad, from the middle of the normals to either end
+    cone: Array  # (k, m) rad, axis of the normal cone at each corner
+    width: Array  # (k, m) rad, half-angle of that cone
     heights: Array  # (k,) m
     low: Array  # (k, 2) m, lower left corner of the bounding box
     high: Array  # (k, 2) m
 
 
 def pieces_of(walls: Sequence[Prism]) -> Pieces:
-    """Cut prisms into convex pieces."""
+    """Decompose prisms into convex pieces."""
     found = [(piece, wall.height) for wall in walls for piece in convex_pieces(shapely.Polygon(wall.polygon))]
     rings = [_ring(piece) for piece, _ in found]
     most = max(map(len, rings), default=3)
@@ -55,7 +55,7 @@ def pieces_of(walls: Sequence[Prism]) -> Pieces:
 
 
 def _ring(piece: shapely.Polygon) -> Array:
-    """Corners of a convex polygon, counter-clockwise, none of them on a straight side."""
+    """Return the corners of a convex polygon counter-clockwise, without collinear ones."""
     corners = np.array(shapely.get_coordinates(shapely.orient_polygons(piece.convex_hull, exterior_cw=False))[:-1])
     before, after = corners - np.roll(corners, 1, axis=0), np.roll(corners, -1, axis=0) - corners
     bend = before[:, 0] * after[:, 1] - before[:, 1] * after[:, 0]
@@ -71,37 +71,31 @@ def _cones(ring: Array, most: int) -> tuple[Array, Array]:
 
 
 def nearest(points: Array, corners: Array) -> Array:
-    """Return the way from each polygon (p, m, 2) to its point (p, 2), shortest, shape (p, 2); zero inside, m."""
+    """Return the shortest vector, (p, 2) m, from each polygon (p, m, 2) to its point (p, 2); zero inside."""
     edge = np.roll(corners, -1, axis=1) - corners
     offset = points[:, None] - corners
     share = np.clip(inner(offset, edge) / np.maximum(inner(edge, edge), _POINT), 0.0, 1.0)
-    way = offset - share[..., None] * edge
-    best = np.take_along_axis(way, np.argmin(inner(way, way), axis=1)[:, None, None], axis=1)[:, 0]
+    offsets = offset - share[..., None] * edge
+    best = np.take_along_axis(offsets, np.argmin(inner(offsets, offsets), axis=1)[:, None, None], axis=1)[:, 0]
     left = edge[..., 0] * offset[..., 1] - edge[..., 1] * offset[..., 0]
     return np.where(left.min(axis=1, keepdims=True) >= 0.0, 0.0, best)
 
 
 def from_segments(start: Array, end: Array, corners: Array) -> Array:
-    """Return the way from the segment of its row, ends (p, 2), to each corner (p, m, 2), shape (p, m, 2), m."""
+    """Return the shortest vectors, (p, m, 2) m, from each segment, ends (p, 2), to its corners (p, m, 2)."""
     along = (end - start)[:, None]
     offset = corners - start[:, None]
     share = np.clip(inner(offset, along) / np.maximum(inner(along, along), _POINT), 0.0, 1.0)
     return np.asarray(offset - share[..., None] * along)
 
 
-def separating(points: Array, corners: Array, way: Array, apart: Array) -> tuple[Array, Array]:
-    """Return both ends of the arc of normals, (p,) rad each, the lower one first.
+def separating(points: Array, corners: Array, offsets: Array, apart: Array) -> tuple[Array, Array]:
+    """Return the lower and the upper end of the arc of normals, (p,) rad each.
 
-    Parameters
-    ----------
-    points, corners
-        x, shape (p, 2), and P, shape (p, m, 2), m.
-    way
-        From P to x, as `nearest` returns it, shape (p, 2), m; not shorter than d.
-    apart
-        d, shape (p,), m, not negative.
+    `points` is x, (p, 2) m; `corners` is P, (p, m, 2) m; `apart` is d >= 0, (p,) m. `offsets` is the result of
+    `nearest`, (p, 2) m, and must not be shorter than d.
     """
-    middle = np.arctan2(way[:, 1], way[:, 0])
+    middle = np.arctan2(offsets[:, 1], offsets[:, 0])
     offset = points[:, None] - corners
     bearing = wrapped(np.arctan2(offset[..., 1], offset[..., 0]) - middle[:, None])
     half = np.arccos(np.clip(apart[:, None] / np.maximum(length(offset), _POINT), -1.0, 1.0))
@@ -109,7 +103,7 @@ def separating(points: Array, corners: Array, way: Array, apart: Array) -> tuple
 
 
 def wrapped(angle: Array) -> Array:
-    """Return angles between -pi and pi."""
+    """Wrap angles to [-pi, pi)."""
     return np.asarray(np.mod(angle + math.pi, 2.0 * math.pi) - math.pi)
 
 

@@ -1,15 +1,15 @@
-r"""Bodies that come after their references: the segment that keeps a robot's distances, and how it moves.
+r"""The model of a vehicle with inertia, which lags behind its setpoint.
 
-A vehicle with inertia that is told to stop at speed v comes to rest after
+A vehicle that is commanded to stop at speed v has the stopping distance
 
 .. math:: d(v) = \tau v + \frac{v^2}{2 a}.
 
-Its reference r is where it would come to rest. Beside it the robot computes its *tail* m, a model body without noise: m
-moves straight towards r, at the speed v for which d(v) = ``|r - m|``. The body stays within its tracking bound of the
-straight segment K = [m, r]. At rest, and without inertia, K is a point.
+Its setpoint r (`reference`) is the point at which it would come to rest. The robot also computes its *tail* m, a
+noise-free model of the vehicle that moves straight towards r at the speed v for which d(v) = ``|r - m|``. The vehicle
+stays within its tracking error bound of the segment K = [m, r]. At rest, or without inertia, K is a point.
 
-If a convex set holds K at the start of a period and r all through it, it holds K all through it, since m only moves
-towards r. So what keeps r in a half-space or a ball keeps K there, and standing still is always allowed.
+If a convex set contains K at the start of a period and r throughout it, it contains K throughout, since m only moves
+towards r. A constraint that keeps r in a half-space or a ball thus keeps K there, and stopping is always feasible.
 """
 
 from __future__ import annotations
@@ -21,28 +21,22 @@ import numpy as np
 
 from swarm_consensus.arrays import Array, spatial
 
-_NOTHING: Final = 1e-300  # m^2, likewise, where nothing is subtracted first
-_NEAR: Final = 1e-3  # m: a tail that has come so near is where its reference is
+_EPSILON: Final = 1e-300  # m^2, avoids division by zero
+_NEAR: Final = 1e-3  # m, distance within which the tail snaps to the setpoint
 
 
 def pursue(tail: Array, reference: Array, lag: float, braking: float, period: float) -> Array:
-    """Return where a tail is one period later, shape (3,), m.
+    """Return the tail one `period`, s, later, shape (3,), m.
 
-    Parameters
-    ----------
-    tail, reference
-        m now, and r at the end of the period, shape (3,), m.
-    lag, braking
-        tau, s, and a, m/s^2.
-    period
-        s.
+    `tail` is m at the start of the period and `reference` is r at its end, (3,) m each. `lag` is tau, s, and `braking`
+    is a, m/s^2.
     """
     (x, y, z), (u, v, w) = spatial(tail), spatial(reference)
     u, v, w = u - x, v - y, w - z
     left = math.sqrt(u * u + v * v + w * w)
     if left <= _NEAR:
         return reference
-    # the speed that suits what is left at the end of the period, so that the tail never comes too near too soon
+    # use the speed for the distance that remains at the end of the period, so that the tail never leads the model
     slow = lag + period
     speed = left / slow if braking == math.inf else braking * (math.sqrt(slow * slow + 2.0 * left / braking) - slow)
     share = min(speed * period / left, 1.0)
@@ -50,16 +44,16 @@ def pursue(tail: Array, reference: Array, lag: float, braking: float, period: fl
 
 
 def beside_segment(point: Array, start: Array, end: Array) -> float:
-    """Return how far one point is from one segment, all shapes (d,), m."""
+    """Return the distance from a point to a segment, m. All shapes are (d,)."""
     return off_by(spatial(point), spatial(start), spatial(end))
 
 
 def off_by(
     point: tuple[float, float, float], start: tuple[float, float, float], end: tuple[float, float, float]
 ) -> float:
-    """Return the same of plain numbers, m."""
+    """Return `beside_segment` for tuples of floats, m."""
     u, v, w = end[0] - start[0], end[1] - start[1], end[2] - start[2]
     x, y, z = point[0] - start[0], point[1] - start[1], point[2] - start[2]
-    share = min(max((x * u + y * v + z * w) / max(u * u + v * v + w * w, _NOTHING), 0.0), 1.0)
+    share = min(max((x * u + y * v + z * w) / max(u * u + v * v + w * w, _EPSILON), 0.0), 1.0)
     x, y, z = x - share * u, y - share * v, z - share * w
     return math.sqrt(x * x + y * y + z * z)

@@ -1,4 +1,4 @@
-"""Which lines between anchors have a wall near: in whole numbers, so that all robots agree to the last bit."""
+"""Tests whether a link passes near a wall, in integer arithmetic so that all robots get the same result."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import NamedTuple
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.motion.safety.plane import along, turn
 
-Anchor = tuple[int, int, int]  # mm: whole numbers, so that all robots compare the same lengths
+Anchor = tuple[int, int, int]  # mm; integers, so that all robots compare identical lengths
 _Point = tuple[int, int]  # mm
-STRAY = 0.02  # m, of c beyond what bodies stray from their references
+STRAY = 0.02  # m, added to the tracking error bound to give the margin c
 
 
 def sight_margin(reach: float, other_reach: float) -> float:
-    """Return c for a link, m, from how far the bodies of its ends are from their references."""
+    """Return the line-of-sight margin c of a link, m, from the tracking error bounds of its ends."""
     return max(reach, other_reach) + STRAY
 
 
@@ -22,28 +22,20 @@ class _Wall(NamedTuple):
     edges: tuple[tuple[_Point, _Point], ...]
     low: _Point  # lower left corner of the bounding box, widened by the margin
     high: _Point
-    top: int  # mm, from which on up nothing hinders
+    top: int  # mm, altitude from which the wall obstructs nothing
 
 
 class LinkObstruction:
-    """Walls that block the radio, to links that are near them.
-
-    Parameters
-    ----------
-    walls
-        Prisms on the ground.
-    margin
-        A line nearer than this to a wall, m, and with an end that is not so high above it, is hindered.
-    """
+    """Radio-blocking walls. One obstructs a link within `margin`, m, unless both ends are that far above it."""
 
     def __init__(self, walls: Iterable[Prism], margin: float) -> None:
         wide = round(1000.0 * margin)
         self._margin2 = wide * wide
         self._walls = [_wall(prism, wide) for prism in walls]
-        self.any = bool(self._walls)  # whether there are any
+        self.any = bool(self._walls)
 
     def near(self, one: Anchor, other: Anchor) -> bool:
-        """Tell whether a wall is near the line between two anchors; which of them is named first does not matter."""
+        """Return whether a wall obstructs the link between two anchors. The test is symmetric."""
         (x, y, z), (u, v, w) = one, other
         for wall in self._walls:
             (west, south), (east, north) = wall.low, wall.high
@@ -66,7 +58,7 @@ def _wall(prism: Prism, wide: int) -> _Wall:
 
 
 def _is_close(p: _Point, q: _Point, a: _Point, b: _Point, margin2: int) -> bool:
-    """Tell whether two segments in the plane come as near to each other as the root of `margin2`."""
+    """Return whether the squared distance between two 2D segments is at most `margin2`."""
     if turn(p, q, a) * turn(p, q, b) < 0 and turn(a, b, p) * turn(a, b, q) < 0:
         return True
     ends = ((p, a, b), (q, a, b), (a, p, q), (b, p, q))
@@ -74,7 +66,7 @@ def _is_close(p: _Point, q: _Point, a: _Point, b: _Point, margin2: int) -> bool:
 
 
 def _reaches(point: _Point, a: _Point, b: _Point, margin2: int) -> bool:
-    """Tell whether a point is as near to a segment as the root of `margin2`."""
+    """Return whether the squared distance from a point to a segment is at most `margin2`."""
     reached, whole = along(a, b, point), along(a, b, b)
     if reached <= 0:
         return along(a, point, point) <= margin2

@@ -1,26 +1,26 @@
-r"""Which links to hold: they form freely, and are let go only where the swarm surely stays one network without them.
+"""Topology control: links form freely, and are pruned only if the network provably stays connected.
 
-Time is cut into epochs, common to all by the tick. Within an epoch a robot's set of held links does not change. Each of
-its frames tells that set and its *anchor*, the place of its reference at the epoch's first tick. So whoever hears one
-frame of an epoch knows what its sender holds until the epoch's end, and where it was, exactly as everybody else does.
-At the end of an epoch robot i may let the link ij go if it heard what j and witnesses said in that epoch, from
-themselves or from others who pass it on, such that
+Time is divided into epochs, which all robots derive from the tick. A robot's set of maintained links is constant during
+an epoch. Each of its frames advertises that set and its *anchor*, the setpoint at the epoch's first tick. Any one frame
+of an epoch therefore gives every receiver the same information.
 
-- the links from i by way of the witnesses to j, and ij itself, are all held by both ends, as these say, and
-- ij is the largest of them: links with a wall near that blocks the radio are larger than all others, and of these, and
-  of the others, the longer ones, by the anchors, ties broken by the roster.
+At the end of an epoch, robot i may prune the link ij if that epoch's advertisements of j and of some *witnesses*,
+received directly or relayed, show that
 
-A long link goes if there is one witness, who with i and j makes a triangle. One that binds, since it is nearly as long
-as it may be or a wall is near, goes by any number of them: a swarm that stands in a ring would else be tied across, or
-around a wall that blocks the radio.
+- ij and a path from i through the witnesses to j are maintained by both ends of each link, and
+- ij is the largest link of this cycle. Links near a radio-blocking wall rank above all others, then links rank by the
+  distance between their anchors, then by robot index.
 
-*Why this keeps the network whole.* Call H the graph of all links held by both ends in an epoch. The order of links is
-strict, and all robots share it, since it is told from anchors and the map alone. A link that is let go is the largest
-in a cycle of H, so that it is not in the minimum spanning tree of H, however many others are let go at the same time
-(the cycle property, R. E. Tarjan, "Data structures and network algorithms", 1983, section 6.1). So the next epoch's
-graph holds that tree. No bound on delay or loss is used: what was not heard is not let go. With two witnesses
-needed, or two ways round that share none, the same holds for the graph without any one robot, since one of them is
-left: a network that any one robot may leave stays so.
+A long link is pruned if one witness forms a triangle with it. A link that is near its maximum length or near a wall is
+pruned with a cycle of any length; otherwise a ring of robots would stay tied across its middle or around a wall.
+
+*Connectivity.* Let H be the graph of the links that both ends maintain in an epoch. The order of the links is strict
+and the same for all robots, since it depends only on anchors and the map. A pruned link is the largest of a cycle in H,
+so it is not in the minimum spanning tree of H, whichever other links are pruned at the same time (the cycle property;
+R. E. Tarjan, "Data structures and network algorithms", 1983, section 6.1). The next epoch's graph thus contains that
+tree. No bound on delay or loss is needed, since a link is kept when an advertisement is missing. If two witnesses or
+two disjoint paths are required, the argument also holds with any one robot removed, so a biconnected network stays
+biconnected.
 """
 
 from __future__ import annotations
@@ -31,30 +31,30 @@ from typing import Final, TypeAlias
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.topology.link_obstruction import Anchor, LinkObstruction
 
-FORM: Final = 0.95  # share of the kept range within which a link is taken up: so that it does not bind at once
-IDLE: Final = 0.6  # share of it below which a link hinders nobody, and is kept for the day a robot dies
-_PATIENCE: Final = 2  # epochs for which a link is offered that the other does not take up
+FORM: Final = 0.95  # fraction of the maximum length within which a link forms, so that it is not active at once
+IDLE: Final = 0.6  # fraction below which a link restricts no motion and is kept as redundancy
+_PATIENCE: Final = 2  # epochs for which an unanswered link is offered
 _NO_WALLS: Final = LinkObstruction((), 0.0)
-_Size: TypeAlias = tuple[bool, int, int, int]  # whether a wall is near, squared length, mm^2, and the roster
+_Size: TypeAlias = tuple[bool, int, int, int]  # sort key: obstructed, squared length in mm^2, robot indices
 
 
 class TopologyControl:
-    """The links of one robot, as a state machine over epochs.
+    """The maintained links of one robot, as a state machine over epochs.
 
     Parameters
     ----------
     own
-        Its place in the roster.
+        Robot index.
     reach
-        Longest distance at which each link is kept, shape (n,), m.
+        Maximum length of the link to each robot, shape (n,), m.
     epoch
         Length of an epoch, ticks.
     witnesses
-        Without so many a link is not let go: 1, or 2 for a network that any one robot may leave.
+        Witnesses required to prune a link: 1, or 2 to preserve biconnectivity.
     start
-        Links held from the first tick on, by both ends.
+        Links that both ends maintain from the first tick.
     walls
-        That block the radio.
+        Radio-blocking walls.
     """
 
     def __init__(
@@ -74,68 +74,60 @@ class TopologyControl:
         self._witnesses = witnesses
         self._epoch = -1
         self._walls, self._walled = walls, walls.any
-        self._sizes: dict[tuple[int, int], _Size] = {}  # of links in the epoch that ends
-        self._label = [-1] * count  # epoch of each other's last frame
-        self._claims: list[frozenset[int]] = [frozenset()] * count  # what it said then that it holds
+        self._sizes: dict[tuple[int, int], _Size] = {}  # cached sort keys for the ending epoch
+        self._label = [-1] * count  # epoch of each robot's last advertisement
+        self._claims: list[frozenset[int]] = [frozenset()] * count  # the links in that advertisement
         self._anchors: list[Anchor] = [(0, 0, 0)] * count
-        self._since: dict[int, int] = dict.fromkeys(start, -_PATIENCE)  # epoch since which each link is held
+        self._since: dict[int, int] = dict.fromkeys(start, -_PATIENCE)  # epoch in which each link formed
 
     @property
     def held(self) -> Iterable[int]:
-        """The robots whose link this one holds."""
+        """The robots to which this one maintains a link."""
         return self._since.keys()
 
     def note_links(self, sender: int, tick: int, claims: frozenset[int], anchor: Anchor | None) -> None:
-        """Take in whose links a robot says it holds, from itself or passed on; `tick` is one of the epoch it is of."""
+        """Store a direct or relayed link advertisement. `tick` is any tick of its epoch."""
         epoch = tick // self._length
-        if epoch < self._label[sender]:  # others were faster
+        if epoch < self._label[sender]:  # a newer one has already arrived
             return
         self._claims[sender] = claims
         if anchor is not None:
             self._label[sender], self._anchors[sender] = epoch, anchor
 
     def drop(self, robots: Iterable[int]) -> None:
-        """Let go of the dead."""
+        """Remove the links to the given robots, such as lost ones."""
         for robot in robots:
             self._since.pop(robot, None)
 
     def is_due(self, tick: int) -> bool:
-        """Tell whether an epoch has ended since the last `turn`."""
+        """Return whether an epoch has ended since the last `turn`."""
         return tick // self._length != self._epoch
 
     def turn(self, tick: int, reference: Array, surely: Array, barred: Collection[int]) -> bool:
-        """Change the links if an epoch has ended; return whether they may have changed.
+        """Update the links if an epoch has ended, and return whether they may have changed.
 
-        Parameters
-        ----------
-        tick
-            The present one.
-        reference
-            Where the robot's is now, shape (3,), m.
-        surely
-            Distance within which each other surely is, shape (n,), m.
-        barred
-            Robots whose link must not be taken up: the dead, and those that may be out of sight.
+        `reference` is the setpoint, (3,) m, and `surely` an upper bound on the distance to each robot, (n,) m. No link
+        forms to the robots in `barred`: lost ones, and those that may be out of sight.
         """
         if not self.is_due(tick):
             return False
         epoch = tick // self._length
         self._sizes.clear()
         if self._epoch >= 0:
-            self._take_up(surely, {*barred, *self._let_go()}, epoch)
+            self._add_links(surely, {*barred, *self._prune()}, epoch)
         self._epoch = epoch
         x, y, z = (1000.0 * reference).round().astype(int).tolist()
         self.anchor = (x, y, z)
         return True
 
-    def _let_go(self) -> list[int]:
-        """Let go of links that are not needed, and of those that the other end does not want; return whose."""
+    def _prune(self) -> list[int]:
+        """Prune redundant and unanswered links, and return their robots."""
         own, needed = self._own, self._witnesses
         self._label[own], self._anchors[own], self._claims[own] = self._epoch, self.anchor, frozenset(self._since)
         spare = [
             robot
             for robot in self._since
-            if self._heard(robot)
+            if self._is_current(robot)
             and (
                 self._unwanted(robot)
                 or self._can_spare(robot, needed)
@@ -145,8 +137,8 @@ class TopologyControl:
         self.drop(spare)
         return spare
 
-    def _take_up(self, surely: Array, barred: Collection[int], epoch: int) -> None:
-        """Take up links with those that are surely well within range, or that hold theirs and are surely within."""
+    def _add_links(self, surely: Array, barred: Collection[int], epoch: int) -> None:
+        """Add links to robots that are certainly well within range, or that offer a link and are within range."""
         within: list[float] = surely.tolist()
         for robot, reach in enumerate(self._reach):
             if within[robot] <= reach and not (robot == self._own or robot in self._since or robot in barred):
@@ -154,16 +146,16 @@ class TopologyControl:
                 if wanted and not self._can_spare(robot, self._witnesses):
                     self._since[robot] = epoch
 
-    def _heard(self, robot: int) -> bool:
+    def _is_current(self, robot: int) -> bool:
         return robot < len(self._label) and self._label[robot] == self._epoch
 
     def _unwanted(self, robot: int) -> bool:
-        """Tell whether a link was offered for long enough, and the other end still does not hold it."""
+        """Return whether the other end has left an offered link unanswered for too long."""
         return self._own not in self._claims[robot] and self._since[robot] <= self._epoch - _PATIENCE
 
     def _can_spare(self, robot: int, needed: int) -> bool:
-        """Tell whether a link hinders, and is the largest in triangles with enough witnesses."""
-        if not self._heard(robot):
+        """Return whether a link is long or obstructed, and is the largest in enough triangles."""
+        if not self._is_current(robot):
             return False
         own, claims = self._own, self._claims
         largest = self._size(own, robot)
@@ -174,7 +166,7 @@ class TopologyControl:
             if (
                 witness in theirs
                 and witness != robot
-                and self._heard(witness)
+                and self._is_current(witness)
                 and own in claims[witness]
                 and robot in claims[witness]
                 and self._size(own, witness) < largest
@@ -186,17 +178,17 @@ class TopologyControl:
         return False
 
     def _exceeds(self, robot: int, share: float) -> bool:
-        """Tell whether a link is longer than a share of the kept range, or has a wall near."""
+        """Return whether a link is obstructed or longer than a fraction of its maximum length."""
         hindered, length2, *_ = self._size(self._own, robot)
         return hindered or length2 > (1000.0 * share * self._reach[robot]) ** 2
 
-    def _is_spanned(self, robot: int, ways: int) -> bool:
-        """Tell whether smaller links join both ends; if two ways are needed, also without any one robot."""
-        between = self._way_round(robot)
-        return bool(between) and (ways == 1 or all(self._way_round(robot, without) for without in between))
+    def _is_spanned(self, robot: int, paths: int) -> bool:
+        """Return whether smaller links connect both ends; for `paths` = 2, also with any one robot removed."""
+        between = self._detour(robot)
+        return bool(between) and (paths == 1 or all(self._detour(robot, without) for without in between))
 
-    def _way_round(self, robot: int, without: int | None = None) -> list[int]:
-        """Return the robots on a shortest way of smaller links to another one, none if there is no such way."""
+    def _detour(self, robot: int, without: int | None = None) -> list[int]:
+        """Return the intermediate robots of a shortest path of smaller links to `robot`; empty if there is none."""
         largest = self._size(self._own, robot)
         before = {self._own: self._own}
         reached = [self._own]
@@ -207,20 +199,20 @@ class TopologyControl:
                 if (
                     there not in before
                     and there != without
-                    and self._heard(there)
+                    and self._is_current(there)
                     and here in self._claims[there]
                     and self._size(here, there) < largest
                 ):
                     before[there] = here
                     reached.append(there)
-        way = []
+        path = []
         while robot != self._own and robot in before:
             robot = before[robot]
-            way.append(robot)
-        return way[:-1]
+            path.append(robot)
+        return path[:-1]
 
     def _size(self, first: int, second: int) -> _Size:
-        """Place of a link in the order that all robots share."""
+        """Return the link's key in the order that all robots share."""
         pair = (first, second) if first < second else (second, first)
         size = self._sizes.get(pair)
         if size is None:

@@ -1,4 +1,4 @@
-"""The auction and its oracle: one slot for each, nearly the best, whatever the radio loses."""
+"""The auction and the centralised assignment: one slot per robot, near-optimal under any packet loss."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ SEEDS = st.integers(0, 2**32 - 1)
 
 
 def settle(auctions: list[Auction], graph: nx.Graph, loss: float, rng: np.random.Generator) -> int:
-    """Let them talk until all lead for a slot and all tables are the same; return the rounds."""
-    on_the_way: list[tuple[int, bytes]] = []  # as they were sent, and heard in any order, some of them twice
+    """Exchange tables until every robot holds a slot and all tables agree. Return the number of rounds."""
+    on_the_way: list[tuple[int, bytes]] = []  # delivered in any order, with duplicates
     for tick in range(5000):
         slots = [auction.bid() for auction in auctions]
         tables = {(auction.bidders.tobytes(), auction.prices.tobytes()) for auction in auctions}
@@ -50,7 +50,7 @@ def connected(count: int, rng: np.random.Generator) -> nx.Graph:
     return graph
 
 
-def test_nobody_and_nothing_to_share_out() -> None:
+def test_empty_auction() -> None:
     auction = Auction(0, np.zeros(0, dtype=np.int64), 1)
     assert auction.bid() is None
     assert not auction.merge(auction.words())
@@ -60,7 +60,7 @@ def test_one_robot_takes_the_one_slot() -> None:
     assert Auction(0, np.array([-5]), 1).bid() == 0
 
 
-def test_of_equal_bids_the_lower_index_leads() -> None:
+def test_equal_bids_go_to_the_lower_index() -> None:
     first, second = (Auction(index, np.array([7, 0]), 1) for index in (3, 4))
     assert first.bid() == second.bid() == 0
     words = first.words()
@@ -72,9 +72,7 @@ def test_of_equal_bids_the_lower_index_leads() -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(seed=SEEDS, count=st.integers(1, 12), loss=st.sampled_from([0.0, 0.5]), step=st.integers(1, 30))
-def test_a_lossy_network_ends_with_one_slot_each_within_n_steps_of_the_best(
-    seed: int, count: int, loss: float, step: int
-) -> None:
+def test_lossy_auction_ends_within_n_steps_of_the_optimum(seed: int, count: int, loss: float, step: int) -> None:
     rng = np.random.default_rng(seed)
     benefits = rng.integers(-300, 300, (count, count))
     auctions = [Auction(index, benefits[index], step) for index in range(count)]
@@ -88,7 +86,7 @@ def test_a_lossy_network_ends_with_one_slot_each_within_n_steps_of_the_best(
 
 
 def test_nearest_first_is_not_within_that_bound() -> None:
-    # robots at 0 and 1.1 on a line, slots at 1 and 3: the nearest pair first leaves the long way to the other robot
+    # robots at 0 and 1.1 on a line, slots at 1 and 3: greedy matching leaves the long path to the other robot
     place, slot = np.array([[0.0, 0.0], [1.1, 0.0]]), np.array([[1.0, 0.0], [3.0, 0.0]])
     greedy = (1.1 - 1.0) ** 2 + 3.0**2
     best = 1.0**2 + 1.9**2
@@ -114,7 +112,7 @@ def test_the_order_and_number_of_messages_makes_no_difference(seed: int) -> None
     assert len(tables) == 1
 
 
-def test_a_robot_that_forgot_everything_finds_a_slot_again() -> None:
+def test_restarted_robot_finds_a_slot_again() -> None:
     rng = np.random.default_rng(1)
     benefits = rng.integers(-300, 300, (6, 6))
     auctions = [Auction(index, row, 5) for index, row in enumerate(benefits)]
@@ -133,9 +131,9 @@ def test_a_dead_robots_slot_stays_free() -> None:
 
 
 @pytest.mark.parametrize("count", [100, 256])
-def test_a_message_leaves_room_for_the_beacon_and_a_long_table_goes_in_parts(count: int) -> None:
+def test_long_table_is_split_so_that_the_beacon_fits(count: int) -> None:
     auction, other = (Auction(index, np.full(count, 0), 1000) for index in (0, 1))
-    auction._bids[:] = (2**31 - 1) * 512 + 1  # as dear as can be
+    auction._bids[:] = (2**31 - 1) * 512 + 1  # the maximum price
     parts = [auction.words() for _ in range(-(-count // 140))]
     assert max(map(len, parts)) <= WORDS
     assert len(parts) == (1 if count == 100 else 2)
@@ -149,7 +147,7 @@ def test_a_message_leaves_room_for_the_beacon_and_a_long_table_goes_in_parts(cou
     [
         b"",
         b"\xc1",
-        msgspec.msgpack.encode([0, b"1234"]),  # no whole bid
+        msgspec.msgpack.encode([0, b"1234"]),  # a truncated bid
         msgspec.msgpack.encode([0, b"12345" * 4]),  # more than there are slots
         msgspec.msgpack.encode([-1, b""]),
         msgspec.msgpack.encode([2**63 - 1, b"\0" * 5]),
@@ -158,7 +156,7 @@ def test_a_message_leaves_room_for_the_beacon_and_a_long_table_goes_in_parts(cou
         msgspec.msgpack.encode("bids"),
     ],
 )
-def test_what_is_no_table_changes_nothing(words: bytes) -> None:
+def test_malformed_table_is_ignored(words: bytes) -> None:
     auction = Auction(0, np.array([1, 2, 3]), 1)
     auction.bid()
     before = auction.words()
@@ -177,7 +175,7 @@ def test_the_assignment_is_the_cheapest_of_all_and_the_same_wherever_the_slots_a
     np.testing.assert_array_equal(assign(place, slot + np.array([40.0, -7.0])), chosen)
 
 
-def test_too_few_slots_and_places_that_are_no_numbers_are_refused() -> None:
+def test_too_few_slots_and_non_finite_positions_are_refused() -> None:
     with pytest.raises(InputError, match="1 places for 2 robots"):
         assign(np.zeros((2, 2)), np.zeros((1, 2)))
     with pytest.raises(InputError, match="finite"):

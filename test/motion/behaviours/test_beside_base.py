@@ -1,4 +1,4 @@
-"""What laws make of a base: it takes no place, no part and no velocity, and hands on what others say."""
+"""Behaviours with a base robot, which takes no slot or area, does not move, and relays notes."""
 
 from __future__ import annotations
 
@@ -28,20 +28,20 @@ def test_a_flock_moves_as_if_the_base_were_not_there() -> None:
 
 
 def test_the_base_has_no_part_of_the_area() -> None:
-    """A robot by itself but for the base heads for the middle of all, [0, 0]."""
+    """A robot that is alone with the base heads for the centre of the area, [0, 0]."""
     velocity = Coverage(brief(Task("coverage")))(seen(HERE, np.array([[-1.0, 0.0]]), base=1)).velocity
     assert velocity[0] < -0.5
-    assert velocity[1] == pytest.approx(0.0, abs=0.2)  # places are samples
+    assert velocity[1] == pytest.approx(0.0, abs=0.2)  # targets are grid samples
 
 
 def test_without_a_goal_all_gather_at_the_base() -> None:
-    """Not in the middle of all, which is [4/3, 5/6]."""
+    """They do not gather at the centroid, [4/3, 5/6]."""
     far = seen(np.array([-4.0, 0.5]), OTHERS, base=2)
     assert rendezvous(far).velocity[1] == pytest.approx(0.0, abs=1e-9)
 
 
 def headings(relays: bool) -> list[float]:
-    """Return how fast two head north that hear only the base, and would both rather have the place in the north."""
+    """Return the northward speeds of two robots that are connected only through the base and prefer the north slot."""
     task = Task("formation", goal=np.zeros(3), slots=np.array([[0.0, 2.0, 0.0], [0.0, -2.0, 0.0]]), base=2)
     laws = [Formation(brief(task, index=index, count=3)) for index in range(2)]
     relay = made("formation", brief(task, index=2, count=3))
@@ -58,13 +58,13 @@ def headings(relays: bool) -> list[float]:
     return [float(wish.velocity[1]) for wish in wishes]
 
 
-def test_two_that_hear_only_the_base_take_different_places() -> None:
+def test_robots_connected_only_through_the_base_take_different_slots() -> None:
     assert min(headings(relays=False)) > 0.0
     first, second = headings(relays=True)
     assert first > 0.0 > second
 
 
-def test_the_base_of_a_patrol_goes_to_no_point_and_tells_what_it_knows() -> None:
+def test_patrol_base_has_no_target_and_relays_idleness() -> None:
     task = Task("patrol", points=np.array([[1.0, 0.0], [4.0, 4.0]]), base=0)
     law = made("patrol", brief(task))
     notes = [law(seen(HERE, OTHERS, tick=tick, base=0)).note for tick in range(20)]

@@ -1,4 +1,4 @@
-"""Coverage: cells share the area out, a density draws robots, and Lloyd's law lowers its cost."""
+"""Coverage: Voronoi cells, the density, and the descent of Lloyd's algorithm."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from swarm_consensus.motion.safety.obstacles import Prism
 BLOCK = Prism(np.array([[-1.0, -1.0], [1.0, -1.0], [1.0, 1.0], [-1.0, 1.0]]), 2.0)
 
 
-def test_one_robot_has_all_and_one_at_the_same_place_takes_nothing() -> None:
+def test_single_robot_owns_everything_and_a_coincident_one_takes_nothing() -> None:
     samples = free_samples(SQUARE, (), 0.0)
     assert own_cell(samples, np.ones(2), np.zeros((0, 2))).all()
     assert own_cell(samples, np.ones(2), np.ones((3, 2))).all()
@@ -45,7 +45,7 @@ def test_the_density_of_a_known_peak() -> None:
 
 
 def spread(peaks: tuple[Peak, ...]) -> tuple[np.ndarray, list[float]]:
-    """Follow the wishes of five robots that start in a corner; where they end, and the cost on the way."""
+    """Simulate five robots that start in a corner. Return their final positions and the cost over time."""
     laws = [Coverage(brief(Task("coverage", density=peaks), index=index)) for index in range(5)]
     places = np.random.default_rng(1).uniform(-4.5, -3.5, (5, 2))
     samples = free_samples(SQUARE, (), 0.3)
@@ -67,7 +67,7 @@ def test_the_cost_never_grows_and_falls_far() -> None:
     assert costs[-1] < 0.15 * costs[0]
 
 
-def test_a_peak_is_covered_better_by_those_who_know_of_it() -> None:
+def test_known_peak_is_covered_better() -> None:
     peak = Peak(np.array([3.0, 3.0]), width=1.0, weight=20.0)
     samples = free_samples(SQUARE, (), 0.3)
     mass = density(samples, [peak])
@@ -77,23 +77,23 @@ def test_a_peak_is_covered_better_by_those_who_know_of_it() -> None:
 
 @pytest.mark.parametrize("dims", [2, 3])
 @pytest.mark.parametrize("places", [np.zeros((0, 3)), np.zeros((4, 3)), np.full((2, 3), 40.0)])
-def test_the_wish_is_finite_and_at_most_the_speed(dims: int, places: np.ndarray) -> None:
+def test_preferred_velocity_is_finite_and_within_the_speed_limit(dims: int, places: np.ndarray) -> None:
     situation = seen(np.zeros(dims), places[:, :dims])
     wish = Coverage(brief(Task("coverage"), dims=dims, obstacles=(BLOCK,)))(situation)
     assert wish.velocity.shape == (dims,)
     assert np.linalg.norm(wish.velocity) <= situation.speed + 1e-9
 
 
-def test_whose_cell_is_empty_stays() -> None:
+def test_robot_with_an_empty_cell_stays() -> None:
     outside, inside = np.array([400.0, 0.0]), np.array([[4.0, 0.0]])
     law = Coverage(brief(Task("coverage")))
     law(seen(outside, inside))
-    # after 5 s in which nobody got on, each counts where it is
+    # after 5 s without progress, each robot is counted at its actual position
     assert not law(seen(outside, inside, tick=100)).velocity.any()
 
 
 @pytest.mark.parametrize("count", [1, 2, 5, 40])
-def test_the_middles_share_the_mass_and_stay_where_they_are(count: int) -> None:
+def test_generators_share_the_mass_and_are_a_fixed_point(count: int) -> None:
     samples = free_samples(SQUARE, (BLOCK,), 0.0)
     mass = density(samples, [Peak(np.array([3.0, 3.0]), width=1.0, weight=20.0)])
     places = middles(samples, mass, count)
@@ -104,21 +104,21 @@ def test_the_middles_share_the_mass_and_stay_where_they_are(count: int) -> None:
         np.testing.assert_allclose(mass[mine] @ samples[mine] / mass[mine].sum(), place, atol=0.02)
 
 
-def test_more_robots_than_places_and_no_place_at_all_have_middles() -> None:
+def test_generators_exist_with_too_few_or_no_samples() -> None:
     assert np.isfinite(middles(np.zeros((1, 2)), np.ones(1), 3)).all()
     assert not middles(np.zeros((0, 2)), np.zeros(0), 3).any()
 
 
-def test_who_stands_behind_others_sets_out_with_them() -> None:
-    """In a row at the west wall the last one has next to nothing of its own until the others have left."""
+def test_enclosed_robot_starts_with_the_others() -> None:
+    """In a row at the west wall, the last robot's cell is almost empty until the others have left."""
     row = np.stack((np.linspace(-4.6, -1.8, 5), np.zeros(5)), axis=1)
     for own in range(5):
         law = Coverage(brief(Task("coverage"), index=own))
         assert np.linalg.norm(law(seen(row[own], np.delete(row, own, axis=0), own=own)).velocity) > 0.4
 
 
-def test_who_sees_only_so_far_stands_where_it_sees_most() -> None:
-    """Alone in a square with a peak in its corner, which the middle of mass of all is too far from."""
+def test_robot_with_limited_range_stops_where_it_sees_most() -> None:
+    """One robot in a square, with a peak in a corner that is out of range of the centroid."""
     samples = free_samples(SQUARE, (), 0.0)
     mass = density(samples, [Peak(np.array([4.0, 4.0]), width=0.5, weight=50.0)])
     far, near = (middles(samples, mass, 1, sight)[0] for sight in (np.inf, 3.0))

@@ -1,4 +1,4 @@
-"""Explore: surveys merge in any order, walls hide, and a robot goes where nobody has looked, then home."""
+"""Exploration: grids merge in any order, walls occlude, and robots visit the frontier and then return."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def everything() -> tuple[int, Raw]:
 
 
 def asked(law: Explore, position: np.ndarray, places: np.ndarray, **changes: object) -> PreferredVelocity:
-    """Ask at a tick at which a robot with index 1 looks and plans."""
+    """Call the behaviour at a tick at which robot 1 senses and plans."""
     return law(seen(position, places, own=1, tick=19, **changes))  # type: ignore[arg-type]
 
 
@@ -58,7 +58,7 @@ def test_what_is_behind_a_wall_is_not_in_sight() -> None:
 @pytest.mark.slow
 @given(st.permutations(list(range(4))), st.lists(st.integers(0, 3), max_size=6))
 @settings(max_examples=30, deadline=None)
-def test_words_merge_alike_in_any_order_and_number(order: list[int], again: list[int]) -> None:
+def test_grids_merge_alike_in_any_order_and_with_duplicates(order: list[int], again: list[int]) -> None:
     spots = np.array([[-3.0, -3.0], [3.0, 3.0], [0.0, 0.0], [3.0, -3.0]])
     words = []
     for spot in spots:
@@ -75,7 +75,7 @@ def test_words_merge_alike_in_any_order_and_number(order: list[int], again: list
 
 
 @pytest.mark.parametrize("words", [b"", b"\xff", b"\xff" * 900])
-def test_words_of_another_grid_change_nothing(words: bytes) -> None:
+def test_bitmap_of_another_grid_is_ignored(words: bytes) -> None:
     survey = AreaSurvey(SQUARE, (), 0.3)
     assert not survey.merge(words)
     assert not survey.seen.any()
@@ -87,15 +87,15 @@ def test_the_survey_of_a_large_area_fits_into_a_note() -> None:
     assert len(msgspec.msgpack.encode(survey.words())) <= WORDS
 
 
-def test_how_far_it_is_counts_walls() -> None:
+def test_grid_distance_accounts_for_walls() -> None:
     survey = AreaSurvey(SQUARE, (WALL,), 0.3)
     cell = survey.nearest_way(np.array([3.0, 0.0]))
     # the wall's end, (1, 4), and back: at least 2 sqrt(1 + 16) less what the grid's middles differ
     assert survey.distances(np.zeros((1, 2)))[0, cell] > 8.0
 
 
-def test_who_explores_gets_through_a_door_that_is_narrower_than_cells() -> None:
-    """It is wider than the robot by a centimetre, and lies between the cells' middles."""
+def test_robot_passes_a_door_narrower_than_a_cell() -> None:
+    """The door is 1 cm wider than the robot and lies between cell centres."""
     walls = [Prism(np.array([[1.0, a], [1.2, a], [1.2, b], [1.0, b]]), 2.0) for a, b in ((-5, 0.0), (0.61, 5))]
     ways = guidance_among([wall.polygon for wall in walls], SQUARE, 0.3)
     briefing = replace(brief(TASK, index=1, obstacles=tuple(walls)), guidance=ways, way=ways.waypoint)
@@ -108,7 +108,7 @@ def test_who_explores_gets_through_a_door_that_is_narrower_than_cells() -> None:
     assert wish.velocity @ door > 0.99 * np.linalg.norm(wish.velocity) * np.linalg.norm(door) > 0.1
 
 
-def test_the_base_stays_and_says_what_it_sees() -> None:
+def test_base_stays_and_reports_what_it_sees() -> None:
     wish = Explore(brief(TASK))(seen(np.zeros(2), np.zeros((0, 2))))
     assert not wish.velocity.any()
     assert wish.note is not None
@@ -117,7 +117,7 @@ def test_the_base_stays_and_says_what_it_sees() -> None:
     assert survey.seen.any()
 
 
-def test_all_seen_it_goes_back_to_the_base_and_stays_there() -> None:
+def test_robot_returns_to_the_base_when_done() -> None:
     law = Explore(brief(TASK, index=1))
     away = asked(law, np.array([4.0, 0.0]), np.array([[-4.0, 0.0]]), notes=(everything(),))
     assert away.velocity[0] < -0.5
@@ -127,7 +127,7 @@ def test_all_seen_it_goes_back_to_the_base_and_stays_there() -> None:
 
 
 @pytest.mark.parametrize(("speed", "stays"), [(0.0, True), (0.5, False)])
-def test_all_seen_it_stays_behind_one_that_stands_nearer_to_the_base(speed: float, stays: bool) -> None:
+def test_returning_robot_queues_behind_a_nearer_one(speed: float, stays: bool) -> None:
     base, other = [-4.0, 0.0], [-1.2, 0.0]
     moves = np.array([[0.0, 0.0], [-speed, 0.0]])
     wish = asked(
@@ -141,12 +141,12 @@ def test_all_seen_it_stays_behind_one_that_stands_nearer_to_the_base(speed: floa
     assert wish.velocity.any() != stays
 
 
-def test_all_seen_and_the_base_dead_it_stays() -> None:
+def test_robot_stays_when_done_if_the_base_is_lost() -> None:
     wish = asked(Explore(brief(TASK, index=1)), np.zeros(2), np.zeros((0, 2)), notes=(everything(),))
     assert not wish.velocity.any()
 
 
-def test_two_part_to_the_sides_that_are_nearer_to_each() -> None:
+def test_two_robots_take_their_nearer_sides() -> None:
     base = np.array([0.0, -4.0])
     left, right = np.array([-1.0, 0.0]), np.array([1.0, 0.0])
     survey = AreaSurvey(SQUARE, (), 0.3)
@@ -160,14 +160,14 @@ def test_two_part_to_the_sides_that_are_nearer_to_each() -> None:
 def test_a_place_that_cannot_be_reached_is_left_for_a_while() -> None:
     law = Explore(brief(TASK, index=1))
     here, base = np.zeros(2), np.array([[0.0, -4.0]])
-    wishes = [law(seen(here, base, own=1, tick=tick)).velocity for tick in range(400)]  # it is never let through
+    wishes = [law(seen(here, base, own=1, tick=tick)).velocity for tick in range(400)]  # the robot stays blocked
     directions = {tuple(np.round(wish / np.linalg.norm(wish), 1)) for wish in wishes if wish.any()}
     assert len(directions) > 1
 
 
 @pytest.mark.parametrize("dims", [2, 3])
 @pytest.mark.parametrize("words", [None, b"\x01", "no bytes", 7])
-def test_the_wish_is_finite_and_at_most_the_speed_whatever_is_said(dims: int, words: object) -> None:
+def test_preferred_velocity_is_valid_for_any_note(dims: int, words: object) -> None:
     law = Explore(brief(TASK, index=1, dims=dims, obstacles=(WALL,)))
     for places in (np.zeros((0, dims)), np.zeros((4, dims)), np.full((2, dims), 40.0)):
         wish = asked(law, np.zeros(dims), places, notes=(note(words),))
@@ -176,15 +176,15 @@ def test_the_wish_is_finite_and_at_most_the_speed_whatever_is_said(dims: int, wo
         assert wish.note is None or len(wish.note) <= WORDS
 
 
-def test_who_explores_heads_where_the_planner_leads() -> None:
+def test_robot_follows_the_path_planner() -> None:
     law = Explore(replace(brief(TASK, index=1), way=lambda position, _: position + np.array([0.0, 1.0])))
     wish = asked(law, np.zeros(2), np.zeros((0, 2)))
     assert wish.velocity[0] == 0.0
     assert wish.velocity[1] > 0.1
 
 
-def test_ways_lead_round_the_dead_unless_there_is_none() -> None:
-    """Two doors in a wall, and somebody lies in the nearer one."""
+def test_paths_avoid_lost_robots_where_possible() -> None:
+    """A wall has two doors, and a lost robot blocks the nearer one."""
     walls = [Prism(np.array([[0, a], [0.2, a], [0.2, b], [0, b]]), 2.0) for a, b in ((-5, -4), (-2.5, 2.5), (4, 5))]
     survey, places = AreaSurvey(SQUARE, walls, 0.3), np.array([[-2.0, 3.0]])
     cell = np.array([survey.nearest_way(np.array([2.0, 3.0]))])
@@ -197,12 +197,12 @@ def test_ways_lead_round_the_dead_unless_there_is_none() -> None:
 
 
 @pytest.mark.parametrize("sight", [1.2, 2.0, 4.0])
-def test_a_robot_has_seen_what_its_sight_reaches_and_the_judge_agrees(sight: float) -> None:
+def test_explored_area_matches_the_sensing_range_and_the_evaluator(sight: float) -> None:
     words = Explore(brief(Task("explore", base=0, sight=sight)))(seen(np.zeros(2), np.zeros((0, 2)))).note
     assert words is not None
     survey = AreaSurvey(SQUARE, (), 0.3)
     assert survey.merge(msgspec.msgpack.decode(words, type=bytes))
-    # of 100 m^2 in cells of 0.4 m, less the 0.25 m by which its body may stray
+    # of 100 m^2 in cells of 0.4 m, less the tracking error allowance of 0.25 m
     assert survey.seen.mean() == pytest.approx(np.pi * (sight - 0.25) ** 2 / 100.0, abs=0.015)
     judge = Exploration(replace(parse(PLAIN, "plain"), mission=Mission(behaviour="explore", base="a", sight_m=sight)))
     judge.see(np.zeros((1, 3)))

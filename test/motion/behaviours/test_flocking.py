@@ -1,4 +1,4 @@
-"""Flocking: the lattice is an equilibrium, momentum stays, and the wish is a velocity whatever is around."""
+"""Flocking: the lattice is an equilibrium, momentum is conserved, and the preferred velocity is always valid."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_the_sigma_norm_of_a_known_vector() -> None:
     assert sigma_norm(np.array([4.0, 8.0])) == pytest.approx(20.0)
 
 
-def test_the_bump_is_one_then_half_then_nothing() -> None:
+def test_bump_function_values() -> None:
     # h = 0.2: the cosine is 0 at the middle of [0.2, 1]
     np.testing.assert_allclose(bump(np.array([0.0, 0.2, 0.6, 1.0, 3.0])), [1.0, 1.0, 0.5, 0.0, 0.0], atol=1e-15)
 
@@ -52,7 +52,7 @@ def test_no_pull_at_the_spacing_nor_beyond_the_range() -> None:
     np.testing.assert_allclose(phi_alpha(reach, 7.0), 0.0, atol=1e-12)
 
 
-def test_without_others_no_push_and_at_one_place_neither() -> None:
+def test_no_force_without_neighbours_or_between_coincident_robots() -> None:
     for count in (0, 4):
         assert not flock_acceleration(np.zeros((count, 2)), np.zeros((count, 2)), 1.0).any()
 
@@ -72,7 +72,7 @@ def test_velocities_are_evened_out() -> None:
     np.testing.assert_allclose(push, [-0.5, 0.2])
 
 
-def test_far_away_the_flock_is_at_rest_with_its_way_at_the_cruising_speed() -> None:
+def test_feedback_vanishes_at_cruise_speed_far_from_the_goal() -> None:
     push = way_acceleration(np.array([1e6, 0.0]), np.array([0.8, 0.0]), speed=0.8, gain=1.0)
     np.testing.assert_allclose(push, 0.0, atol=1e-9)
 
@@ -80,7 +80,9 @@ def test_far_away_the_flock_is_at_rest_with_its_way_at_the_cruising_speed() -> N
 @pytest.mark.parametrize("dims", [2, 3])
 @pytest.mark.parametrize("places", [np.zeros((0, 3)), np.zeros((4, 3)), 0.3 * np.eye(3), 1e5 * np.ones((2, 3))])
 @pytest.mark.parametrize("goal", [None, np.zeros(3), np.array([9.0, 0.0, 2.0])])
-def test_the_wish_is_finite_and_at_most_the_speed(dims: int, places: np.ndarray, goal: np.ndarray | None) -> None:
+def test_preferred_velocity_is_finite_and_within_the_speed_limit(
+    dims: int, places: np.ndarray, goal: np.ndarray | None
+) -> None:
     law = Flocking(brief(Task("flocking", goal=goal, spacing=1.0), dims=dims))
     situation = seen(np.zeros(dims), places[:, :dims], goal=None if goal is None else goal[:dims])
     wish = law(situation)

@@ -1,4 +1,4 @@
-"""Formation, follow and go-to as laws: degenerate input first, then what each does."""
+"""The formation, follow and go-to behaviours: degenerate input first, then their normal operation."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def situation(
     index: int = 0,
     **changes: object,
 ) -> Situation:
-    """Others at these places, all linked and at rest."""
+    """Build a situation with other robots at these positions, all linked and at rest."""
     own, dims = np.array(position), len(position)
     offset = own - np.array(others).reshape(-1, dims)
     fields: dict[str, object] = {
@@ -65,7 +65,7 @@ def sound(wish: PreferredVelocity) -> bool:
 @pytest.mark.parametrize("goal", [None, [0.0, 0.0], [9.0, 0.0]])
 @pytest.mark.parametrize("others", [[], [[0.0, 0.0]] * 3, [[1.0, 0.0], [0.0, 1.0], [0.0, 0.0]]])
 @pytest.mark.parametrize("index", [0, 1])
-def test_alone_on_one_spot_or_there_already_the_wish_is_sound(
+def test_preferred_velocity_is_valid_for_degenerate_positions(
     name: str, goal: list[float] | None, others: list[list[float]], index: int
 ) -> None:
     count = max(len(others) + 1, 2)
@@ -76,7 +76,7 @@ def test_alone_on_one_spot_or_there_already_the_wish_is_sound(
 
 @settings(max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32 - 1), dims=st.sampled_from([2, 3]), name=st.sampled_from(NAMES), told=st.booleans())
-def test_no_wish_is_faster_than_the_robot(seed: int, dims: int, name: str, told: bool) -> None:
+def test_preferred_velocity_is_within_the_speed_limit(seed: int, dims: int, name: str, told: bool) -> None:
     rng = np.random.default_rng(seed)
     act = BEHAVIOURS[name](briefing(name, index=1, dims=dims))
     for _ in range(3):
@@ -119,7 +119,7 @@ def drive(places: np.ndarray, goal: list[float] | None, ticks: int = 600) -> tup
     return places, wishes
 
 
-def test_the_formation_stands_about_the_goal() -> None:
+def test_formation_is_centred_on_the_goal() -> None:
     places, wishes = drive(np.array([[-5.0, 1.0], [-4.0, 0.0], [-5.0, -1.0], [-6.0, 0.0]]), [4.0, 0.0])
     wanted = SLOTS[:, :2] + [4.0, 0.0]
     nearest = np.linalg.norm(places[:, None] - wanted[None], axis=-1)
@@ -135,7 +135,7 @@ def test_without_a_goal_it_forms_in_its_middle_and_does_not_drift() -> None:
     assert all(wish.arrived for wish in wishes)
 
 
-def test_a_settled_auction_is_told_only_now_and_then() -> None:
+def test_converged_auction_is_sent_rarely() -> None:
     act = BEHAVIOURS["formation"](briefing("formation", 0, 1))
     notes = [act(situation([], [5.0, 0.0], tick=tick)).note for tick in range(100)]
     assert sum(note is not None for note in notes[:20]) >= 19
@@ -165,19 +165,19 @@ def test_the_others_head_for_the_leader_and_the_leader_for_the_goal() -> None:
     assert not wish.arrived
 
 
-def test_without_the_leader_they_stay() -> None:
+def test_followers_stop_without_the_leader() -> None:
     wish = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[3.0, 0.0], [0.0, 3.0]], index=0))
     assert wish.velocity == pytest.approx([0.0, 0.0])
     assert wish.arrived
 
 
-def test_near_the_leader_they_have_arrived_and_keep_off() -> None:
+def test_followers_near_the_leader_arrive_and_keep_their_distance() -> None:
     wish = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[0.9, 0.0]], index=1))
     assert wish.arrived
     assert wish.velocity[0] < 0.0
 
 
-def test_a_leader_out_of_sight_costs_one_way_for_each_four_metres(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest.MonkeyPatch) -> None:
     wall = shapely.box(2.0, -6.0, 2.5, 6.0)
     told = briefing("follow", 1, walls=wall)
     asked: list[int] = []
@@ -198,7 +198,7 @@ def test_without_a_goal_and_without_links_a_robot_stays() -> None:
     assert wish.arrived
 
 
-def test_a_name_that_is_taken_is_refused_and_the_first_law_stays() -> None:
+def test_duplicate_behaviour_name_is_refused() -> None:
     first = registered()["rendezvous"]
     with pytest.raises(ValueError, match=r"'rendezvous' is registered already, by .*\.rendezvous"):
         law("rendezvous")(lambda situation: PreferredVelocity(situation.velocity, arrived=True))

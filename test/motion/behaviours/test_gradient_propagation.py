@@ -1,4 +1,4 @@
-"""Going along with those who know where to: what one says, and whom one follows; whole swarms."""
+"""Hop-count gradient: the notes that a robot sends, the neighbour that it follows, and whole swarms."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ COUNT = 5
 
 
 def robot(walls: shapely.Geometry | None = None) -> Law:
-    """Return one of five in a square of 10 m, with links of up to 6 m."""
+    """Return the behaviour of one of five robots in a 10 m square, with links of up to 6 m."""
     guidance = ShortestPaths(shapely.Polygon() if walls is None else walls, SQUARE, 0.3)
     return BEHAVIOURS["go_to"](replace(brief(Task("go_to"), count=COUNT), guidance=guidance, way=guidance.waypoint))
 
@@ -37,7 +37,7 @@ def said(links: int) -> Raw:
 
 
 def heard(position: np.ndarray, others: dict[int, tuple[float, float]], **changes: object) -> Situation:
-    """Others at some places, by their number in the roster."""
+    """Build a situation with other robots at the given positions, by robot index."""
     situation = seen(position, np.array(list(others.values())).reshape(-1, 2))
     return replace(situation, others=np.array(list(others), dtype=np.intp), **changes)
 
@@ -49,7 +49,7 @@ def word(wish: PreferredVelocity) -> int | None:
 # --- degenerate
 
 
-def test_without_links_or_without_anybody_who_knows_a_robot_stays_and_asks() -> None:
+def test_robot_without_an_informed_neighbour_stays_and_sends_its_count() -> None:
     alone, ignorant = heard(WEST, {}), heard(WEST, {1: (3.0, 0.0)}, notes=((1, said(COUNT)),))
     strangers = heard(WEST, {1: (3.0, 0.0)}, notes=((1, said(0)),), linked=np.array([False]))
     for situation in (alone, ignorant, strangers):
@@ -59,40 +59,40 @@ def test_without_links_or_without_anybody_who_knows_a_robot_stays_and_asks() -> 
         assert word(wish) == COUNT
 
 
-def test_where_all_know_a_goal_nobody_says_a_word() -> None:
+def test_no_notes_are_sent_if_all_are_informed() -> None:
     wish = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(0)),)))
     assert word(wish) is None
 
 
 @given(st.binary(max_size=12))
-def test_words_may_be_anything(words: bytes) -> None:
+def test_arbitrary_notes_are_tolerated(words: bytes) -> None:
     wish = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)), (9, said(0)))))
     assert np.isfinite(wish.velocity).all()
 
 
 @pytest.mark.parametrize("depth", [10, 900, 950, 970, 985])
-def test_words_may_be_nested_as_deep_as_a_frame_bears(depth: int) -> None:
+def test_deeply_nested_notes_are_tolerated(depth: int) -> None:
     words = b"\x91" * depth + b"\x00"
     wish = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)),)))
     assert np.isfinite(wish.velocity).all()
 
 
-# --- who is followed
+# --- choice of the neighbour
 
 
-def test_one_who_is_asked_says_that_it_knows() -> None:
+def test_informed_robot_answers_with_hop_count_zero() -> None:
     wish = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(COUNT)),)))
     assert word(wish) == 0
 
 
-def test_the_neighbour_nearest_to_one_who_knows_is_followed_whoever_is_nearer() -> None:
+def test_lowest_hop_count_is_followed_regardless_of_distance() -> None:
     others = {1: (-2.0, 0.0), 2: (3.0, 0.0), 3: (-1.0, 4.0)}
     wish = robot()(heard(WEST, others, notes=((1, said(3)), (2, said(1)), (3, said(2)))))
     assert wish.velocity[0] > 0.3
     assert word(wish) == 2
 
 
-def test_it_stays_with_one_of_two_and_forgets_who_says_no_more() -> None:
+def test_choice_is_stable_and_silent_neighbours_expire() -> None:
     act = robot()
     near = heard(WEST, {1: (2.0, 0.0), 2: (-1.0, 4.0)}, notes=((1, said(0)), (2, said(0))))
     assert act(near).velocity[0] > 0.3
@@ -100,11 +100,11 @@ def test_it_stays_with_one_of_two_and_forgets_who_says_no_more() -> None:
     assert act(later).velocity[0] > 0.0  # the other is nearer now
     silent = heard(WEST, {1: (2.0, 0.0), 2: (-1.0, 1.5)}, tick=20)
     assert act(silent).velocity[1] > 0.3
-    assert act(replace(silent, tick=40)).arrived  # nobody says that he knows
+    assert act(replace(silent, tick=40)).arrived  # no informed robot announces itself
 
 
-def test_once_nobody_knows_the_count_grows_until_all_stay() -> None:
-    """Two who hold each other for nearer: each counts from what the other said."""
+def test_count_grows_until_all_stop_without_an_informed_robot() -> None:
+    """Two robots each believe that the other is nearer, and count up from its hop count."""
     acts, links = [robot(), robot()], [1, 1]
     for tick in range(COUNT):
         wishes = [
@@ -154,7 +154,7 @@ def test_a_swarm_of_which_two_know_the_goal_gets_past_a_wall() -> None:
 
 
 @pytest.mark.slow
-def test_without_calls_a_link_across_the_wall_holds_both_ends_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_link_across_a_wall_deadlocks_without_yield_requests(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(YieldRequests, "answer", lambda *_: None)
     monkeypatch.setattr(PathPlanner, "in_company", lambda self, moment, ahead, goal: ahead)  # helps here, too
     assert missed() == ["arrived_within_m"]

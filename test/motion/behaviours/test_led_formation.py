@@ -1,4 +1,4 @@
-"""Formations about a leader that moves, and those that change: what is known of it, and what each robot does."""
+"""Leader-follower formations and shape changes: leader tracking, the mission clock, and motion."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ DAY = 35 * 10**9  # a tick of a clock that counts from 1970
 # --- where the leader is ----------------------------------------------------------------------------------------------
 
 
-def test_of_a_leader_that_nobody_heard_of_nothing_is_known() -> None:
+def test_leader_is_unknown_before_the_first_update() -> None:
     assert LeaderTrack(PERIOD).at(7) is None
 
 
-def test_late_news_tell_where_the_leader_is_by_now() -> None:
+def test_delayed_update_is_extrapolated() -> None:
     track = LeaderTrack(PERIOD)
     track.hear(LeaderNews(10, (1000, 0), (500, 0)), 14)
     track.hear(LeaderNews(8, (0, 0), (0, 0)), 15)  # overtaken
@@ -37,22 +37,22 @@ def test_late_news_tell_where_the_leader_is_by_now() -> None:
     assert velocity == pytest.approx([0.5, 0.0])
 
 
-def test_a_leader_that_is_silent_is_taken_to_stand_after_a_second() -> None:
+def test_silent_leader_is_assumed_stopped_after_a_second() -> None:
     track = LeaderTrack(PERIOD)
     track.hear(LeaderNews(10, (1000, 0), (500, 0)), 10)
     place, velocity = track.at(90) or (None, None)
-    assert place == pytest.approx([1.5, 0.0])  # so nobody has to turn back who went on meanwhile
+    assert place == pytest.approx([1.5, 0.0])  # so that followers that have moved on need not turn back
     assert velocity == pytest.approx([0.0, 0.0])
 
 
 @pytest.mark.parametrize("news", [LeaderNews(99, (5, 5), (0, 0)), LeaderNews(9, (5, 5), (0, 0, 0)), None])
-def test_news_that_can_not_be_are_passed_over(news: LeaderNews | None) -> None:
+def test_invalid_updates_are_ignored(news: LeaderNews | None) -> None:
     track = LeaderTrack(PERIOD)
     track.hear(news, 10)
     assert track.news is None
 
 
-# --- the hour ---------------------------------------------------------------------------------------------------------
+# --- mission time
 
 
 def test_a_simulated_mission_begins_with_the_clock_and_a_real_one_when_the_first_robot_does() -> None:
@@ -61,7 +61,7 @@ def test_a_simulated_mission_begins_with_the_clock_and_a_real_one_when_the_first
     assert clock.begun(DAY + 400) == DAY + 400
     clock.hear(DAY, DAY + 401)
     clock.hear(DAY + 300, DAY + 402)
-    clock.hear(0, DAY + 403)  # of no clock of the day
+    clock.hear(0, DAY + 403)  # not a wall-clock tick
     assert clock.begun(DAY + 500) == DAY
 
 
@@ -76,7 +76,7 @@ def at(tick: int, index: int, *notes: bytes | None) -> Situation:
 
 
 @pytest.mark.parametrize("start", [0, DAY])
-def test_the_shape_changes_at_its_tick_and_who_starts_again_takes_up_the_one_of_the_hour(start: int) -> None:
+def test_shape_changes_on_time_and_a_restarted_robot_adopts_the_current_one(start: int) -> None:
     one, late = places(0), places(1)
     one.trade(at(start, 0))
     note = one.trade(at(start + 39, 0))
@@ -87,8 +87,8 @@ def test_the_shape_changes_at_its_tick_and_who_starts_again_takes_up_the_one_of_
     assert late.slots.tolist() == SLOTS[:, :2].tolist()
 
 
-def test_late_notes_of_the_shape_before_decide_nothing() -> None:
-    """Robot 0 held a place at a high price; heard again later, that must not take the place from who has it now."""
+def test_late_notes_of_the_previous_shape_are_ignored() -> None:
+    """A late copy of robot 0's high bid must not take the slot from its current holder."""
     before, one, fresh = places(0), places(1), places(1)
     old = before.trade(at(0, 0))
     assert one.trade(at(41, 1, old)) == fresh.trade(at(41, 1))
@@ -96,17 +96,17 @@ def test_late_notes_of_the_shape_before_decide_nothing() -> None:
     assert (one.taken >= 0).sum() == 1  # its own
 
 
-def test_notes_of_another_kind_are_passed_over() -> None:
+def test_notes_of_another_kind_are_ignored() -> None:
     one = places(1)
     one.trade(at(0, 1, b"\xc0", b"\x92\x01\xc4\x00", b"\x94\x00\x00\x01\x05"))
     assert (one.taken >= 0).sum() == 1
 
 
-# --- who moves how ----------------------------------------------------------------------------------------------------
+# --- motion
 
 
 def drive(spots: np.ndarray, ticks: int, delay: int = 4) -> tuple[np.ndarray, list[PreferredVelocity]]:
-    """Point robots about robot 0, which goes east, over a radio that is late by some ticks."""
+    """Simulate point robots around robot 0, which moves east, with a radio latency of some ticks."""
     speeds = tuple([0.6] * len(spots))
     laws = [formation(replace(brief(LED, index=index, count=4), speeds=speeds)) for index in range(len(spots))]
     velocity, wishes = np.zeros_like(spots), []
@@ -125,22 +125,22 @@ def drive(spots: np.ndarray, ticks: int, delay: int = 4) -> tuple[np.ndarray, li
     return spots, wishes
 
 
-def test_the_others_keep_their_places_at_speed() -> None:
+def test_followers_keep_their_slots_at_speed() -> None:
     start = np.array([[0.0, 0.0], [-2.0, 0.5], [-2.0, -0.5], [-3.0, 0.0]])
     spots, wishes = drive(start, 600)
     assert wishes[0].velocity == pytest.approx([0.48, 0.0])  # 0.8 of what the others could do
     off = np.linalg.norm((spots[1:] - spots[0])[:, None] - SLOTS[None, :, :2], axis=-1)
     assert sorted(off.argmin(axis=1).tolist()) == [0, 1, 2]
-    assert off.min(axis=1).max() < 0.03  # by position alone they would be 0.48 m behind, by late news another 0.1
+    assert off.min(axis=1).max() < 0.03  # position feedback alone would lag by 0.48 m, and latency would add 0.1 m
 
 
-def test_the_leader_goes_slowly_while_somebody_is_far_from_its_place() -> None:
+def test_leader_slows_while_a_follower_is_far_from_its_slot() -> None:
     start = np.array([[0.0, 0.0], [-2.0, 0.5], [-2.0, -0.5], [-9.0, 0.0]])
     _, wishes = drive(start, 60)
     assert wishes[0].velocity == pytest.approx([0.12, 0.0])  # a quarter of 0.48
 
 
-def test_without_news_of_the_leader_or_a_goal_they_stay() -> None:
+def test_robots_stay_without_leader_updates_or_a_goal() -> None:
     follower, leader = (formation(brief(LED, index=index, count=4)) for index in (1, 0))
     spots = np.array([[0.0, 0.0], [1.0, 0.0]])
     assert not follower(seen(spots[1], spots[:1], own=1)).velocity.any()

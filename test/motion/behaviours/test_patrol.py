@@ -1,4 +1,4 @@
-"""Patrolling: points that have waited long come first, and of those who could go there the nearest goes."""
+"""Patrolling: the idlest point comes first, and the nearest robot takes it."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ LATE = 1000  # tick
 
 
 def heading(patrol: Patrol, tick: int, other: np.ndarray, *told: object) -> str:
-    """Tell where a robot that stands here goes, with another one at a place that says these words."""
+    """Return where a robot here goes, given another robot's position and note."""
     notes = tuple((1, Raw(msgspec.msgpack.encode(words))) for words in told)
     wish = patrol(seen(HERE, other[None], tick=tick, notes=notes))
     return "east" if wish.velocity[0] > 0.0 else "west"
 
 
 def said(going: int, *idle: int) -> list[object]:
-    """What another says of where it goes, and for how long nobody was at each point, s."""
+    """Encode another robot's note: its target and the idleness of each point, s."""
     return [going, LATE, np.array(idle, dtype="<u2").tobytes()]
 
 
@@ -35,31 +35,31 @@ def patrol() -> Patrol:
     return Patrol(brief(Task("patrol", points=np.array([EAST, WEST]))))
 
 
-def test_what_has_waited_longest_comes_first(patrol: Patrol) -> None:
+def test_idlest_point_comes_first(patrol: Patrol) -> None:
     assert heading(patrol, LATE, WEST, said(7, 0, 50)) == "west"  # the east was visited just now
 
 
 @pytest.mark.parametrize(("other", "goes"), [([4.0, 2.0], "west"), ([4.0, 4.0], "east")])
-def test_a_point_is_left_to_who_goes_there_and_is_nearer(patrol: Patrol, other: list[float], goes: str) -> None:
+def test_point_is_left_to_a_nearer_robot_heading_there(patrol: Patrol, other: list[float], goes: str) -> None:
     assert heading(patrol, LATE, np.array(other), said(0, 50, 50)) == goes
 
 
-def test_it_makes_way_for_who_is_nearer_and_goes_there_later(patrol: Patrol) -> None:
+def test_robot_yields_its_target_to_a_nearer_one(patrol: Patrol) -> None:
     near = np.array([4.0, 1.0])
     assert heading(patrol, LATE, near) == "east"
     assert heading(patrol, LATE + 1, near, said(1, 50, 50)) == "east"
     assert heading(patrol, LATE + 2, near, said(0, 50, 50)) == "west"
 
 
-def test_nonsense_changes_nothing(patrol: Patrol) -> None:
+def test_malformed_notes_are_ignored(patrol: Patrol) -> None:
     nowhere, to_come, long_ago = said(-5, 50, 50), [0, 2 * LATE, bytes(4)], [0, -(2**63), b"\1\0" * 2]
     for words in (None, [0], said(99, 50, 50), nowhere, said(0, 50), to_come, long_ago, [0, LATE, [0, 0]], "east"):
         assert heading(patrol, LATE, np.array([4.0, 1.0]), words) == "east"
         assert patrol._visited.tolist() == [0, 0]
 
 
-def test_who_is_a_tick_ahead_is_heard_and_no_word_makes_a_visit_that_is_yet_to_come(patrol: Patrol) -> None:
-    """Frames of such a clock are taken, too. A visit far ahead would be told on, and the point be left for ever."""
+def test_clock_skew_of_one_tick_is_accepted_without_future_visits(patrol: Patrol) -> None:
+    """Frames with this clock skew are accepted. A visit in the future would be relayed and starve the point."""
     near = np.array([4.0, 1.0])
     assert heading(patrol, LATE - 1, near, said(0, 50, 50)) == "west"
     for tick in (-(2**63), LATE + 1):
@@ -67,16 +67,16 @@ def test_who_is_a_tick_ahead_is_heard_and_no_word_makes_a_visit_that_is_yet_to_c
         assert patrol._visited.max() <= LATE
 
 
-def test_all_points_that_a_scenario_may_have_fit_into_a_note_whatever_the_clock_says() -> None:
-    """On a robot the tick is that of the Unix time."""
+def test_maximum_number_of_points_fits_into_a_note_at_any_tick() -> None:
+    """On a real robot, ticks count Unix time."""
     many = Patrol(brief(Task("patrol", points=np.arange(2.0 * POINTS).reshape(-1, 2))))
     notes = [many(seen(HERE, EAST[None], tick=20 * 1_800_000_000 + tick)).note for tick in range(10)]
     (note,) = (each for each in notes if each)
     assert len(note) <= WORDS
 
 
-def test_a_visit_grows_old_however_often_it_is_told() -> None:
-    """Two robots that never come to the east tell each other of it."""
+def test_relayed_visit_still_ages() -> None:
+    """Two robots that never visit the east point keep relaying its idleness."""
     robots = [Patrol(brief(Task("patrol", points=np.array([EAST, WEST])))) for _ in range(2)]
     words: bytes | None = None
     for tick in range(LATE, 4 * LATE):
@@ -85,8 +85,8 @@ def test_a_visit_grows_old_however_often_it_is_told() -> None:
     assert max(int(robot._visited[0]) for robot in robots) <= 0
 
 
-def test_points_that_it_can_not_get_to_do_not_keep_it_from_the_others() -> None:
-    """Somebody lies dead between two of them, and the robot can't come nearer than 1 m to it."""
+def test_unreachable_points_do_not_starve_the_others() -> None:
+    """A lost robot lies between two points, and the robot cannot come within 1 m of it."""
     points = np.array([[-3.0, 0.5], [-3.0, -0.5], [3.0, 2.0], [3.0, -2.0]])
     patrol, place = Patrol(brief(Task("patrol", points=points), count=1)), np.array([0.0, -4.0])
     visits = dict.fromkeys(range(4), 0)
@@ -98,7 +98,7 @@ def test_points_that_it_can_not_get_to_do_not_keep_it_from_the_others() -> None:
 
 
 @pytest.mark.parametrize("law", [Patrol, Coverage])
-def test_a_drone_that_fell_comes_up_again_since_no_map_knows_low_walls(law: type) -> None:
+def test_fallen_drone_climbs_back_to_its_starting_altitude(law: type) -> None:
     task = Task("patrol", points=np.array([EAST, WEST]), altitude=1.5)
     wish = law(brief(task, dims=3))(seen(np.array([0.0, 1.0, 0.4]), np.zeros((0, 3))))
     assert wish.velocity[2] > 0.0

@@ -1,4 +1,4 @@
-"""Seeking: first all spread, then they gather, whatever the clock said at the beginning."""
+"""Source seeking: robots spread out and then gather, whatever the initial tick."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def test_it_spreads_first_and_then_gathers(start: int) -> None:
     assert max(wishes[100:]) < 0.0
 
 
-def test_who_is_back_after_the_others_gathered_goes_to_them() -> None:
+def test_restarted_robot_joins_the_gathered_swarm() -> None:
     law, place = Seek(brief(Task("seek", spread=5.0), count=2)), np.array([1.0, 0.0])
     wish = law(seen(place, np.array([[-1.0, 0.0]]), tick=600, goal=np.array([-4.0, 0.0])))
     assert wish.velocity[0] < 0.0

@@ -1,4 +1,4 @@
-"""Deadlock broken from one side: which way a blocked robot turns, and when it turns to the other."""
+"""The right-hand rule: the direction in which a blocked robot turns, and when it switches sides."""
 
 import pytest
 import standstill
@@ -6,25 +6,25 @@ import standstill
 from swarm_consensus.motion.deadlock.right_hand_rule import RightHandRule
 
 PERIOD = 0.05  # s
-EAST = (1.0, 0.0, 0.0)  # m/s, the wish: south is to its right
+EAST = (1.0, 0.0, 0.0)  # m/s, the preferred velocity: south is to its right
 
 
 def driven(slip: RightHandRule, velocity: tuple[float, float], seconds: float) -> float:
-    """Let the filter make so much of all wishes for so long; return how far the last one led to the left, m/s."""
+    """Apply a fixed filter result for some time. Return the leftward part of the last rotated velocity, m/s."""
     for _ in range(round(seconds / PERIOD)):
         slip.learn(EAST, (*velocity, 0.0), aside=True)
     return float(slip.turn(EAST)[1])
 
 
 @pytest.mark.parametrize("index", range(5))
-def test_who_is_blocked_turns_right_and_back_once_it_gets_on(index: int) -> None:
+def test_blocked_robot_turns_right_and_returns_when_free(index: int) -> None:
     slip = RightHandRule(index, PERIOD)
     assert driven(slip, (0.0, 0.0), 1.0) < -0.5
     assert driven(slip, (1.0, 0.0), 4.0) == 0.0
 
 
 @pytest.mark.parametrize("index", range(5))
-def test_who_is_pushed_back_turns_to_the_other_side(index: int) -> None:
+def test_robot_that_is_pushed_back_switches_sides(index: int) -> None:
     slip = RightHandRule(index, PERIOD)
     assert driven(slip, (0.0, 0.0), 0.5) < 0.0
     assert driven(slip, (-0.8, -0.2), 0.5) < 0.0  # 0.4 m: as it may be on the way past another
@@ -32,7 +32,7 @@ def test_who_is_pushed_back_turns_to_the_other_side(index: int) -> None:
 
 
 @pytest.mark.parametrize("index", range(5))
-def test_who_gets_past_slowly_stays_on_its_side(index: int) -> None:
+def test_robot_that_passes_slowly_keeps_its_side(index: int) -> None:
     slip = RightHandRule(index, PERIOD)
     assert driven(slip, (0.0, 0.0), 0.5) < 0.0
     assert all(driven(slip, (0.1, -0.2), 0.1) < 0.0 for _ in range(10))

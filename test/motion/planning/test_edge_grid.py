@@ -1,4 +1,4 @@
-"""What blocks a way, found by its edges: the same as with the whole shapes."""
+"""The edge grid gives the same answers as Shapely does on the whole polygons."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def site(rng: np.random.Generator) -> shapely.Geometry:
 
 @settings(max_examples=60, deadline=None)
 @given(seeds)
-def test_places_and_ways(seed: int) -> None:
+def test_point_and_segment_queries(seed: int) -> None:
     rng = np.random.default_rng(seed)
     shape = site(rng)
     edges, size = EdgeGrid(shape), shape.bounds[2] + 2.0
@@ -43,7 +43,7 @@ def test_places_and_ways(seed: int) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(seeds)
-def test_all_ways_from_a_square_to_a_place(seed: int) -> None:
+def test_visibility_from_a_square(seed: int) -> None:
     rng = np.random.default_rng(seed)
     shape = site(rng)
     edges, size = EdgeGrid(shape), shape.bounds[2]
@@ -56,7 +56,7 @@ def test_all_ways_from_a_square_to_a_place(seed: int) -> None:
         assert blocked == shape.intersects(hull)
 
 
-def test_a_way_along_an_edge_touches_it() -> None:
+def test_segment_along_an_edge_touches_it() -> None:
     edges = EdgeGrid(shapely.box(0, 0, 1, 1))
     assert edges.cuts(0.0, -1.0, 0.0, 2.0)
     assert edges.cuts(-1.0, 1.0, 0.0, 1.0)
@@ -67,7 +67,7 @@ def test_a_way_along_an_edge_touches_it() -> None:
 @pytest.mark.parametrize(
     "shape", [shapely.Polygon(), shapely.GeometryCollection(), shapely.LineString([(0, 0), (1, 1)])]
 )
-def test_what_has_no_inside_blocks_nothing(shape: shapely.Geometry) -> None:
+def test_empty_shape_blocks_nothing(shape: shapely.Geometry) -> None:
     edges = EdgeGrid(shape)
     assert not edges.holds(0.5, 0.5)
     assert not edges.cuts(-1.0, 0.0, 2.0, 1.0)

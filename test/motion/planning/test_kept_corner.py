@@ -1,4 +1,4 @@
-"""Keeping a corner: nearly the shortest way, for a fraction of the questions."""
+"""Waypoint caching gives nearly the shortest path with a fraction of the planner queries."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PLACE = st.tuples(st.floats(-8.0, 8.0), st.floats(-8.0, 8.0)).map(np.array)
 
 
 class Counted:
-    """Ways that count how often they are asked in full."""
+    """A planner that counts its full queries."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.asked = 0
@@ -31,7 +31,7 @@ class Counted:
         monkeypatch.setattr(ShortestPaths, "next_corners", counting)
 
 
-def test_on_its_way_a_robot_asks_once_a_corner_and_then_where_the_goal_is(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_planner_is_queried_once_per_corner_and_for_the_goal(monkeypatch: pytest.MonkeyPatch) -> None:
     counted, kept = Counted(monkeypatch), KeptCorner(WAYS)
     here, goal = np.array([-8.0, -8.0]), np.array([8.0, 7.0])
     corners = len(WAYS.way(here, goal)) - 1
@@ -45,7 +45,7 @@ def test_on_its_way_a_robot_asks_once_a_corner_and_then_where_the_goal_is(monkey
 
 @settings(max_examples=100, deadline=None)
 @given(PLACE, PLACE, st.lists(st.tuples(st.floats(-0.2, 0.2), st.floats(-0.2, 0.2)), min_size=1, max_size=30))
-def test_wherever_it_is_pushed_its_way_is_nearly_the_shortest(
+def test_path_stays_nearly_shortest_under_disturbance(
     here: np.ndarray, goal: np.ndarray, pushes: list[tuple[float, float]]
 ) -> None:
     kept = KeptCorner(WAYS)
@@ -53,11 +53,11 @@ def test_wherever_it_is_pushed_its_way_is_nearly_the_shortest(
     for push in pushes:
         ahead = kept.waypoint(here, goal)
         over = float(np.hypot(*(ahead - here))) + (0.0 if ahead is goal else WAYS.distance(ahead, goal))
-        assert over <= WAYS.distance(here, goal) + NOTICED + 1e-3  # walls are a hair thinner than corners lie off them
+        assert over <= WAYS.distance(here, goal) + NOTICED + 1e-3  # walls are shrunk slightly for visibility tests
         here = WAYS.room_at(here + 0.3 * (ahead - here) / max(float(np.hypot(*(ahead - here))), 0.3) + push)
 
 
-def test_what_a_robot_heads_for_depends_on_no_other_robot() -> None:
+def test_waypoint_does_not_depend_on_other_robots() -> None:
     places = np.random.default_rng(0).uniform(-8.0, 8.0, (40, 2))
     goal = np.array([8.0, 7.0])
     alone = KeptCorner(WAYS)
@@ -75,12 +75,12 @@ def test_it_keeps_corners_for_a_few_goals_only() -> None:
     assert len(kept._headings) <= GOALS
 
 
-def test_without_walls_the_goal_itself() -> None:
+def test_waypoint_is_the_goal_without_walls() -> None:
     goal = np.array([3.0, 4.0, 1.0])
     assert KeptCorner(ShortestPaths(MultiPolygon(), FENCE, 0.3)).waypoint(np.zeros(3), goal) is goal
 
 
-def test_who_stands_a_hair_beyond_a_corner_is_sent_round_it_and_not_the_other_way() -> None:
+def test_robot_just_past_a_corner_continues_around_it() -> None:
     goal = np.array([0.0, 3.0])
     for hair in (-5e-5, -1e-6, 0.0, 1e-6, 5e-5):
         here = np.array([1.0, 1.7 + hair])

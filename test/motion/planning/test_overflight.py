@@ -1,4 +1,4 @@
-"""Robots that fly pass over a wall where none leads round it, and take along whom they are linked to."""
+"""Aerial robots cross a wall that no path leads around, and wait for their linked neighbours."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ def test_without_a_wall_the_goal_is_ahead() -> None:
     assert ways().waypoint(HERE, GOAL) is GOAL
 
 
-def test_a_wall_that_leaves_a_way_is_passed_round_at_the_goals_altitude() -> None:
+def test_wall_with_a_gap_is_passed_at_the_goal_altitude() -> None:
     ahead = ways(wall(1.5, south=-1.0)).waypoint(HERE, GOAL)
     assert ahead[1] < -1.0
     assert ahead[2] == GOAL[2]
 
 
-def test_before_a_wall_that_closes_the_way_it_climbs_then_goes_on_and_comes_down_behind() -> None:
+def test_robot_climbs_crosses_and_descends_at_a_closed_wall() -> None:
     over, top = ways(wall(1.5)), 1.5 + CLEAR + ROOM
     np.testing.assert_allclose(over.waypoint(HERE, GOAL), [-2, 0, top])
     np.testing.assert_allclose(over.waypoint(np.array([-2.0, 0, top]), GOAL), [3, 0, top])
@@ -45,12 +45,12 @@ def test_before_a_wall_that_closes_the_way_it_climbs_then_goes_on_and_comes_down
     assert over.waypoint(np.array([1.0, 0, top]), GOAL) is GOAL
 
 
-def test_it_climbs_no_higher_than_the_lowest_way_needs() -> None:
+def test_robot_climbs_only_to_the_lowest_level_with_a_path() -> None:
     high, low = wall(3.0, south=-1.0, x=1.0), wall(1.5, x=-1.0)
     assert ways(high, low).waypoint(HERE, GOAL)[2] == pytest.approx(1.5 + CLEAR + ROOM)
 
 
-def test_what_is_too_high_to_pass_is_left_to_those_who_know_no_way() -> None:
+def test_wall_above_the_ceiling_is_not_crossed() -> None:
     assert ways(wall(1.5), ceiling=1.7).waypoint(HERE, GOAL)[2] == GOAL[2]
 
 
@@ -70,21 +70,21 @@ def test_it_stays_up_until_its_followers_are_across() -> None:
         (1.0, 1.0, 0.0),  # both low
         (1.6, 1.0, 1.15),  # on its way up past the wall's top
         (3.0, 1.0, 1.15),  # higher than it need be
-        (2.1, 2.12, 0.0),  # as good as there
+        (2.1, 2.12, 0.0),  # within the tolerance
         (1.9, 2.5, 0.0),
         (1.0, 2.5, 0.0),  # it stays up
     ],
 )
-def test_who_follows_climbs_as_far_as_the_walls_that_the_other_is_above(other: float, own: float, rise: float) -> None:
+def test_follower_climbs_over_the_walls_that_its_leader_is_above(other: float, own: float, rise: float) -> None:
     over = ways(wall(1.5), wall(3.9, x=2.0), altitude=0.0)
     assert over.rise(np.array([-2.0, 0, own]), np.array([-1.0, 0, other])) == pytest.approx(rise)
 
 
-def test_a_wall_that_leaves_a_way_asks_nobody_to_climb() -> None:
+def test_wall_with_a_gap_needs_no_climb() -> None:
     assert ways(wall(1.5, south=-1.0), altitude=0.0).rise(HERE, np.array([-1.0, 0, 3.0])) == 0.0
 
 
-def test_parts_are_where_no_way_leads_between() -> None:
+def test_free_parts_are_the_connected_components() -> None:
     parts = free_parts([wall(1).polygon], FENCE, CLEAR)
     assert len(parts) == 2
     assert part_of(parts, np.array([-4.0, 0])) == part_of(parts, np.array([-0.3, 0])) != part_of(parts, GOAL)
@@ -139,14 +139,14 @@ def test_every_swarm_with_a_goal_passes_over(mission: str, walls: str, tmp_path:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mission", ["behaviour: follow, leader: d_1", "behaviour: go_to, informed: [d_1]"])
-def test_those_who_know_no_goal_climb_with_whom_they_follow(mission: str, tmp_path: Path) -> None:
-    """It waits for them up there: over a wall that blocks the radio it sees only who is up there, too."""
+def test_uninformed_robots_climb_with_the_robot_they_follow(mission: str, tmp_path: Path) -> None:
+    """The leader waits at altitude, since over a radio-blocking wall it sees only robots that have climbed too."""
     world = WORLD.replace("behaviour: rendezvous", mission).replace("within_m: 2", "within_m: 3")
     assert missed(tmp_path, world) == []
 
 
 @pytest.mark.slow
-def test_they_see_each_other_over_the_wall_on_old_news(tmp_path: Path) -> None:
+def test_line_of_sight_over_the_wall_holds_with_stale_data(tmp_path: Path) -> None:
     assert missed(tmp_path, SLOW) == []
 
 

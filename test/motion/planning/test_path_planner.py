@@ -1,4 +1,4 @@
-"""Path planning: the way round walls, however narrow the doors, and where there is none."""
+"""Path planning around walls, through narrow doors, and to unreachable goals."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def walk(guidance: ShortestPaths, start: np.ndarray, goal: np.ndarray, step: flo
     return np.array(path)
 
 
-def test_without_walls_the_goal_itself() -> None:
+def test_waypoint_is_the_goal_without_walls() -> None:
     goal = np.array([3.0, 4.0])
     assert ShortestPaths(shapely.Polygon(), FENCE, 0.3).waypoint(np.zeros(2), goal) is goal
 
@@ -47,7 +47,7 @@ def test_the_third_coordinate_is_the_goals() -> None:
     assert ahead[2] == 2.0
 
 
-def test_out_of_a_u_shaped_wall_and_not_much_longer_than_the_shortest_way() -> None:
+def test_path_out_of_a_u_shaped_wall_is_nearly_shortest() -> None:
     start, goal = np.array([0.5, 0.0]), np.array([3.0, 0.0])
     path = walk(ShortestPaths(U, FENCE, 0.3), start, goal)
     assert np.linalg.norm(path[-1] - goal) < 0.15
@@ -57,7 +57,7 @@ def test_out_of_a_u_shaped_wall_and_not_much_longer_than_the_shortest_way() -> N
     assert LineString(path).length < 1.15 * shortest
 
 
-def test_walled_in_the_goal_itself_so_that_the_filter_decides() -> None:
+def test_waypoint_is_the_goal_when_enclosed() -> None:
     ring = box(-2, -2, 2, 2).difference(box(-1.5, -1.5, 1.5, 1.5))
     goal = np.array([4.0, 0.0])
     np.testing.assert_array_equal(ShortestPaths(ring, FENCE, 0.3).waypoint(np.zeros(2), goal), goal)
@@ -72,7 +72,7 @@ def test_a_goal_nearer_to_a_wall_than_the_clearance_is_reached_without_turning_b
     assert np.all(np.diff(near[near > 0.1]) < 0.0)
 
 
-def test_more_goals_than_are_kept_are_computed_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_evicted_goals_are_recomputed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.motion.planning.path_planner.KEPT", 2)
     guidance = ShortestPaths(U, FENCE, 0.3)
     goals = [np.array([x, 4.0]) for x in (-4.0, 0.0, 4.0, -4.0)]
@@ -91,7 +91,7 @@ def test_robots_that_know_the_same_walls_share_a_map() -> None:
     assert guidance_among([wall], 0.9 * FENCE, 0.3) is not one
 
 
-def test_round_the_inward_corner_of_a_fence() -> None:
+def test_path_avoids_a_concave_corner_of_the_geofence() -> None:
     angle = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 0.0], [0.0, 0.0], [0.0, 5.0], [-5.0, 5.0]])
     path = walk(guidance_among([], angle, 0.3), np.array([-1.0, 4.0]), np.array([4.0, -1.0]))
     assert np.linalg.norm(path[-1] - [4.0, -1.0]) < 0.1
@@ -111,7 +111,7 @@ def turned(shape: shapely.Geometry, angle: float) -> shapely.Geometry:
     angle=st.floats(0.0, 6.2),
     thick=st.floats(0.02, 0.5),
 )
-def test_a_door_is_open_that_a_robot_fits_through_by_a_centimetre_and_no_other(
+def test_door_is_passable_only_if_wider_than_the_robot(
     size: float, clearance: float, spare: float, across: float, angle: float, thick: float
 ) -> None:
     wide, middle = clearance + 0.5 * spare, across * size
@@ -129,7 +129,7 @@ def test_a_door_is_open_that_a_robot_fits_through_by_a_centimetre_and_no_other(
 
 
 def bare(walls: shapely.Geometry, start: np.ndarray, goal: np.ndarray, clearance: float) -> float:
-    """The shortest way by trying each line between any two corners."""
+    """Return the shortest path length by brute force over all pairs of corners."""
     ring = [-5.0, -5.0, 5.0, 5.0]
     free = box(*ring).buffer(-clearance, quad_segs=ROUND).difference(walls.buffer(clearance, quad_segs=ROUND))
     places = np.concatenate((shapely.get_coordinates(free), start[None], goal[None]))
@@ -146,7 +146,7 @@ WALLS = st.lists(
     st.tuples(*[st.floats(-4.5, 4.5)] * 2, *[st.floats(0.1, 2.5)] * 2, st.floats(0, 3)), min_size=1, max_size=5
 )
 PLACE = st.tuples(*[st.floats(-4.6, 4.6)] * 2).map(np.array)
-FEW = [visibility_graph.WHOLE, 0]  # corners up to which all look around at the start: all, or each once it matters
+FEW = [visibility_graph.WHOLE, 0]  # `WHOLE`: expand all corners at once, or each on demand
 
 
 def solid_of(walls: Walls) -> shapely.Geometry:
@@ -161,7 +161,7 @@ def assume_room(solid: shapely.Geometry, *places: np.ndarray) -> None:
 
 @settings(max_examples=80, deadline=None)
 @given(WALLS, PLACE, PLACE, st.sampled_from(FEW))
-def test_no_way_is_shorter(walls: Walls, start: np.ndarray, goal: np.ndarray, whole: int) -> None:
+def test_path_is_the_shortest(walls: Walls, start: np.ndarray, goal: np.ndarray, whole: int) -> None:
     solid = solid_of(walls)
     assume_room(solid, start, goal)
     with patch.object(visibility_graph, "WHOLE", whole):
@@ -171,31 +171,31 @@ def test_no_way_is_shorter(walls: Walls, start: np.ndarray, goal: np.ndarray, wh
 
 @settings(max_examples=80, deadline=None)
 @given(WALLS, WALLS, st.lists(PLACE, min_size=2, max_size=6), st.sampled_from(FEW))
-def test_with_more_walls_ways_are_those_of_a_new_map(
+def test_added_walls_give_the_paths_of_a_new_map(
     walls: Walls, more: Walls, places: list[np.ndarray], whole: int
 ) -> None:
     before, added = solid_of(walls), shapely.affinity.translate(solid_of(more), 0.0137, 0.0071)
     assume_room(before.union(added), *places)
     with patch.object(visibility_graph, "WHOLE", whole):
         old = ShortestPaths(before, FENCE, 0.3)
-    old.distance(places[0], places[1])  # what was learned of the old map is of use in the changed one
+    old.distance(places[0], places[1])  # the changed map reuses the edges of the old one
     changed = old.past(added)
     # not of all walls together: corners of two that nearly meet are rounded there by a millimetre less
     new = copy(changed)
     new._graph = visibility_graph.VisibilityGraph(changed.free)
-    new._take_up()
+    new._reset()
     for start, goal in pairwise(places):
         assert changed.distance(start, goal) == pytest.approx(new.distance(start, goal), abs=1e-9)
         assert changed.leads(start, goal) == math.isfinite(new.distance(start, goal))
 
 
-def test_where_there_were_no_walls_more_of_them_count_too() -> None:
+def test_walls_can_be_added_to_an_open_map() -> None:
     start, goal = np.array([0.5, 0.0]), np.array([3.0, 0.0])
     past = ShortestPaths(shapely.Polygon(), FENCE, 0.3).past(U)
     assert past.distance(start, goal) == ShortestPaths(U, FENCE, 0.3).distance(start, goal) > 5.0
 
 
-def test_where_there_is_no_room_at_all_no_way_leads() -> None:
+def test_no_path_without_free_space() -> None:
     start, goal = np.array([0.5, 0.0]), np.array([3.0, 0.0])
     for ways in (ShortestPaths(box(-6, -6, 6, 6), FENCE, 0.3), ShortestPaths(U, FENCE, 0.3).past(box(-6, -6, 6, 6))):
         assert not ways.leads(start, goal)
@@ -203,14 +203,14 @@ def test_where_there_is_no_room_at_all_no_way_leads() -> None:
         assert ways.waypoint(start, goal) is goal
 
 
-def test_ways_lead_round_the_corners_of_what_is_closed() -> None:
+def test_paths_avoid_a_closed_region() -> None:
     ways, closed = ShortestPaths(box(-4, -4, -3, -3), FENCE, 0.3), box(-1, -1, 1, 1)
     start, goal = np.array([-2.0, 0.0]), np.array([2.0, 0.0])
     # by sqrt 2 to the corner, 2 along the side, and on by sqrt 2; a millimetre is kept from it
     assert ways.without(closed).distance(start, goal) == pytest.approx(2.0 + 2.0 * math.sqrt(2.0), abs=0.01)
 
 
-def test_among_boxes_far_apart_few_corners_look_around() -> None:
+def test_few_corners_are_expanded_in_a_sparse_map() -> None:
     rng = np.random.default_rng(0)
     spots = rng.uniform(0.0, 2000.0, (300, 2))
     fence = np.array([[0.0, 0.0], [2000.0, 0.0], [2000.0, 2000.0], [0.0, 2000.0]])

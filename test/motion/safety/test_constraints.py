@@ -1,4 +1,4 @@
-"""The filter against an independent solver, and what it does when nothing is feasible."""
+"""The QP solver against an independent solver, and on infeasible problems."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from swarm_consensus.motion.safety.constraints import TOLERANCE, Constraints, Fi
 
 
 def filtered(desired: np.ndarray, rows: np.ndarray, bounds: np.ndarray) -> FilterResult:
-    """Let a wish (d,) through half-spaces, each called by its place."""
+    """Filter a preferred velocity, (d,), through half-spaces labelled by their index."""
     limits = Constraints(len(desired), np.inf)
     for place, (row, bound) in enumerate(zip(rows, bounds.tolist(), strict=True)):
         limits.add(*spatial(row), 0.0, bound, place)
@@ -34,7 +34,7 @@ def problem(seed: int, count: int, dims: int, *, lowest: float) -> tuple[np.ndar
 
 
 def projection_by_clarabel(desired: np.ndarray, rows: np.ndarray, bounds: np.ndarray) -> np.ndarray | None:
-    """An interior-point method, of another family than an active set."""
+    """Solve with an interior-point method, as an independent reference."""
     dims = len(desired)
     options = clarabel.DefaultSettings()
     options.verbose = False
@@ -66,7 +66,7 @@ def test_a_wall_ahead_leaves_the_part_along_it() -> None:
     assert passed.limits == (0,)
 
 
-def test_what_holds_a_robot_back_is_told_once_and_in_the_order_it_was_added() -> None:
+def test_active_constraints_are_listed_once_in_insertion_order() -> None:
     limits = Constraints(2, 2.0)
     limits.add(0.0, 1.0, 0.0, 0.0, 0.1, "first")
     limits.add(1.0, 0.0, 0.0, 0.0, 0.1, "second")
@@ -167,7 +167,7 @@ def crowded(seed: int, rows: int, dims: int) -> list[tuple[np.ndarray, np.ndarra
 
 @settings(max_examples=150, deadline=None)
 @given(drawn_crowds)
-def test_the_rows_that_hold_a_robot_back_certify_that_nothing_is_nearer(drawn: tuple[int, int, int]) -> None:
+def test_active_set_satisfies_the_kkt_conditions(drawn: tuple[int, int, int]) -> None:
     for desired, rows, bounds in crowded(*drawn):
         passed = filtered(desired, rows, bounds)
         assert passed.feasible

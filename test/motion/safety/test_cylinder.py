@@ -1,4 +1,4 @@
-"""Robots with position errors keep their distance from a cylinder, however old their news of each other are."""
+"""Robots with position errors keep their distance from the error cylinder, at any data age."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def true_distance(ends, radius, height):
 
 
 def closest(seed):
-    """Let two drones chase each other on news of random age, and return their smallest distance from the cylinder."""
+    """Let two drones chase each other with data of random age. Return their smallest distance from the cylinder."""
     rng = np.random.default_rng(seed)
     bounds, loss = (rng.uniform(0.0, 6.0), rng.uniform(0.0, 2.0)), rng.uniform(0.0, 0.9)
     start = rng.normal(size=3)
@@ -71,7 +71,7 @@ def test_drones_that_chase_each_other_keep_their_distance():
     assert APART - 1e-6 <= min(distances) < APART + 0.2  # they do come close
 
 
-def test_that_needs_the_age_of_the_news(monkeypatch):
+def test_separation_fails_if_the_data_age_is_ignored(monkeypatch):
     certify = cylinder._certify
     monkeypatch.setattr(cylinder, "_certify", lambda into, gap, _, *rest: certify(into, gap, APART, *rest))
     monkeypatch.setattr(cylinder, "_retreat", lambda into, gap, _, limit: certify(into, gap, APART, GAIN, limit))
@@ -86,7 +86,7 @@ def test_a_drone_passes_above_another_at_a_height_of_the_vertical_bounds_only(up
     assert (reference[0] > 12.0) if passes else (reference[0] == pytest.approx(-(1.7 + 5.0 + 1.0), abs=0.01))
 
 
-def test_nobody_enters_the_column_below_a_drone_that_may_descend():
+def test_column_below_a_drone_that_may_descend_stays_free():
     reference = np.array([-12.0, 0.0, 2.0])
     for _ in range(200):
         reference = reference + PERIOD * filtered(at(reference), at((0, 0, 20)), (SPEED, 0, 0), (0, 0), column=True)

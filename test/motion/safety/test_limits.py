@@ -12,7 +12,7 @@ from swarm_consensus.motion.safety.limits import Limit, Limits, kind_said
 
 
 def rows(axis: np.ndarray, slope: float, bound: float) -> tuple[np.ndarray, np.ndarray]:
-    """Return the rows of one limit of a robot whose speed is 1 m/s: normals (m, d), bounds (m,)."""
+    """Return the rows of one constraint at a speed limit of 1 m/s: normals (m, d) and bounds (m,)."""
     limits = Constraints(len(axis), 1.0)
     Limits(axis[None], np.array([slope]), np.array([bound])).add_to(limits, [Limit("near")])
     assert limits.blocked is None
@@ -36,7 +36,7 @@ def unit(rng: np.random.Generator, dims: int) -> np.ndarray:
         (Limit("fence"), "fence"),
     ],
 )
-def test_people_read_what_a_limit_is_and_of_whom(limit: Limit, words: str) -> None:
+def test_label_names_the_kind_and_the_robot(limit: Limit, words: str) -> None:
     assert limit.words(("rover_1", "rover_2")) == words
     assert kind_said(words) == limit.kind
 
@@ -52,7 +52,7 @@ def test_a_half_space_is_its_own_row() -> None:
 
 
 @pytest.mark.parametrize("slope", [1.0, 7.0, np.nan])
-def test_a_cone_without_directions_left_says_hold(slope: float) -> None:
+def test_empty_cone_blocks_the_robot(slope: float) -> None:
     limits, near, link = Constraints(2, 1.0), Limit("near", 1), Limit("link", 2)
     limits.add(0.0, 1.0, 0.0, 0.5, 0.0, near)
     assert limits.blocked is None

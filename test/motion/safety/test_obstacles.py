@@ -1,4 +1,4 @@
-"""Walls near by: what is remembered from tick to tick never hides one."""
+"""The cache of nearby wall pieces never omits one that matters."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def course(rng: np.random.Generator, dims: int) -> list[np.ndarray]:
 @pytest.mark.slow
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]), st.booleans())
-def test_a_space_that_was_asked_before_tells_what_a_new_one_tells(seed: int, dims: int, fenced: bool) -> None:
+def test_cached_free_space_matches_a_fresh_one(seed: int, dims: int, fenced: bool) -> None:
     rng = np.random.default_rng(seed)
     count = rng.integers(1, 8)
     walls = [square(*rng.uniform(-5, 4, 2), rng.uniform(0.1, 2.0), rng.uniform(0.5, 3.0)) for _ in range(count)]
@@ -49,7 +49,7 @@ def test_a_space_that_was_asked_before_tells_what_a_new_one_tells(seed: int, dim
 
 
 def bounds(space: FreeSpace, place: np.ndarray, dims: int) -> dict[str, float]:
-    """The least bound of each wall that can bind."""
+    """Return the smallest bound of each wall whose constraint can be active."""
     limits = Constraints(dims, GAIN * HORIZON)  # at this speed no slack beyond the horizon binds
     space.keep_clear(limits, at(place), CLEARANCE, HORIZON, GAIN)
     least: dict[str, float] = {}
@@ -59,7 +59,7 @@ def bounds(space: FreeSpace, place: np.ndarray, dims: int) -> dict[str, float]:
 
 
 def test_a_robot_in_the_air_comes_down_on_a_wall() -> None:
-    """The other case: what was remembered did not count the way down."""
+    """Regression: the cache ignored descent."""
     space = FreeSpace([square(-1.0, -1.0, 2.0, 1.0)], np.zeros((0, 2)))
     for z in np.arange(3.0, 1.5, -0.01):
         told = bounds(space, np.array([0.0, 0.0, z]), 3)
@@ -67,7 +67,7 @@ def test_a_robot_in_the_air_comes_down_on_a_wall() -> None:
 
 
 def test_a_wall_comes_into_reach_while_another_is_still_far() -> None:
-    """The case that once let a rover touch a wall: only another one was listed, and it was farther than the new one."""
+    """Regression: only one wall was cached, and it was farther away than the wall that came into range."""
     space = FreeSpace([square(-1.7, -0.5, 1.0, 3.5), square(-2.6, 1.4, 0.5, 3.5)], np.zeros((0, 2)))
     for x in np.arange(-3.4, -2.2, 0.01):
         told = bounds(space, np.array([x, 0.0, 0.0]), 2)
@@ -75,7 +75,7 @@ def test_a_wall_comes_into_reach_while_another_is_still_far() -> None:
 
 
 @pytest.mark.parametrize(("dims", "z", "stands"), [(2, 2.0, True), (3, 0.5, True), (3, 1.2, False)])
-def test_who_is_inside_a_wall_stands_still(dims: int, z: float, stands: bool) -> None:
+def test_robot_inside_a_wall_stops(dims: int, z: float, stands: bool) -> None:
     limits = Constraints(dims, 1.0)
     space = FreeSpace([square(-1.0, -1.0, 2.0, 1.0)], np.zeros((0, 2)))
     space.keep_clear(limits, at(np.array([0.2, 0.1, z])), CLEARANCE, HORIZON, GAIN)

@@ -1,7 +1,7 @@
-"""Links and separation, two robots, any news: the distance stays within its bounds at every instant.
+"""Link and separation constraints for two robots: the distance stays within its bounds at every instant.
 
-The other's speed bound and the same law on both sides are all that is assumed; which news arrives when is drawn at
-random, and the wishes are the worst that could be thought of.
+The only assumptions are the speed limit and the same rule on both sides. Delay and loss are random, and the preferred
+velocities are adversarial.
 """
 
 from __future__ import annotations
@@ -20,7 +20,8 @@ from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import Span
 
 PERIOD, GAIN, RANGE, APART = 0.05, 3.0, 5.0, 0.7
-Law = Callable[[Constraints, Span, float, float], None]  # limits, the robots, rho and this robot's speed
+# arguments: constraints, both robots, rho and this robot's speed
+Law = Callable[[Constraints, Span, float, float], None]
 
 
 def kept(into: Constraints, span: Span, rho: float, speed: float) -> None:
@@ -32,7 +33,7 @@ def apart(into: Constraints, span: Span, rho: float, _: float) -> None:
 
 
 def plain_link(into: Constraints, span: Span, _: float, __: float) -> None:
-    """The baseline: the classic barrier row, which trusts the last news."""
+    """The baseline: the plain CBF constraint, which treats the last received position as current."""
     into.add(*towards(span, -1.0), 0.0, max(0.0, GAIN * (RANGE - span.distance)), "link")
 
 
@@ -64,7 +65,7 @@ def distances(
     if tilted:  # one above the other, so that moves in the plane see only a part of the distance
         here[1] = start * unit(rng, 3)
     past = [here.copy()]
-    news = [0, 0]  # tick of the newest news that robot i has of the other
+    news = [0, 0]  # tick of robot i's latest data about the other
     seen = []
     for tick in range(ticks):
         moved = np.zeros((2, 3))
@@ -90,7 +91,7 @@ def unit(rng: np.random.Generator, dims: int) -> np.ndarray:
 
 
 def circling(me: np.ndarray, other: np.ndarray) -> np.ndarray:
-    """Round the middle, and outward a little: what delay turns into a spiral."""
+    """Circle the midpoint and drift outwards, which delay turns into a spiral."""
     out = (me - other) / np.linalg.norm(me - other)
     wish = np.array([-out[1], out[0], out[2]]) + 0.3 * out
     return wish / np.linalg.norm(wish)
@@ -105,7 +106,7 @@ def chasing(me: np.ndarray, other: np.ndarray) -> np.ndarray:
 
 
 class Wandering:
-    """A wish that changes direction at random."""
+    """Return a preferred velocity that changes direction at random."""
 
     def __init__(self, rng: np.random.Generator) -> None:
         self._rng = rng
@@ -155,27 +156,27 @@ def test_bodies_never_come_nearer_than_their_separation(
     assert seen.min() >= APART - 1e-9
 
 
-def test_total_silence_ends_in_holding_still() -> None:
+def test_total_packet_loss_stops_the_robots() -> None:
     seen = distances(kept, np.random.default_rng(0), 3.0, fleeing, loss=1.0)
     assert seen[-1] == seen[-10 * 20]
     assert seen[-1] <= RANGE
 
 
-def test_the_classic_barrier_row_loses_the_link_under_delay() -> None:
+def test_plain_cbf_loses_the_link_under_delay() -> None:
     seen = distances(plain_link, np.random.default_rng(1), 4.9, circling, loss=0.0, delay=8)
     assert seen.max() > RANGE + 0.1
 
 
-def test_the_classic_barrier_row_collides_under_delay() -> None:
+def test_plain_cbf_collides_under_delay() -> None:
     seen = distances(plain_separation, np.random.default_rng(1), 3.0, chasing, loss=0.5, delay=8)
     assert seen.min() < APART - 0.1
 
 
-def test_a_link_can_still_be_used_to_its_range_when_news_are_fresh() -> None:
+def test_link_reaches_its_full_range_with_fresh_data() -> None:
     seen = distances(kept, np.random.default_rng(2), 3.0, fleeing, loss=0.0, delay=0)
     assert seen[-1] >= 0.95 * RANGE  # one period's motion of both, and the exponential approach
 
 
-def test_bodies_can_still_meet_when_news_are_fresh() -> None:
+def test_robots_reach_their_separation_with_fresh_data() -> None:
     seen = distances(apart, np.random.default_rng(2), 3.0, chasing, loss=0.0, delay=0)
     assert seen[-1] <= APART + 3 * PERIOD

@@ -1,7 +1,7 @@
-"""Segments apart and within range: two robots whose bodies trail, any vehicles, any news, nodes that die.
+"""Link and separation constraints for two vehicles with inertia, under delay, loss and node crashes.
 
-As in `test_pairs`, with the worst wishes that could be thought of. What is measured is the distance of the segments on
-which bodies are, at several instants of every tick. A dead node's vehicle goes on as it was told for its silence.
+As in `test_pairs`, the preferred velocities are adversarial. The distance between the segments is measured several
+times per tick. After a crash, a vehicle continues its last command until its command timeout.
 """
 
 from __future__ import annotations
@@ -43,7 +43,8 @@ class Kind:
         return min(GAIN, 1.0 / self.ahead)
 
 
-Law = Callable[[Constraints, Span, float, Kind], None]  # limits, the robots, rho and this robot's vehicle
+# arguments: constraints, both robots, rho and this robot's vehicle
+Law = Callable[[Constraints, Span, float, Kind], None]
 
 
 def apart(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
@@ -55,12 +56,12 @@ def kept(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
 
 
 def trusting(law: Law) -> Law:
-    """Return a mutant that takes the last news for the truth."""
+    """Return a mutant that treats the last received position as current."""
     return lambda into, span, _, kind: law(into, span, 0.0, kind)
 
 
 def sudden(law: Law) -> Law:
-    """Return a mutant that looks at references only, as if bodies were there."""
+    """Return a mutant that ignores the tails."""
 
     def limit(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
         own, other = (place(each.points[0]) for each in (span.own, span.other))
@@ -73,7 +74,7 @@ Wish = Callable[[np.ndarray, np.ndarray, int, np.random.Generator], np.ndarray] 
 
 
 def chasing(heads: np.ndarray, tails: np.ndarray, i: int, _: np.random.Generator) -> np.ndarray:
-    """At the other's body, not at its reference."""
+    """Aim at the other vehicle, not at its setpoint."""
     return np.asarray(tails[1 - i] - heads[i])
 
 
@@ -82,12 +83,12 @@ def fleeing(heads: np.ndarray, tails: np.ndarray, i: int, _: np.random.Generator
 
 
 def hunting(heads: np.ndarray, tails: np.ndarray, i: int, rng: np.random.Generator) -> np.ndarray:
-    """One flies by, and the other heads for its body, which is far behind its reference."""
+    """One robot flies past, and the other aims at its vehicle, which lags far behind its setpoint."""
     return chasing(heads, tails, i, rng) if i else np.array([1.0, 0.0, 0.0])
 
 
 def travelling(_: np.ndarray, __: np.ndarray, ___: int, ____: np.random.Generator) -> np.ndarray:
-    """All the same way, bodies behind references: the first one's reference is farthest from the last one's body."""
+    """Move in one direction, so that the first robot's setpoint is farthest from the last robot's vehicle."""
     return np.array([1.0, 0.0, 0.0])
 
 
@@ -129,7 +130,7 @@ def run(
     for tick in range(ticks):
         for i in (0, 1):
             if i == 1 and dies is not None and tick >= dies:
-                # the silence may end within a tick
+                # the command timeout may end within a tick
                 left = kinds[1].silence - (tick - dies) * PERIOD
                 velocity[1] *= min(max(left, 0.0) / PERIOD, 1.0)
                 continue
@@ -137,7 +138,7 @@ def run(
             if rng.random() > loss:
                 news[i] = max(news[i], tick - int(rng.integers(0, delay + 1)))
             known = past[news[i]]
-            # the other may go on for as long as this one does once its node is dead
+            # after a crash, the other vehicle may continue for as long as this one
             rho = other.speed * (PERIOD * (tick + 1 - news[i]) + kind.silence)
             seen = measured(place(heads[i], tails[i]), place(known[1][1 - i], known[0][1 - i]))
             limits = Constraints(dims, kind.speed)
@@ -145,7 +146,7 @@ def run(
             if tick % 10 == 0 or wish != "wandering":
                 wished[i] = WISHES[wish](heads, tails, i, rng)
             asked = wished[i][:dims] * kind.speed / max(float(np.linalg.norm(wished[i][:dims])), 1e-9)
-            share = rng.choice([1.0, rng.random()])  # a vehicle that falls behind holds its reference back
+            share = rng.choice([1.0, rng.random()])  # a lagging vehicle slows its setpoint
             velocity[i, :dims] = share * let_through(limits, asked)
         after = heads + PERIOD * velocity
         moved = np.array([pursue(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
@@ -214,7 +215,7 @@ def test_mutants_lose_the_link(mutant: Callable[[Law], Law]) -> None:
 
 
 @pytest.mark.slow
-def test_a_node_that_dies_breaks_a_rule_that_does_not_count_with_it() -> None:
+def test_node_crash_breaks_a_rule_that_ignores_the_command_timeout() -> None:
     def hasty(into: Constraints, span: Span, rho: float, kind: Kind) -> None:
         apart(into, span, rho - 3.0 * kind.silence, Kind(kind.speed, kind.lag, kind.braking))
 
@@ -223,7 +224,7 @@ def test_a_node_that_dies_breaks_a_rule_that_does_not_count_with_it() -> None:
     assert min(least for least, _ in runs) < APART - 0.1
 
 
-def test_fresh_news_let_bodies_meet_and_links_be_used() -> None:
+def test_fresh_data_allows_minimum_separation_and_full_range() -> None:
     least, _ = run(apart, np.random.default_rng(0), (Kind(), Kind()), "chasing", loss=0.0, delay=0)
     assert least <= APART + 0.15
     _, most = run(kept, np.random.default_rng(0), (Kind(), Kind()), "fleeing", loss=0.0, delay=0)

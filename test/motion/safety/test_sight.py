@@ -1,7 +1,7 @@
-"""Line of sight, two robots, any wall and any news: the link stays clear of the wall, or above it, at every instant.
+"""Line of sight for two robots: the link stays beside or above every wall at every instant, under delay and loss.
 
-Each robot keeps away from walls by its body's limit, and knows of the other what arrives by chance. The wishes are the
-worst that could be thought of: straight at where the link is nearest to the wall, and past it on either side.
+Each robot also has its obstacle constraints. The preferred velocities are adversarial: they push the link towards the
+wall and past it on either side.
 """
 
 from __future__ import annotations
@@ -24,9 +24,10 @@ from swarm_consensus.motion.safety.tangents import nearest, pieces_of, separatin
 from swarm_consensus.motion.topology.link_obstruction import sight_margin
 
 PERIOD, GAIN = 0.05, 3.0
-CLEARANCE = 0.3  # m, from references to walls: more than the margin, as for all vehicles
+CLEARANCE = 0.3  # m, from setpoints to walls: more than the margin, as for all vehicles
 MARGIN = sight_margin(0.2, 0.18)
-Wish = Callable[[np.ndarray, np.ndarray, np.ndarray], np.ndarray]  # own place, the other's, the push of the wall
+# arguments: both positions and the direction to the wall
+Wish = Callable[[np.ndarray, np.ndarray, np.ndarray], np.ndarray]
 
 
 def cut(walls: list[Prism]) -> tuple[list[shapely.Polygon], list[float]]:
@@ -60,7 +61,7 @@ def squeezing(_: np.ndarray, __: np.ndarray, wall: np.ndarray) -> np.ndarray:
 
 
 class Wandering:
-    """At the wall, along the link or anywhere, for a while each; up and down for those that can."""
+    """Move towards the wall, along the link or at random, for a while each. Aerial robots also climb and descend."""
 
     def __init__(self, rng: np.random.Generator) -> None:
         self._rng = rng
@@ -75,7 +76,7 @@ class Wandering:
 
 
 class Blind(Sight):
-    """A mutant: the rows on the last news, taken for the truth."""
+    """A mutant that treats the last received position as current."""
 
     def limits(self, own, others, uncertainty, *rest):  # type: ignore[no-untyped-def]
         return super().limits(own, others, np.zeros_like(uncertainty), *rest)
@@ -132,14 +133,14 @@ def run(
     stands: float = 0.0,
     honest: bool = True,
 ) -> tuple[np.ndarray, np.ndarray]:
-    """Run two robots; return G at five instants of every tick, and where they end.
+    """Run two robots. Return G at five instants of every tick, and the final positions.
 
-    With a chance of `stands` at each tick one says that it stays where it is for a while, and if it is honest it does.
+    At each tick a robot announces a stop with probability `stands`, and stops if it is honest.
     """
     sight, space = kind(walls), FreeSpace(walls, np.zeros((0, 2)))
     pieces, heights = cut(walls)
     here, past, news, seen = start.copy(), [start.copy()], [0, 0], []
-    until, said = [0, 0], [(0, 0)]  # tick until which each stays, and as it was said with each place
+    until, said = [0, 0], [(0, 0)]  # tick until which each robot stops, and the value sent with each position
     for tick in range(ticks):
         moved = np.zeros((2, 3))
         stay = [honest and end > tick for end in until]
@@ -158,7 +159,7 @@ def run(
             space.keep_clear(limits, place(here[i]), CLEARANCE, 1.0, GAIN)
             known, rho_of, margin = other[None], np.array([rho]), np.array([MARGIN])
             keep_in_sight(limits, sight.limits(here[i], known, rho_of, margin, speeds[i], PERIOD, GAIN, dims[i]))
-            share = rng.choice([1.0, rng.random()])  # a vehicle that falls behind holds its reference back
+            share = rng.choice([1.0, rng.random()])  # a lagging vehicle slows its setpoint
             moved[i, : dims[i]] = share * let_through(limits, wish)
         seen += [measure(pieces, heights, here + moved * PERIOD * part) for part in (0.2, 0.4, 0.6, 0.8, 1.0)]
         here = here + moved * PERIOD
@@ -189,12 +190,12 @@ def test_a_link_never_loses_its_clearance(seed: int, loss: float, delay: int, sq
 @pytest.mark.slow
 @settings(max_examples=20, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 12))
-def test_nor_where_each_counts_on_the_other_to_stand_still_when_it_said_so(seed: int, loss: float, delay: int) -> None:
+def test_clearance_holds_when_announced_stops_are_relied_on(seed: int, loss: float, delay: int) -> None:
     assert random_run(seed, loss, delay, squeeze=True, stands=0.1).min() >= MARGIN - 1e-6
 
 
 @pytest.mark.parametrize("seed", [26, 33])
-def test_where_robots_move_all_the_same_it_does(seed: int) -> None:
+def test_clearance_is_lost_if_announced_stops_are_broken(seed: int) -> None:
     assert random_run(seed, 0.5, 8, squeeze=True, stands=0.1, honest=False).min() < MARGIN - 0.01
 
 
@@ -214,8 +215,8 @@ def row(own: tuple[float, ...], other: tuple[float, ...], rho: float = 0.05, dim
     return None if found is None else found[0]
 
 
-def test_who_sees_a_thin_piece_end_on_may_still_move_away_from_it() -> None:
-    """A wall that is not convex is cut into such pieces: two robots round its corner held each other up for ever."""
+def test_robot_can_leave_a_thin_piece_seen_end_on() -> None:
+    """Regression: two robots deadlocked at the corner of a non-convex wall, which is decomposed into thin pieces."""
     sliver = [Prism(np.array([[0.0, 0.0], [0.0, 4.0], [-0.4, 0.4]]), 1.0)]
     here, there = np.array([0.05, 6.62, 0.06]), np.array([[0.29, 3.07, 0.06]])
     found = Sight(sliver).limits(here, there, np.array([0.05]), np.array([MARGIN]), 1.0, PERIOD, GAIN, 2)
@@ -245,14 +246,14 @@ def test_a_link_far_from_the_wall_has_no_row() -> None:
         ((-1.0, -1.0, 0.06), (-1.0, -1.0, 0.06), True),  # in one place
         ((-1.0, -1.0, 1.0 + MARGIN), (1.0, -1.0, 1.0 + MARGIN), True),  # both above
         ((-1.0, -1.0, 1.0 + MARGIN - 1e-6), (1.0, -1.0, 3.0), False),
-        ((-1.0, -1.0, 3.0), (3.0, -1.0, 0.06), False),  # its middle is above, which is more than is understood here
+        ((-1.0, -1.0, 3.0), (3.0, -1.0, 0.06), False),  # only its middle is above, which the certificate does not cover
     ],
 )
-def test_sight_by_hand(start: tuple[float, ...], end: tuple[float, ...], expected: bool) -> None:
+def test_known_line_of_sight_cases(start: tuple[float, ...], end: tuple[float, ...], expected: bool) -> None:
     assert is_sure(start, end) is is_sure(end, start) is expected
 
 
-def test_sight_is_as_sure_as_the_news_are() -> None:
+def test_certainty_depends_on_the_uncertainty_radius() -> None:
     # from 4 m before the end of the wall to 4 m behind it: the line to the edge of the ball about the other comes
     # nearer to the corner by half of rho, and a hair more, as the tangents lean
     start, end = (-4.0, 0.5, 0.06), (4.0, 0.5, 0.06)
@@ -263,7 +264,7 @@ def test_sight_is_as_sure_as_the_news_are() -> None:
 @pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 2**32))
-def test_what_is_sure_is_so_wherever_the_other_is(seed: int) -> None:
+def test_certificate_holds_for_every_position_of_the_other_robot(seed: int) -> None:
     rng = np.random.default_rng(seed)
     walls = random_walls(rng)
     pieces = pieces_of(walls)
@@ -279,7 +280,7 @@ def test_what_is_sure_is_so_wherever_the_other_is(seed: int) -> None:
 
 @settings(max_examples=50, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.01, 1.0))
-def test_the_arc_of_separating_normals_is_what_trying_them_all_finds(seed: int, apart: float) -> None:
+def test_arc_of_separating_normals_matches_brute_force(seed: int, apart: float) -> None:
     rng = np.random.default_rng(seed)
     corners = pieces_of(random_walls(rng)).corners[:1]
     point = rng.uniform(-4.0, 4.0, (1, 2))
@@ -303,13 +304,13 @@ def test_at_the_margin_a_robot_may_go_along_the_link_and_outward_but_not_inward(
     assert limits.bound[0] == pytest.approx(0.0, abs=1e-9)
 
 
-def test_one_that_stands_near_a_wall_does_not_bind_those_it_talks_to_across_the_room() -> None:
+def test_robot_near_a_wall_does_not_constrain_distant_neighbours() -> None:
     # it may be anywhere within 0.5 m, so that no line parts it from the wall; yet no corner is near the link
     assert row((-4.0, -1.5, 0.06), (-0.4, -1.5, 0.06), rho=0.5) is not None
     assert not len(row((-4.0, -1.5, 0.06), (-0.4, -1.5, 0.06), rho=0.5).bound)  # type: ignore[union-attr]
 
 
-def test_two_that_talk_above_a_wall_do_not_descend_below_it() -> None:
+def test_linked_robots_above_a_wall_do_not_descend_below_it() -> None:
     limits = row((-1.0, -1.0, 1.0 + MARGIN + 0.1), (1.0, -1.0, 1.5), dims=3)
     assert limits is not None
     np.testing.assert_allclose(limits.axis, [[0.0, 0.0, -1.0]])
@@ -317,7 +318,7 @@ def test_two_that_talk_above_a_wall_do_not_descend_below_it() -> None:
 
 
 @pytest.mark.parametrize("past", [0.0, 1e-15, 1e-6])
-def test_who_presses_against_a_limit_is_held_although_it_is_past_it_by_rounding(past: float) -> None:
+def test_constraint_holds_after_a_rounding_violation(past: float) -> None:
     # above the wall's top and beside it, linked to one that is below: it must not come in above the wall
     beside = row((-0.1 - MARGIN + past, -1.0, 1.5), (-0.5, -1.5, 0.5), rho=0.2, dims=3)
     assert beside is not None
@@ -333,11 +334,11 @@ def test_who_presses_against_a_limit_is_held_although_it_is_past_it_by_rounding(
 
 
 @pytest.mark.parametrize("seed", [29, 56])
-def test_rows_that_trust_the_last_news_let_the_wall_come_in_between(seed: int) -> None:
+def test_ignoring_the_data_age_loses_line_of_sight(seed: int) -> None:
     assert random_run(seed, 0.5, 12, Blind, squeeze=True).min() < MARGIN - 0.03
 
 
-def test_sight_can_be_used_to_its_margin_when_news_are_fresh() -> None:
+def test_margin_is_reached_with_fresh_data() -> None:
     start = np.array([[-2.0, 1.0, 0.06], [2.0, 1.0, 0.06]])
     seen, _ = run(np.random.default_rng(0), WALL, start, (squeezing, squeezing), loss=0.0, delay=0)
     assert MARGIN - 1e-6 <= seen[-1] <= MARGIN + 0.05 + 1e-6  # what the other may move in a period is kept free

@@ -1,4 +1,4 @@
-"""The tail behind a reference, and distances of segments."""
+"""The tail that follows a setpoint, and distances between segments."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SEEDS = st.integers(0, 2**32)
 
 @example(52, 1e-5, math.inf, 0.05)  # the last step is shorter than a micrometre
 @given(SEEDS, st.floats(0.0, 0.8), st.one_of(st.floats(1.0, 8.0), st.just(math.inf)), st.sampled_from([0.05, 0.1]))
-def test_a_tail_goes_straight_to_its_reference_and_never_past_it(
+def test_tail_moves_straight_to_the_setpoint_without_overshoot(
     seed: int, lag: float, braking: float, period: float
 ) -> None:
     rng = np.random.default_rng(seed)
@@ -31,7 +31,7 @@ def test_a_tail_goes_straight_to_its_reference_and_never_past_it(
 
 
 @pytest.mark.parametrize(("lag", "braking", "speed"), [(0.5, 3.0, 3.0), (0.2, math.inf, 1.0), (0.8, 1.0, 2.0)])
-def test_behind_a_steady_reference_it_trails_by_the_way_to_rest(lag: float, braking: float, speed: float) -> None:
+def test_tail_lags_by_the_stopping_distance_at_constant_speed(lag: float, braking: float, speed: float) -> None:
     tail = reference = np.zeros(3)
     for _ in range(4000):
         reference = reference + np.array([speed * 0.05, 0.0, 0.0])
@@ -42,7 +42,7 @@ def test_behind_a_steady_reference_it_trails_by_the_way_to_rest(lag: float, brak
 
 @settings(max_examples=200)
 @given(SEEDS)
-def test_a_span_is_as_short_as_shapely_finds_it(seed: int) -> None:
+def test_span_distance_matches_shapely(seed: int) -> None:
     rng = np.random.default_rng(seed)
     start, end = rng.normal(size=(2, 2)) * rng.choice([0.01, 1.0, 10.0])
     starts = rng.normal(size=(8, 2)) * 3.0
@@ -59,7 +59,7 @@ def test_a_span_is_as_short_as_shapely_finds_it(seed: int) -> None:
 
 @settings(max_examples=100)
 @given(SEEDS)
-def test_in_space_nothing_is_nearer_than_a_span(seed: int) -> None:
+def test_span_distance_is_minimal_in_3d(seed: int) -> None:
     rng = np.random.default_rng(seed)
     ends = rng.normal(size=(4, 3)) * rng.choice([0.0, 0.1, 1.0, 5.0], (4, 1))
     share = np.linspace(0.0, 1.0, 60)[:, None]

@@ -1,6 +1,6 @@
-"""Line of sight where bodies trail behind references: all lines between the two segments stay clear of walls.
+"""Line of sight for vehicles with inertia: all lines between the two segments stay clear of walls.
 
-Two robots as in `test_sight`, with any vehicles, walls and news, that push at the wall, or wander.
+The setup is that of `test_sight`, with random vehicles, walls and delays.
 """
 
 from __future__ import annotations
@@ -34,20 +34,20 @@ class Kind:
 
 
 class Blind(Sight):
-    """A mutant: lines between references only, as if bodies were there."""
+    """A mutant that ignores the tails."""
 
     def limits(self, *given):  # type: ignore[no-untyped-def]
         return super().limits(*given[:-1], None)
 
 
 def room(pieces: list[shapely.Polygon], heights: list[float], ends: np.ndarray) -> float:
-    """Return how clear of walls all lines between both segments are, ends (4, 3) m, in the plane or above."""
+    """Return the clearance, beside or above the walls, of all lines between two segments with ends (4, 3) m."""
     hull = shapely.MultiPoint(ends[:, :2]).convex_hull
     return min(float(max(hull.distance(p), ends[:, 2].min() - h)) for p, h in zip(pieces, heights, strict=True))
 
 
 def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind: type[Sight] = Sight) -> float:
-    """Run two robots; return the least room of the lines between them."""
+    """Run two robots and return the smallest clearance of the lines between them."""
     rng = np.random.default_rng(seed)
     dims = [(2, 2), (2, 3), (3, 3)][int(rng.integers(3))]
     walls = random_walls(rng)
@@ -103,5 +103,5 @@ def test_lines_between_bodies_stay_clear_of_walls(
 
 
 @pytest.mark.parametrize(("seed", "loss", "delay"), [(4, 0.4675362118938841, 7), (28, 0.7963242702872942, 5)])
-def test_where_only_references_are_looked_at_they_do_not(seed: int, loss: float, delay: int) -> None:
+def test_ignoring_the_tails_loses_line_of_sight(seed: int, loss: float, delay: int) -> None:
     assert run(seed, loss, delay, squeeze=False, silent=False, kind=Blind) < MARGIN - 0.03

@@ -1,4 +1,4 @@
-"""Walls and the fence where a body trails behind its reference: the whole segment stays clear, whatever is wished."""
+"""The segment of a vehicle with inertia stays clear of walls and the geofence for any preferred velocity."""
 
 from __future__ import annotations
 
@@ -64,5 +64,5 @@ def test_a_segment_stays_clear_of_walls_and_fence(seed: int, dims: int) -> None:
 
 
 @pytest.mark.parametrize("dims", [2, 3])
-def test_a_rule_that_looks_at_the_reference_alone_cuts_corners(dims: int) -> None:
+def test_ignoring_the_tail_cuts_corners(dims: int) -> None:
     assert min(run(seed, dims, whole=False) for seed in range(8)) < CLEARANCE - 0.1

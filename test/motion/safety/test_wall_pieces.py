@@ -1,4 +1,4 @@
-"""One piece of a wall in plain arithmetic: how near a point or a segment is, held against a geometry library."""
+"""Distances from a point or a segment to a convex wall piece, checked against Shapely."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def segment(rng: np.random.Generator) -> np.ndarray:
 
 @settings(max_examples=300, deadline=None)
 @given(st.integers(0, 2**32))
-def test_in_the_plane_it_is_as_far_as_the_library_says(seed: int) -> None:
+def test_distance_in_2d_matches_shapely(seed: int) -> None:
     rng = np.random.default_rng(seed)
     wall, shape = piece(rng)
     ends = segment(rng)
@@ -41,7 +41,7 @@ def test_in_the_plane_it_is_as_far_as_the_library_says(seed: int) -> None:
     assert wall.measure(place(ends[0], ends[1]), False) == pytest.approx(line.distance(shape), abs=1e-6)
 
 
-def test_who_has_a_wall_between_reference_and_body_stands_still() -> None:
+def test_robot_stops_if_its_segment_crosses_a_wall() -> None:
     wall = WallPiece([(-0.1, -1.0), (0.1, -1.0), (0.1, 1.0), (-0.1, 1.0)], HEIGHT, "wall")
     for flies in (False, True):
         own = place(np.array([-1.0, 0.3, 0.5]), np.array([1.0, 0.2, 0.5]))
@@ -67,7 +67,7 @@ def test_in_space_no_point_of_the_segment_is_nearer(seed: int) -> None:
 
 @settings(max_examples=300, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]))
-def test_the_limit_parts_the_segment_from_the_whole_piece(seed: int, dims: int) -> None:
+def test_constraint_separates_the_segment_from_the_whole_piece(seed: int, dims: int) -> None:
     """Both ends are beyond a plane that has the piece behind it by the clearance, if they are that far off."""
     rng = np.random.default_rng(seed)
     wall, shape = piece(rng)

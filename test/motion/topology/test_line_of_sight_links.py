@@ -1,4 +1,4 @@
-"""Robots whose links a wall would cut: who gives way, whom it heads for, and swarms that come off walls so."""
+"""Homotopy alignment: which robot yields, which one it follows, and whole swarms that get past walls."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def followed(own: int, of_all: Network, height: float = 3.0) -> int | None:
     return HomotopyAlignment(own, WAYS, [Prism(PILLAR, height)]).followed(of_all.places[own], of_all, GOAL)
 
 
-def test_who_has_farther_to_go_heads_for_the_other_and_that_one_goes_on() -> None:
+def test_robot_farther_from_the_goal_follows_the_other() -> None:
     assert followed(0, network([SOUTH, NORTH])) == 1
     assert followed(1, network([SOUTH, NORTH])) is None
 
@@ -48,19 +48,19 @@ def test_who_has_farther_to_go_heads_for_the_other_and_that_one_goes_on() -> Non
     [
         np.array([0.4, -2.2, 0.0]),  # on the same side
         np.array([-4.0, 1.8, 0.0]),  # on the other side, but it has farther to go
-        np.array([np.nan] * 3),  # nobody knows where
+        np.array([np.nan] * 3),  # position unknown
     ],
 )
-def test_nobody_is_followed_without_need(other: np.ndarray) -> None:
+def test_no_robot_is_followed_without_need(other: np.ndarray) -> None:
     assert followed(0, network([SOUTH, other])) is None
 
 
-def test_alone_and_unlinked_it_follows_nobody() -> None:
+def test_unlinked_robot_follows_no_one() -> None:
     assert followed(0, network([SOUTH], ())) is None
     assert followed(0, network([SOUTH, NORTH], ())) is None
 
 
-def test_both_above_the_wall_need_not_mind_it() -> None:
+def test_wall_below_both_robots_is_ignored() -> None:
     above = network([np.array([-3.0, -1.6, 2.0]), np.array([0.4, 1.8, 2.0])])
     assert followed(0, above, height=1.0) is None
     assert followed(0, above, height=3.0) == 1
@@ -68,22 +68,22 @@ def test_both_above_the_wall_need_not_mind_it() -> None:
     assert followed(0, one_below, height=1.0) == 1
 
 
-def test_what_hangs_on_a_link_above_the_wall_comes_off_it() -> None:
+def test_link_above_the_wall_frees_the_chain() -> None:
     high = [np.array([-1.0, -2.0, 2.0]), np.array([0.4, 1.8, 2.0])]
     hanging = network([SOUTH, *high], [(0, 1), (1, 2)])
     assert followed(0, hanging, height=1.0) is None
     assert followed(0, hanging, height=3.0) == 1
 
 
-def test_where_the_radio_passes_only_a_link_that_holds_back_matters() -> None:
+def test_only_taut_links_matter_if_the_radio_passes_walls() -> None:
     company = HomotopyAlignment(0, WAYS, [Prism(PILLAR, 3.0)], through=True)
     assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) is None
     company.held_back.add(1)
     assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1
-    assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1  # not to and fro
+    assert company.followed(SOUTH, network([SOUTH, NORTH]), GOAL) == 1  # no oscillation
 
 
-def test_what_is_known_is_looked_at_once() -> None:
+def test_result_is_cached_per_network() -> None:
     company, known = HomotopyAlignment(0, WAYS, [Prism(PILLAR, 3.0)]), network([SOUTH, NORTH])
     assert company.followed(SOUTH, known, GOAL) == 1
     assert company.followed(np.array([4.0, 0.0, 0.0]), known, GOAL) == 1
@@ -99,7 +99,7 @@ WOUND = [  # from robot 2, the nearest to the goal, northwards round the pillar;
 CHAIN = [(2, 3), (3, 1), (1, 0)]
 
 
-def test_the_chain_leads_to_who_is_nearest_to_the_goal_by_the_ways_round_walls() -> None:
+def test_chain_leads_to_the_robot_with_the_shortest_path() -> None:
     wound = network(WOUND, CHAIN)
     assert [chain_of(wound, own, WAYS, GOAL) for own in range(4)] == [[0, 1, 3, 2], [1, 3, 2], [2], [3, 2]]
     assert chain_of(network(WOUND, CHAIN[:2]), 0, WAYS, GOAL) == [0]
@@ -113,7 +113,7 @@ def test_a_chain_that_is_wound_about_a_wall_goes_back_along_its_links() -> None:
 
 @given(st.integers(3, 12), st.booleans(), st.floats(0.0, 6.0), st.floats(0.1, 0.9))
 @settings(deadline=None)
-def test_what_goes_round_a_point_is_told_from_what_passes_it(
+def test_winding_number_distinguishes_enclosing_from_passing(
     count: int, backwards: bool, turned: float, part: float
 ) -> None:
     angles = turned + np.linspace(0.0, 2.0 * np.pi, count, endpoint=False)
@@ -189,7 +189,7 @@ def test_a_swarm_comes_off_a_wall(text: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("text", [TWO_SIDES, HOOK], ids=["two sides", "hook"])
-def test_without_company_two_hold_each_other_up(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
+def test_two_robots_deadlock_without_homotopy_alignment(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
     monkeypatch.setattr(PathPlanner, "in_company", lambda self, moment, ahead, goal: ahead)
     monkeypatch.setattr(TimeSlicing, "learn", lambda *_: None)  # helps here, too
     monkeypatch.setattr(RightHandRule, "_led_astray", lambda *_: False)  # and so does this
@@ -207,7 +207,7 @@ def test_robots_change_sides_round_a_wall() -> None:
 
 
 @pytest.mark.slow
-def test_a_ring_stays_tied_where_nobody_is_told_what_all_of_it_hold(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ring_stays_tied_without_relayed_advertisements(monkeypatch: pytest.MonkeyPatch) -> None:
     take_in = LinkState.take_in
     monkeypatch.setattr(LinkState, "take_in", lambda *given: (take_in(*given), [])[1])
     assert missed(RING) == ["arrived_within_m"]
@@ -228,6 +228,6 @@ duration_s: 37
 """
 
 
-def test_nobody_turns_into_another_aisle_for_a_link_that_does_not_bind() -> None:
+def test_slack_link_causes_no_detour() -> None:
     """20 m at 0.6 m/s take 33.3 s; by way of the other aisle it is 40 s."""
     assert all(each.held for each in judged_run(parse(AISLES, "aisles"), 0).expectations)

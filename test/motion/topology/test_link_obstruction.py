@@ -1,4 +1,4 @@
-"""Which links a wall hinders: the same for all robots, and as shapely measures it."""
+"""Link obstruction is symmetric, exact to the millimetre, and matches Shapely."""
 
 from __future__ import annotations
 
@@ -45,5 +45,5 @@ def test_near_to_the_millimetre(one: tuple[int, int, int], other: tuple[int, int
     assert LinkObstruction([WALL], 0.1).near(one, other) is near
 
 
-def test_nothing_hinders_where_there_is_no_wall() -> None:
+def test_nothing_is_obstructed_without_walls() -> None:
     assert not LinkObstruction([], 0.1).near((0, 0, 0), (9, 9, 9))

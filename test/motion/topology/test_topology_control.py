@@ -1,4 +1,4 @@
-"""Links are let go, and the graph of those that both ends hold stays one, whatever is not heard."""
+"""Pruning keeps the graph of maintained links connected under any delay or packet loss."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ NO_WALLS = LinkObstruction((), 0.0)
 
 
 class Swarm:
-    """Robots that walk about at random, each with its links; frames are lost and late."""
+    """Robots on random walks, each with its topology control, over a radio with loss and delay."""
 
     def __init__(
         self,
@@ -39,7 +39,7 @@ class Swarm:
         says = np.zeros((len(self.robots), len(self.robots)))
         for index, robot in enumerate(self.robots):
             says[index, list(robot.held)] = 1.0
-        return says * says.T  # both ends say so
+        return says * says.T  # both ends advertise it
 
     def tick(self, tick: int, loss: float, delay: int) -> None:
         due = [item for item in self._late if item[0] <= tick]
@@ -57,7 +57,7 @@ class Swarm:
 
 
 def grown(rng: np.random.Generator, count: int) -> np.ndarray:
-    """Places of which each is within reach of one before, and of two if there are."""
+    """Return positions that are each within range of one earlier position, or of two where possible."""
     places = [np.zeros(3)]
     while len(places) < count:
         spot = places[int(rng.integers(len(places)))] + rng.uniform(-3.5, 3.5, 3) * [1, 1, 0.2]
@@ -67,7 +67,7 @@ def grown(rng: np.random.Generator, count: int) -> np.ndarray:
 
 
 def parts_ever(swarm: Swarm, without: int | None = None, ticks: int = 200, loss: float = 0.4, delay: int = 6) -> bool:
-    """Tell whether the held graph (without one robot) was ever in parts."""
+    """Return whether the link graph, optionally without one robot, was ever disconnected."""
     ever = False
     kept = [i for i in range(len(swarm.robots)) if i != without]
     for tick in range(ticks):
@@ -76,7 +76,7 @@ def parts_ever(swarm: Swarm, without: int | None = None, ticks: int = 200, loss:
     return ever
 
 
-def test_one_robot_and_two_let_nothing_go() -> None:
+def test_one_or_two_robots_prune_nothing() -> None:
     for count in (1, 2):
         swarm = Swarm(np.random.default_rng(0), count, 1)
         links = swarm.graph().sum()
@@ -86,13 +86,13 @@ def test_one_robot_and_two_let_nothing_go() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
-def test_the_held_graph_stays_one_while_links_come_and_go(seed: int) -> None:
+def test_link_graph_stays_connected_while_links_change(seed: int) -> None:
     rng = np.random.default_rng(seed)
     swarm = Swarm(rng, int(rng.integers(3, 25)), 1)
     assert not parts_ever(swarm, loss=float(rng.uniform(0.0, 0.8)), delay=int(rng.integers(0, 15)))
 
 
-def test_links_are_let_go_at_all() -> None:
+def test_links_are_pruned() -> None:
     swarm = Swarm(np.random.default_rng(1), 15, 1)
     before = swarm.graph().sum()
     parts_ever(swarm, ticks=60, loss=0.1, delay=2)
@@ -101,7 +101,7 @@ def test_links_are_let_go_at_all() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
-def test_with_two_witnesses_any_one_robot_may_leave(seed: int) -> None:
+def test_two_witnesses_preserve_biconnectivity(seed: int) -> None:
     rng = np.random.default_rng(100 + seed)
     swarm = Swarm(rng, int(rng.integers(4, 14)), 2)
     for tick in range(150):
@@ -111,7 +111,7 @@ def test_with_two_witnesses_any_one_robot_may_leave(seed: int) -> None:
 
 
 @pytest.mark.slow
-def test_with_one_witness_a_robot_may_not() -> None:
+def test_one_witness_does_not_preserve_biconnectivity() -> None:
     broken = 0
     for seed in range(10):
         rng = np.random.default_rng(100 + seed)
@@ -129,7 +129,7 @@ def _whole_without(swarm: Swarm, robot: int) -> bool:
 
 
 class Biased(TopologyControl):
-    """Of links near walls takes the own ones for the larger."""
+    """A mutant that ranks its own links near walls as the larger ones."""
 
     def _size(self, first: int, second: int) -> tuple[bool, int, int, int]:
         hindered, length2, *pair = super()._size(first, second)
@@ -137,7 +137,7 @@ class Biased(TopologyControl):
 
 
 class Unordered(TopologyControl):
-    """Lets go whatever has a witness, the longest or not: all three sides of a triangle at once."""
+    """A mutant that prunes any link with a witness, and so all three sides of a triangle at once."""
 
     def _can_spare(self, robot: int, needed: int) -> bool:
         claims = self._claims
@@ -145,19 +145,19 @@ class Unordered(TopologyControl):
 
 
 class Credulous(TopologyControl):
-    """Goes by what it last heard, of whichever epoch: the witness may have let its own links go since."""
+    """A mutant that uses advertisements of any epoch, although the witness may have pruned links since."""
 
-    def _heard(self, robot: int) -> bool:
+    def _is_current(self, robot: int) -> bool:
         return self._label[robot] >= 0
 
 
-def test_where_robots_differ_about_which_links_a_wall_hinders_the_same_runs_fall_apart() -> None:
+def test_disagreement_on_obstruction_disconnects_the_graph() -> None:
     assert any(_ever_apart(relaying(seed, Biased)) for seed in range(40))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", [Unordered, Credulous])
-def test_without_the_order_or_the_epochs_the_same_runs_fall_apart(kind: Callable[..., TopologyControl]) -> None:
+def test_ignoring_the_order_or_the_epochs_disconnects_the_graph(kind: Callable[..., TopologyControl]) -> None:
     apart = 0
     for seed in range(20):
         rng = np.random.default_rng(seed)
@@ -176,15 +176,15 @@ def test_the_anchor_is_where_the_epoch_began_in_whole_millimetres() -> None:
     assert robot.anchor == (3000, 0, 0)
 
 
-def test_robots_that_there_are_not_are_in_nobodys_links() -> None:
+def test_unknown_robot_indices_are_ignored() -> None:
     robot = ring(6, witnesses=1, chord=9.6)
     robot.note_links(1, 10, frozenset({0, 2}), (0, 0, 0))  # 4.8 m away: that link binds
     robot.note_links(5, 10, frozenset({0, 4, 200}), (4000, 0, 0))
-    robot.turn(20, np.zeros(3), np.full(6, 9.0), ())  # looks for ways round along what they claim
+    robot.turn(20, np.zeros(3), np.full(6, 9.0), ())  # searches for detours along their advertised links
     assert sorted(robot.held) == [1, 5]
 
 
-def test_an_offer_that_is_not_taken_up_ends() -> None:
+def test_unanswered_offer_expires() -> None:
     robot = TopologyControl(0, np.full(2, REACH), EPOCH, 1, ())
     near = np.array([0.0, 2.0])
     for tick in range(45):
@@ -195,7 +195,7 @@ def test_an_offer_that_is_not_taken_up_ends() -> None:
 
 
 def ring(count: int, witnesses: int, chord: float) -> TopologyControl:
-    """One robot of a ring in which each holds the two beside it, and this one a link across as well."""
+    """Return one robot of a ring that also maintains a link across the ring."""
     radius = chord / 2.0
     angles = 2.0 * np.pi * np.arange(count) / count
     places = radius * np.stack((np.cos(angles), np.sin(angles), np.zeros(count)), axis=-1)
@@ -209,16 +209,16 @@ def ring(count: int, witnesses: int, chord: float) -> TopologyControl:
     return robot
 
 
-@pytest.mark.parametrize("witnesses", [1, 2])  # a ring has two ways round
-def test_a_ring_is_not_tied_across_by_a_link_that_binds(witnesses: int) -> None:
+@pytest.mark.parametrize("witnesses", [1, 2])  # a ring has two disjoint paths
+def test_taut_link_across_a_ring_is_pruned(witnesses: int) -> None:
     assert 5 not in ring(10, witnesses, 0.99 * REACH).held
 
 
-def test_a_link_across_a_ring_that_does_not_bind_is_kept_and_the_ring_itself_too() -> None:
+def test_slack_link_across_a_ring_and_the_ring_are_kept() -> None:
     assert sorted(ring(10, 1, 0.9 * REACH).held) == [1, 5, 9]
 
 
-def test_one_way_round_is_too_few_where_any_one_robot_may_leave() -> None:
+def test_one_detour_is_too_few_for_biconnectivity() -> None:
     places = np.array([[0.0, 0.0, 0.0], [2.5, 1.0, 0.0], [4.95, 0.0, 0.0]])
     for witnesses, held in ((1, [1]), (2, [1, 2])):
         robot = TopologyControl(0, np.full(3, REACH), EPOCH, witnesses, (1, 2))
@@ -231,7 +231,7 @@ def test_one_way_round_is_too_few_where_any_one_robot_may_leave() -> None:
 
 
 class Relaying(Swarm):
-    """Robots pass on what others said, at any later time."""
+    """Robots relay advertisements with any delay."""
 
     def tick(self, tick: int, loss: float, delay: int) -> None:
         super().tick(tick, loss, delay)
@@ -241,7 +241,7 @@ class Relaying(Swarm):
 
 
 def relaying(seed: int, kind: type[TopologyControl] = TopologyControl) -> Relaying:
-    """Return robots about some walls; whether they see each other does not matter here, only which links are kept."""
+    """Return robots among walls. Only the maintained links matter here, not line of sight."""
     rng = np.random.default_rng(seed)
     walls = [Prism(rng.uniform(-4.0, 4.0, 2) + 1.5 * np.eye(3, 2), 9.0) for _ in range(3)]
     return Relaying(rng, int(rng.integers(4, 25)), 1, kind, LinkObstruction(walls, 0.3))
@@ -249,18 +249,18 @@ def relaying(seed: int, kind: type[TopologyControl] = TopologyControl) -> Relayi
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
-def test_the_held_graph_stays_one_with_walls_and_words_that_are_passed_on(seed: int) -> None:
+def test_link_graph_stays_connected_with_walls_and_relaying(seed: int) -> None:
     assert not _ever_apart(relaying(seed))
 
 
 class Backwards(TopologyControl):
-    """Takes what is passed on late for news."""
+    """A mutant that treats late relayed advertisements as current."""
 
     def note_links(self, sender: int, tick: int, claims: frozenset[int], anchor: tuple[int, int, int] | None) -> None:
         super().note_links(sender, max(tick, self._label[sender] * self._length), claims, anchor)
 
 
-def test_words_of_an_earlier_epoch_that_replace_those_of_this_one_make_the_same_runs_fall_apart() -> None:
+def test_accepting_older_advertisements_disconnects_the_graph() -> None:
     assert any(_ever_apart(relaying(seed, Backwards)) for seed in range(20))
 
 
@@ -268,7 +268,7 @@ def _ever_apart(swarm: Swarm) -> bool:
     return parts_ever(swarm, loss=float(swarm.rng.uniform(0.0, 0.8)), delay=int(swarm.rng.integers(0, 15)))
 
 
-def test_a_short_link_that_a_wall_hinders_goes_where_there_is_a_longer_way_without_one() -> None:
+def test_short_obstructed_link_is_pruned_if_a_clear_detour_exists() -> None:
     places = [(0, 0, 0), (1000, 0, 0), (500, 2000, 0)]
     for wall, held in (
         ([[400, -500], [600, -500], [500, -50]], [2]),

@@ -1,9 +1,9 @@
-"""A formation about a leader that moves: it heads for its goal, and the others keep their places about it.
+"""Leader-follower formation: the leader moves to its goal and the others keep their slots around it.
 
-The shape does not turn: places are along the axes of the world. Each robot goes with the leader's velocity, and closes
-what its place is off by. Nobody who is behind could catch up with a leader at full speed. So the leader goes slower
-than the slowest of the others could, and slower still while somebody is far from its place. It never stops for that:
-where a wall is in the way of a place, that is free only farther on.
+The formation does not rotate; slots are offsets in the world frame. A follower commands the leader's velocity plus a
+proportional correction. So that followers can catch up, the leader moves below the speed limit of the slowest one, and
+slows further while any is far from its slot. It never stops for them, since a slot inside a wall only becomes free
+farther on.
 """
 
 from __future__ import annotations
@@ -20,27 +20,22 @@ from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.behaviours.common.slots import Places
 from swarm_consensus.motion.potential import attraction, saturate
 
-GAIN = 1.0  # 1/s, towards the goal or the own place: full speed from about a metre on
-NEAR = 0.05  # m, counts as there
-HOME = 1.0  # m, nearer than this a robot makes way instead of asking for it
-CRUISE = 0.8  # of the speed of the slowest: the leader's, so that the others can catch up
-LATE = 1.0  # s that the worst may be away from its place before the leader slows down
-ASTRAY = 2.5  # s from which on it goes as slowly as it ever does
-SLOWEST = 0.25  # of its cruise
-_STILL = 1e-9  # m/s: nobody moves before a swarm that agrees on its speed has done so
+GAIN = 1.0  # 1/s, attraction to the goal or slot: full speed beyond about 1 m
+NEAR = 0.05  # m, arrival tolerance
+HOME = 1.0  # m, distance from the slot within which a robot yields instead of asking others to
+CRUISE = 0.8  # the leader's cruise speed, as a fraction of the lowest speed limit
+LATE = 1.0  # s, largest slot error (as travel time) at which the leader starts to slow down
+ASTRAY = 2.5  # s, slot error at which the leader reaches its minimum speed
+SLOWEST = 0.25  # minimum speed, as a fraction of the cruise speed
+_STILL = 1e-9  # m/s, avoids division by zero while the swarm has not yet agreed on its speed
 
 
 class LedFormation:
-    """One robot's part in it: the leader's, or that of one about it.
+    """The behaviour of the leader (`Task.centre`) and of its followers.
 
-    A flying robot keeps its place in space about a leader that flies. About one on the ground it keeps it above or
-    below the altitude at which it began. Where walls hide its place it comes along behind the leader. Without a leader
-    alive the others stay: about one that lies dead they need more room than there is in the shape.
-
-    Parameters
-    ----------
-    briefing
-        Its task names the leader, as `centre`.
+    An aerial follower keeps a 3D offset from an aerial leader. With a ground leader, the slot's height is relative to
+    the follower's starting altitude. A follower whose slot is hidden by walls chases the leader. If the leader is lost,
+    the followers stop, because the clearance from a lost robot is larger than the formation allows.
     """
 
     def __init__(self, briefing: Briefing) -> None:
@@ -48,7 +43,6 @@ class LedFormation:
         self._places, self._chase = Places(briefing), Chase(briefing)
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
-        """Return what to do at one tick."""
         note = self._places.trade(situation)
         if self._leader == self._briefing.index:
             return self._lead(situation, note)
@@ -66,7 +60,7 @@ class LedFormation:
         return _keep(situation, goal, _fitted(leader[1], len(goal)), note)
 
     def _lead(self, situation: Situation, note: bytes | None) -> PreferredVelocity:
-        """Head for the goal, at a speed at which the others come along."""
+        """Move to the goal at a speed that the followers can match."""
         goal, position = situation.goal, situation.position
         if goal is None:
             return PreferredVelocity(np.zeros_like(position), arrived=True, note=note)
@@ -88,7 +82,7 @@ class LedFormation:
         return float(CRUISE * slowest * (1.0 - behind * (1.0 - SLOWEST)))
 
     def _worst(self, position: Array, offsets: Array, theirs: NDArray[np.intp]) -> float:
-        """Return how far the worst of the others is from its place, m; of one hidden by walls, how far behind it is."""
+        """Return the largest slot error, m. For a slot hidden by walls, count only how far its robot lags behind."""
         here, offset, slots = position[:2], offsets[:, :2], self._places.slots[theirs, :2]
         off, sees = length(offset + slots), self._briefing.guidance.sees
         hidden = np.array([not sees(here, here + slot) for slot in slots], dtype=bool)
@@ -96,13 +90,13 @@ class LedFormation:
         return float(np.where(hidden, np.minimum(off, behind), off).max(initial=0.0))
 
     def _centre(self, leader: Array) -> Array:
-        """Return the centre of the shape, (d,) m, from where the leader is."""
+        """Return the centre of the formation, (d,) m, for a leader position."""
         dims = self._briefing.dims
         return leader[:dims] if len(leader) >= dims else np.array([*leader, self._briefing.task.altitude])
 
 
 def _keep(situation: Situation, goal: Array, velocity: Array, note: bytes | None) -> PreferredVelocity:
-    """Keep to a place that moves at a velocity."""
+    """Track a slot that moves at `velocity`."""
     pull = velocity + GAIN * (goal - situation.position)
     off = math.dist(goal.tolist(), situation.position.tolist())
     if off <= HOME and situation.pushing.any():
@@ -111,5 +105,5 @@ def _keep(situation: Situation, goal: Array, velocity: Array, note: bytes | None
 
 
 def _fitted(velocity: Array, dims: int) -> Array:
-    """Return a velocity in as many dimensions as a robot moves in."""
+    """Pad or truncate a velocity to `dims` components."""
     return np.array([*velocity, 0.0][:dims])

@@ -1,4 +1,4 @@
-"""Making way: who is where it should be steps aside for those who aren't, and say that they can't get through."""
+"""Yielding: a robot at its goal moves aside for robots that report being blocked."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.potential import repulsion
 
-WIDTH = 0.6  # m, beyond the separation, over which it makes way
+WIDTH = 0.6  # m, range of the repulsion beyond the separation
 
 
 def making_way(situation: Situation) -> Array:
-    """Return how to step aside for those who ask for it, shape (d,), m/s."""
+    """Return the velocity away from the robots that ask to pass, shape (d,), m/s."""
     asking = situation.pushing
     return repulsion(
         situation.offset[asking], situation.distance[asking], situation.separation[asking], WIDTH, 2.0 * situation.speed

@@ -1,35 +1,29 @@
-"""The mission's clock: for how long a mission lasts, also as a robot sees it that starts again.
+"""Agreement on the start time of the mission, which survives a robot's restart.
 
-In a simulated world ticks count from the beginning. Where robots go by the time of the day, the mission begins when the
-first of them is asked where to go. Each tells since when that is, and the earliest word counts, so that all come to the
-same, and one that starts again learns it from the others.
+In simulation, ticks count from the start of the mission. With wall-clock ticks, the mission starts when the first
+robot's behaviour is first called. Robots exchange their start ticks and keep the minimum, so all converge to one value
+and a restarted robot learns it from the others.
 """
 
 from __future__ import annotations
 
-LATEST = 1e8  # s: a clock that is beyond this counts from 1970, and not from when the mission began
+LATEST = 1e8  # s: a clock beyond this counts from 1970, not from the start of the mission
 
 
 class MissionClock:
-    """One robot's.
-
-    Parameters
-    ----------
-    period
-        Duration of a tick, s.
-    """
+    """One robot's estimate of the start tick. `period` is the duration of a tick, s."""
 
     def __init__(self, period: float) -> None:
         self._latest = round(LATEST / period)  # tick
         self._begun: int | None = None
 
     def begun(self, tick: int) -> int:
-        """Return the tick at which the mission began, as far as is known at another one."""
+        """Return the earliest known start tick, given the current tick."""
         if self._begun is None:
             self._begun = tick if tick > self._latest else 0
         return self._begun
 
     def hear(self, begun: int, tick: int) -> None:
-        """Take another robot's word for when it began."""
+        """Merge the start tick reported by another robot."""
         if self._latest < begun < self.begun(tick):
             self._begun = begun

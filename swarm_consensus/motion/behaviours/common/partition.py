@@ -1,8 +1,7 @@
-r"""An area shared out among robots: each has the places that are nearer to it than to any other.
+"""Voronoi partition of a sampled area, and Lloyd's algorithm.
 
-The area is sampled on a grid once, without what stands in it, and each sample carries the mass of its density. A cell
-of the partition is what the bisectors with the others leave of the samples: a half-plane test for all at once, which
-needs no polygons and takes any obstacles.
+The free area is sampled once on a grid, and each sample is weighted by the density. A Voronoi cell is found by a
+vectorised half-plane test against each bisector, which needs no polygons and works with any obstacles.
 
 References
 ----------
@@ -24,29 +23,15 @@ from swarm_consensus.arrays import Array, inner
 from swarm_consensus.motion.behaviour import Peak
 from swarm_consensus.motion.safety.obstacles import Prism
 
-SAMPLES = 2000  # of the fence's box, at most
-ROUNDS = 200  # of Lloyd's law, at most
-STILL = 0.005  # m in a round: who moves less has settled
+SAMPLES = 2000  # maximum number in the bounding box of the geofence
+ROUNDS = 200  # maximum number of Lloyd iterations
+STILL = 0.005  # m per iteration, convergence threshold
 
 
 def free_samples(fence: Array, obstacles: Sequence[Prism], clearance: float, most: int = SAMPLES) -> Array:
-    """Sample the inside of the fence on a square grid, without what is nearer to a wall than the clearance.
+    """Return the grid points, (s, 2) m, that are inside `fence`, (m, 2) m, and `clearance`, m, from all walls.
 
-    Parameters
-    ----------
-    fence
-        Corners, shape (m, 2), m.
-    obstacles
-        What stands in the area.
-    clearance
-        m.
-    most
-        Samples of the fence's bounding box.
-
-    Returns
-    -------
-    Array
-        Centres of the squares, shape (s, 2), m.
+    `most` is the number of points in the bounding box of the geofence.
     """
     low, high = fence.min(axis=0), fence.max(axis=0)
     step = math.sqrt(float(np.prod(high - low)) / most)
@@ -67,23 +52,11 @@ def density(places: Array, peaks: Sequence[Peak]) -> Array:
 
 
 def own_cell(samples: Array, position: Array, others: Array) -> NDArray[np.bool_]:
-    r"""Tell which samples lie on this robot's side of the bisector with each other robot.
+    r"""Return which samples q, (s, 2) m, lie in the Voronoi cell of `position` p, (2,) m.
 
     .. math:: 2 (p_j - p) \cdot q \le |p_j|^2 - |p|^2 \quad \text{for all } j
 
-    Parameters
-    ----------
-    samples
-        q, shape (s, 2), m.
-    position
-        p, shape (2,), m.
-    others
-        p_j, shape (k, 2), m; one at the same place takes nothing.
-
-    Returns
-    -------
-    Array
-        Shape (s,).
+    `others` is p_j, (k, 2) m. A robot at the same position excludes no sample.
     """
     between = others - position
     bound = 0.5 * (inner(others, others) - float(position @ position))
@@ -91,22 +64,11 @@ def own_cell(samples: Array, position: Array, others: Array) -> NDArray[np.bool_
 
 
 def middles(samples: Array, mass: Array, count: int, sight: float = math.inf) -> Array:
-    """Return where so many robots would come to stand that follow Lloyd's law from a fair start, (count, 2) m.
+    """Return the generators of a centroidal Voronoi partition for `count` >= 1 robots, (count, 2) m.
 
-    The samples are halved by mass across their longer side until there is a part for each robot. From the middles of
-    these parts, each moves to the middle of the samples nearest to it until none moves any more. All who know the same
-    samples find the same places.
-
-    Parameters
-    ----------
-    samples
-        Shape (s, 2), m.
-    mass
-        Of each, shape (s,), above 0.
-    count
-        At least 1.
-    sight
-        What is farther away counts for no robot, m.
+    The samples, (s, 2) m, with positive `mass`, (s,), are bisected by mass along their longer side until there is one
+    part per robot. Lloyd's algorithm starts from the centroids of the parts and ignores samples farther than `sight`,
+    m, from every robot. The result is deterministic, so all robots compute the same positions.
     """
     if not len(samples):
         return np.zeros((count, 2))
@@ -115,8 +77,8 @@ def middles(samples: Array, mass: Array, count: int, sight: float = math.inf) ->
 
 @lru_cache(maxsize=32)
 def _settled(samples: bytes, masses: bytes, count: int, sight: float) -> Array:
-    """Find the places once for all robots of one process."""
-    from scipy.spatial import cKDTree  # noqa: PLC0415 - it takes long to load, and few worlds need it
+    """Run Lloyd's algorithm, cached for all robots of a process."""
+    from scipy.spatial import cKDTree  # noqa: PLC0415 - slow to import and rarely needed
 
     places, mass = np.frombuffer(samples).reshape(-1, 2), np.frombuffer(masses)
     middle = np.array([mass[part] @ places[part] / mass[part].sum() for part in _parts(places, mass, count)])
@@ -134,7 +96,7 @@ def _settled(samples: bytes, masses: bytes, count: int, sight: float) -> Array:
 
 
 def _parts(places: Array, mass: Array, count: int) -> list[NDArray[np.intp]]:
-    """Cut samples into so many parts of like mass; return which samples each has, at least one."""
+    """Split the samples into `count` non-empty parts of similar mass, and return the indices of each."""
     found, waiting = [], [(np.arange(len(places)), count)]
     while waiting:
         part, many = waiting.pop()

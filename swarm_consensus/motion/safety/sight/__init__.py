@@ -1,33 +1,33 @@
-r"""Line of sight: the limits that keep a held link clear of walls that block the radio, whatever was not heard.
+r"""Line-of-sight maintenance: constraints that keep links clear of radio-blocking walls under delay and packet loss.
 
-For a link between references r and s and a convex piece P of a wall of height H let G be the larger of
+For a link between the setpoints r and s, and a convex wall piece P of height H, the barrier G is the larger of
 
-- F, the distance in the plane of the segment from r to s to P, and
-- ``min(r_z, s_z) - H``, by how much both ends are above the wall.
+- F, the horizontal distance from the segment [r, s] to P, and
+- ``min(r_z, s_z) - H``, the height of the lower end above the wall.
 
-What is kept is G >= c. Bodies stray from references by less than c, so the straight line between them then passes clear
-of P, or above it. Robot i at r knows that j was at q, and is now and during the coming period within rho of it.
+The invariant is G >= c. Tracking errors are smaller than c, so the line between the vehicles passes beside or above P.
+Robot i is at r. Robot j was last known at q, and is within rho of q until the end of the period.
 
-*Certificate.* A line with normal n that has P beyond it by c, r on its side, and all places where j may be on its side,
+*Certificate.* A line with normal n separates P, inflated by c, from r and from every possible position of j:
 
 .. math:: n \cdot (r - p) \ge c, \quad n \cdot (q - p) \ge c + \rho \quad \text{for all } p \in P.
 
-The half-plane is convex, so the whole segment is in it, whatever j does; i keeps to it with
--n.v <= gain (min_p n.(r - p) - c). Of all such lines the one that leaves i most room is taken. Or both ends are surely
-above H + c, and i does not descend below that.
+The half-plane is convex, so it contains the whole segment, whatever j does. Robot i stays in it with the control
+barrier function constraint -n.v <= gain (min_p n.(r - p) - c), using the line with the most slack. Alternatively, both
+ends are certainly above H + c, and i does not descend below that height.
 
-*No certificate.* F = c can then come about in one way only: the segment is a tangent from r to P widened by c, which
-touches at a corner between the ends (the ends themselves keep away from walls by more than c). There are two such
-tangents, P to the right or to the left. Their normals n depend on r alone, not on where j is. So i moves only to the
-outer side, n.v >= 0, of each tangent on which j could be. If it is above H + c it does not descend below that, and it
-does not come in above P.
+*Fallback.* Without a certificate, F = c only if the segment is a tangent from r to P inflated by c and touches it at a
+corner between the ends (obstacle constraints keep the ends more than c from walls). There are two such tangents, with P
+on the right or on the left. Their normals n depend only on r, not on the position of j. Robot i therefore moves only to
+the outer side, n.v >= 0, of each tangent on which j could lie. If i is above H + c, it does not descend below that
+height and does not move in over P.
 
-*Why this holds.* Take an instant at which G < c. Neither end has a certificate, since that means G >= c for its whole
-period. So both move to the outer side of the tangent. A straight move to the outer side of the tangent at its
-beginning is one to the outer side of all tangents on its way, as they only turn further outward. So neither end brings
-the segment nearer to P while F is c. Where F is a little smaller the normal differs by at most K (c - F), K a
-constant, hence c - F grows at most like exp(K t) times what it was, which is 0. The same with the height. All pieces
-are kept at once, each by itself; zero velocity satisfies every row.
+*Invariance.* At an instant with G < c neither end has a certificate, since one implies G >= c for its whole period.
+Both ends thus move to the outer side of the tangent. A straight move to the outer side of the initial tangent is also
+to the outer side of all later ones, because they only rotate outwards. So neither end brings the segment nearer to P
+while F = c. For slightly smaller F the normal differs by at most K (c - F) with a constant K, so c - F is bounded by
+exp(K t) times its initial value, which is 0. The same argument applies to the height. Each piece has its own
+constraints, and zero velocity satisfies all of them.
 """
 
 from __future__ import annotations
@@ -45,18 +45,12 @@ from swarm_consensus.motion.safety.sight.pairs import Pairs
 from swarm_consensus.motion.safety.sight.trails import TrailPairs
 from swarm_consensus.motion.safety.tangents import nearest, pieces_of
 
-_OFF = 0.3  # m, beyond what is asked for: so far off a robot is surely seen on news a third of a second old
-_HARDLY = 0.1  # share of its speed: a robot that is driven off walls by less has come far enough
+_EXTRA_CLEARANCE = 0.3  # m, extra distance from walls at which line of sight is certain with data 1/3 s old
+_MIN_REPULSION = 0.1  # fraction of the speed limit below which the repulsion from walls is ignored
 
 
 class Sight:
-    """Walls that block the radio, as one robot keeps its links clear of them.
-
-    Parameters
-    ----------
-    walls
-        Prisms on the ground.
-    """
+    """The line-of-sight constraints of one robot, for the given radio-blocking walls."""
 
     def __init__(self, walls: Sequence[Prism]) -> None:
         self._pieces = pieces_of(walls)
@@ -73,32 +67,25 @@ class Sight:
         dims: int,
         tails: tuple[Array, Array] | None = None,
     ) -> tuple[Limits, NDArray[np.intp]] | None:
-        """Limits that keep links in sight.
+        """Return the constraints, and the row of `others` that each belongs to; None if no wall is near.
 
         Parameters
         ----------
         own
-            Reference r, shape (3,), m; kept clear of walls by more than c by limits of its own.
+            Setpoint r, shape (3,), m. Obstacle constraints must keep it more than c from walls.
         others
-            q, where the other ends were last known, shape (k, 3), m.
-        uncertainty
-            rho, how far each may be from there until the end of the period, shape (k,), m.
-        margin
-            c, shape (k,), m.
+            q, the last known positions of the linked robots, shape (k, 3), m.
+        uncertainty, margin
+            rho and c, shape (k,), m.
         speed, period, gain
-            Greatest speed, m/s, duration of a tick, s, and share of slack used up per second, 1/s; at most 1 / T.
+            Speed limit, m/s; tick period T, s; CBF gain, 1/s, at most 1 / T.
         dims
-            2 for a robot that moves in the plane, 3 for one that flies.
+            2 for a ground robot, 3 for an aerial one.
         tails
-            Of the own body, shape (3,), and of the others', shape (k, 3), m; None: nobody has inertia.
-
-        Returns
-        -------
-        Limits and links, or None
-            Axis (m, dims), and the row of `others` behind each, (m,); None if no wall is near.
+            This robot's tail, shape (3,), and the others', shape (k, 3), m. None if no vehicle has inertia.
         """
         reach = margin + np.maximum(uncertainty, speed / gain)
-        if tails is not None:  # the whole of both segments is in a ball about their heads
+        if tails is not None:  # each segment lies in a ball about its setpoint
             reach = reach + length(own - tails[0]) + length(others - tails[1])
         link, piece = self._near(own[None], others, reach)
         if not len(link):
@@ -127,19 +114,9 @@ class Sight:
         margin: Array,
         tails: tuple[Array, Array] | None = None,
     ) -> NDArray[np.bool_]:
-        """Tell to which others G >= c is certain.
+        """Return for which of the other robots G >= c is certain, shape (k,).
 
-        Parameters
-        ----------
-        own
-            One point for all, shape (3,), or one for each, shape (k, 3), m.
-        others, uncertainty, margin, tails
-            As for `limits`.
-
-        Returns
-        -------
-        Array
-            Shape (k,), bool.
+        `own` has shape (3,) or (k, 3), m. The other parameters are as in `limits`.
         """
         start = np.broadcast_to(own, others.shape)
         reach = margin + uncertainty
@@ -153,22 +130,17 @@ class Sight:
         return sure
 
     def way_out(self, own: Array, least: float) -> Array | None:
-        """Return where to a robot leaves the walls beside it, (2,), as a share of its speed; None: it is off them.
+        """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
 
-        Parameters
-        ----------
-        own
-            Its reference, shape (3,), m.
-        least
-            Distance from walls at which others may see it, m.
+        `own` is the setpoint, (3,) m, and `least` the distance from walls that line of sight requires, m.
         """
         corners = self._pieces.corners[self._pieces.heights + least > own[2]]
         away = nearest(np.broadcast_to(own[:2], (len(corners), 2)), corners)
-        way = repulsion(away, length(away), np.full(len(away), least), _OFF, 1.0)
-        return way if length(way) > _HARDLY else None
+        push = repulsion(away, length(away), np.full(len(away), least), _EXTRA_CLEARANCE, 1.0)
+        return push if length(push) > _MIN_REPULSION else None
 
     def _near(self, own: Array, others: Array, reach: Array) -> tuple[NDArray[np.intp], NDArray[np.intp]]:
-        """Return links and the pieces that may be within reach of them: by bounding boxes in the plane."""
+        """Return the pairs of a link and a piece whose horizontal bounding boxes are within `reach`."""
         low = np.minimum(own[:, :2], others[:, :2]) - reach[:, None]
         high = np.maximum(own[:, :2], others[:, :2]) + reach[:, None]
         overlap = (low[:, None] <= self._pieces.high) & (high[:, None] >= self._pieces.low)

@@ -1,14 +1,14 @@
-r"""Lines of sight between robots whose bodies come after their references (`trail`).
+"""Line of sight between vehicles with inertia (`trail`).
 
-Bodies are anywhere along K_i and K_j, so all lines between the two segments have to pass a wall P: what is kept is that
-the hull of both is clear of P by c, or that both are above H + c.
+The vehicles may be anywhere on their segments K_i and K_j. The invariant is therefore that the convex hull of both
+segments is at least c from the wall piece P, or that both are above H + c.
 
-*Certificate.* One line has P beyond it by c, and on this side all of K_i and all places where K_j may be. K_i stays
-there if r_i does, since the tail only moves towards r_i.
+*Certificate.* A line separates P, inflated by c, from K_i and from every possible position of K_j. K_i stays on its
+side if r_i does, since the tail only moves towards r_i.
 
-*No certificate.* Where the hull touches P widened by c it does so with a line from an end of K_i to an end of K_j. A
-tail at that end moves towards its reference, which is in the hull, and so away from P. A reference moves only to the
-outer side of the tangents from itself, as in `sight`. So neither brings the hull nearer to P.
+*Fallback.* The hull can touch the inflated P only along a line from an end of K_i to an end of K_j. If that end is a
+tail, it moves towards its setpoint, which is in the hull, and so away from P. If it is a setpoint, it moves only to the
+outer side of its tangents, as in `sight`. Neither brings the hull nearer to P.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from swarm_consensus.motion.safety.tangents import Pieces, from_segments, neares
 
 
 class TrailPairs(Pairs):
-    """Pairs of a piece of wall and two segments between which it must not come."""
+    """`Pairs` for links between two segments."""
 
     def __init__(
         self,
@@ -37,31 +37,33 @@ class TrailPairs(Pairs):
         self._tail, self._tails = np.broadcast_to(tails[0], others.shape), tails[1]
         super().__init__(pieces, own, others, rho, margin, piece)
 
-    def _part(self) -> None:
+    def _separate(self) -> None:
         at, corners, apart = self.at, self.corners, self.margin + self.rho
         tail, ends = self._tail[:, :2], (self.to, self._tails[:, :2])
-        beside = -from_segments(tail, at, corners)  # from each corner to the own segment
-        ways = np.concatenate((nearest(at, corners)[:, None], nearest(tail, corners)[:, None], beside), axis=1)
+        beside = -from_segments(tail, at, corners)  # from each corner to this robot's segment
+        offsets = np.concatenate((nearest(at, corners)[:, None], nearest(tail, corners)[:, None], beside), axis=1)
         rows = np.arange(len(at))
-        self.way = ways[rows, length(ways).argmin(axis=1)]
-        self.away = length(self.way)
+        self.offset_to_segment = offsets[rows, length(offsets).argmin(axis=1)]
+        self.away = length(self.offset_to_segment)
         far = [nearest(end, corners) for end in ends]
-        arcs = [separating(end, corners, way, apart) for end, way in zip(ends, far, strict=True)]
+        arcs = [
+            separating(end, corners, offset_to_segment, apart) for end, offset_to_segment in zip(ends, far, strict=True)
+        ]
         (lower, upper), (low, high) = arcs
-        turn = 0.5 * (lower + upper - low - high)  # so that both are about the same angle
+        turn = 0.5 * (lower + upper - low - high)  # bring both arcs onto the same branch of the angle
         turn = turn - wrapped(turn)
         lower, upper = np.maximum(lower, low + turn), np.minimum(upper, high + turn)
-        straight = np.arctan2(self.way[:, 1], self.way[:, 0])
+        straight = np.arctan2(self.offset_to_segment[:, 1], self.offset_to_segment[:, 0])
         self.plain = np.abs(wrapped(straight - 0.5 * (lower + upper))) <= 0.5 * (upper - lower)
         normals = np.stack((unit(straight), unit(lower), unit(upper)), axis=1)
         behind = inner(normals[:, :, None], corners[:, None]).max(axis=2) + self.margin[:, None]
-        room = np.stack([inner(normals, point[:, None]) - behind for point in (at, tail)])
-        least = room.min(axis=0)
+        slacks = np.stack([inner(normals, point[:, None]) - behind for point in (at, tail)])
+        least = slacks.min(axis=0)
         best = np.where(self.plain, 0, 1 + least[:, 1:].argmax(axis=1))
         self.normal = normals[rows, best]
         sure = (upper >= lower) & (length(far[0]) >= apart) & (length(far[1]) >= apart)
         self.slack = np.where(sure, least[rows, best], -np.inf)
-        self.room, self.beside = room[0][rows, best], room[0][:, 0]
+        self.slacks, self.beside = slacks[0][rows, best], slacks[0][:, 0]
 
     def _lift(self) -> None:
         super()._lift()
