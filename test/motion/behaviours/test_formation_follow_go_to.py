@@ -177,6 +177,7 @@ def test_followers_near_the_leader_arrive_and_keep_their_distance() -> None:
     assert wish.velocity[0] < 0.0
 
 
+@pytest.mark.source
 def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest.MonkeyPatch) -> None:
     wall = shapely.box(2.0, -6.0, 2.5, 6.0)
     told = briefing("follow", 1, walls=wall)

@@ -170,6 +170,7 @@ def test_path_is_the_shortest(walls: Walls, start: np.ndarray, goal: np.ndarray,
 
 
 @settings(max_examples=80, deadline=None)
+@pytest.mark.source  # copies an instance of a compiled class
 @given(WALLS, WALLS, st.lists(PLACE, min_size=2, max_size=6), st.sampled_from(FEW))
 def test_added_walls_give_the_paths_of_a_new_map(
     walls: Walls, more: Walls, places: list[np.ndarray], whole: int
