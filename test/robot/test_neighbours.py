@@ -12,7 +12,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.state import Odometry, TickInput
 
-HERE = np.array([0.0, 0.0, 1.0])
+HERE = (0.0, 0.0, 1.0)
 
 
 def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = ()) -> DecodedFrame:

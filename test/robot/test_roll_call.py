@@ -104,6 +104,7 @@ def unaware(kind: type[RollCall], seed: int) -> int:
     return wrong
 
 
+@pytest.mark.source
 def test_nobody_goes_far_of_whom_another_that_does_never_heard():
     assert not any(unaware(RollCall, seed) for seed in range(150))
 
@@ -165,6 +166,7 @@ def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
     assert "the world files or the keys may differ" in fifth.mode
 
 
+@pytest.mark.source
 def test_robots_set_out_beside_one_of_version_0_1_that_reports_no_view(monkeypatch):
     agents = [*map(Agent, row(3))]
     agents[0]._roll_call.out = True

@@ -51,7 +51,7 @@ def test_who_gets_on_never_stands_and_who_said_that_it_stands_does() -> None:
 
 
 def test_who_said_that_it_stays_is_where_it_was_until_then(orders: Callable[..., AgentConfig]) -> None:
-    table, here = Neighbours(orders(), boot=0), np.array([0.0, 0.0, 1.0])
+    table, here = Neighbours(orders(), boot=0), (0.0, 0.0, 1.0)
     frame = Frame(1, 5, 6, (2.0, 0.0, 1.0), (0.0, 0.0, 0.0), b"\x01", pushing=False, stays=4)
     table.update(said_by(read(encode(frame))))
     rho = [float(table.look(here, tick).rho[1]) for tick in range(6, 13)]

@@ -16,6 +16,8 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("AMENT_PREFIX_PATH", raising=False)
     monkeypatch.setattr("sys.prefix", str(tmp_path / "prefix"))
+    # as if the package were in the checkout, even where it is installed
+    monkeypatch.setattr("swarm_consensus.scenario.find.__file__", str(SHIPPED.parent / "package/scenario/find.py"))
     return tmp_path
 
 

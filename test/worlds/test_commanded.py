@@ -163,6 +163,7 @@ def unwalled(config: AgentConfig, **parts: object) -> Agent:
 
 
 @pytest.mark.slow
+@pytest.mark.source
 def test_a_behaviour_that_leads_out_of_the_fence_does_not_lead_a_robot_out_and_without_the_wall_it_would() -> None:
     scenario = changed(LURE, *SHORT)
     _, witness = watched(scenario)
