@@ -33,6 +33,8 @@ def run_benchmarks(names: Sequence[str]) -> int:
         If there is no checkout, or no benchmark of a name.
     """
     folder = Path(__file__).resolve().parents[2] / "bench"
+    if not folder.is_dir() and Path("resource", "swarm_consensus").is_file():  # installed, and called in a checkout
+        folder = Path("bench").resolve()
     known = {path.stem: path for path in sorted(folder.glob("*.py")) if _is_benchmark(path)}
     if not known:
         raise InputError(["swarm bench runs the benchmarks of a source checkout, and this is an installed package"])

@@ -46,7 +46,7 @@ UDP_ONLY = {  # shared memory would go round the cut
     "ROS_AUTOMATIC_DISCOVERY_RANGE": "SUBNET",
     "ROS_DOMAIN_ID": "7",
 }
-BENCH = {"PYTHONPATH": str(HERE.parents[1] / "bench")}  # the counters and the judge of histories are there
+BENCH = {"PYTHONPATH": str(HERE.parent / "support")}  # the counters and the judge of histories are there
 OPERATIONS, JOBS = 50, 3  # fewer would show too little
 UP_S, SOON_S, END_S = 60.0, 30.0, 10.0  # longest waits: for processes to be up, for something to happen, for their end
 
