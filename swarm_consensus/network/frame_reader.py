@@ -22,7 +22,18 @@ from swarm_consensus.network.decoded_frame import (
     RelayedState,
     said_by,
 )
-from swarm_consensus.network.frame import HEADER, KEPT, LONGEST, VERSION, Note, message_in, read
+from swarm_consensus.network.frame import (
+    HEADER,
+    KEPT,
+    LONGEST,
+    VERSION,
+    LinkClaims,
+    Note,
+    Sightings,
+    Trails,
+    message_in,
+    read,
+)
 
 _VERSION: Final[i64] = i64(VERSION)  # these need no look into a dictionary
 _BEFORE: Final[i64] = i64(HEADER)
@@ -169,6 +180,8 @@ class FrameReader:
             if len(_topics) < _MANY:
                 _topics[msgspec.msgpack.encode(message.topic)] = message.topic
             said.remarks.append(DecodedMessage(message.topic, message.words, message))
+        elif isinstance(message, (LinkClaims, Sightings, Trails)):
+            self._fits = False  # a known message in an unusual encoding: leave the frame to msgspec
         elif message is not None:
             said.remarks.append(DecodedMessage("", None, message))
 
@@ -304,7 +317,7 @@ class FrameReader:
             left -= 1
             kind = self._byte()
             size: i64 = 0
-            if kind < 0x80 or kind >= 0xE0 or 0xC0 <= kind <= 0xC3:
+            if kind < 0x80 or kind >= 0xE0 or kind == 0xC0 or 0xC2 <= kind <= 0xC3:  # 0xC1 is invalid in MessagePack
                 continue
             if 0xA0 <= kind <= 0xBF:
                 size = kind - 0xA0
