@@ -1,19 +1,20 @@
-"""The tutorials work as written: files are saved, commands and code run in order, and say what the pages show.
+"""The manual: tutorials work as written, links resolve, and the site's hooks generate their pages.
 
-Runs are in memory and kinematic, so that they take seconds; a page's commands need not say so.
+A tutorial's files are saved and its commands run in order, in memory and with kinematic physics to save time.
 """
 
 from __future__ import annotations
 
 import contextlib
 import re
+import runpy
 import shlex
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
-import reference
 
 from swarm_consensus.cli import main
 
@@ -38,7 +39,7 @@ def anchor(heading: str) -> str:
 
 
 def shell(line: str) -> None:
-    """Do one line of a tutorial: our own command in this process, which saves seconds, any other in a shell."""
+    """Run one line of a tutorial: `swarm` in this process, which is faster, and anything else in a shell."""
     command, *arguments = shlex.split(line, comments=True)
     if command == "swarm":
         with contextlib.suppress(SystemExit):
@@ -58,9 +59,9 @@ def test_a_tutorial_works_as_written(
     monkeypatch.setattr("sys.path", [*sys.path])
     monkeypatch.setattr(
         "swarm_consensus.run.experiment.write_report", lambda *_: None, raising=False
-    )  # it draws for seconds
+    )  # plotting takes seconds
     Path("examples").symlink_to(ROOT / "examples")
-    said = ""
+    output = ""
     for kind, text in BLOCK.findall(page.read_text(encoding="utf-8")):
         name = re.match(r"# (\S+\.\w+)\n", text)
         if name:
@@ -68,13 +69,13 @@ def test_a_tutorial_works_as_written(
         elif kind == "bash":
             for line in text.splitlines():
                 shell(line)
-            said = words("".join(capsys.readouterr()))
+            output = words("".join(capsys.readouterr()))
         elif kind == "python":
             exec(compile(text, page.name, "exec"), {})
         elif kind == "text":
             for line in text.splitlines():
                 shown = ".*?".join(re.escape(words(part)) for part in line.split("…"))
-                assert re.search(shown, said), f"{page.name} shows\n{line}\nbut it said\n{said}"
+                assert re.search(shown, output), f"{page.name} shows\n{line}\nbut the output was\n{output}"
 
 
 def test_the_page_about_the_radio_shows_its_example() -> None:
@@ -102,7 +103,16 @@ def test_links_between_pages_lead_somewhere(page: Path) -> None:
             assert place in {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}, target
 
 
-@pytest.mark.parametrize("name", reference.PAGES)
-def test_what_is_made_from_the_code_says_what_that_says(name: str) -> None:
-    """If this fails: ``python bench/reference.py``."""
-    assert (ROOT / "docs" / name).read_text(encoding="utf-8") == reference.PAGES[name]()
+def test_the_site_hook_expands_the_command_line_reference() -> None:
+    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
+    page = SimpleNamespace(file=SimpleNamespace(src_uri="command-line.md"))
+    text = hook((ROOT / "docs" / "command-line.md").read_text(encoding="utf-8"), page)
+    assert "\n## swarm run\n" in text
+    assert "\n### swarm fleet make\n" in text
+    assert "\n| `--seed S` | " in text
+
+
+def test_the_site_hook_removes_only_links_that_leave_the_manual() -> None:
+    hook = runpy.run_path(str(ROOT / "docs" / "hooks.py"))["on_page_markdown"]
+    page = SimpleNamespace(file=SimpleNamespace(src_uri="tutorials/radio.md"))
+    assert hook("[a](../worlds.md) [b](../../worlds/swap.yaml)", page) == "[a](../worlds.md) b"
