@@ -1,1 +1,1 @@
-"""Maps that people have already, as world files."""
+"""Import existing maps (Nav2 maps, GeoJSON, QGroundControl plans) as world files."""

@@ -1,4 +1,4 @@
-"""Floor plans as Nav2 and its SLAM packages save them: a picture, and a YAML file that says how large it is."""
+"""Import a Nav2 occupancy map: an image and a YAML file with its resolution and origin."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.maps.outlines import Outline, shrunk
 from swarm_consensus.scenario.reading.form import problems
 
-AROUND = 0.5  # m, of solid ground about the plan, so that its outer walls are walls, too
-_UNKNOWN = 100  # in a raw plan: brighter pixels are unknown
-_GREY = 205  # unknown pixels in a trinary plan, although free_thresh as Nav2 saves it, 0.25, takes them for free
+AROUND = 0.5  # m, solid border around the map, so that its outer walls become obstacles too
+_UNKNOWN = 100  # in raw mode, brighter pixels are unknown
+_GREY = 205  # unknown in trinary mode, although Nav2's default free_thresh of 0.25 would classify it as free
 _Share = Annotated[float, Meta(ge=0, le=1)]
 
 
 class _Plan(msgspec.Struct):
-    """What the YAML file says; other keys are not ours."""
+    """The keys of the map's YAML file that the import uses."""
 
     image: str
-    resolution: Annotated[float, Meta(gt=0)]  # m a pixel
+    resolution: Annotated[float, Meta(gt=0)]  # m per pixel
     origin: list[float]  # x, y and yaw of the lower left corner, m and rad
     negate: Any = 0
     occupied_thresh: _Share = 0.65
@@ -36,12 +36,9 @@ class _Plan(msgspec.Struct):
 
 
 def read_plan(content: dict[str, Any], path: Path, tolerance: float) -> Outline:
-    """Return the largest place on a plan that is known to be free; all else is solid.
+    """Return the outline of the largest connected free area of a map; everything else is solid.
 
-    Raises
-    ------
-    InputError
-        If the plan or its picture can't be read, or nothing on it is free.
+    Raises `InputError` if the map or its image cannot be read, or has no free space.
     """
     known = {key: value for key, value in content.items() if key in _Plan.__struct_fields__}
     found = [f"{path}: {problem}" for problem in problems(known, inspect.type_info(_Plan), "")]
@@ -64,7 +61,7 @@ def read_plan(content: dict[str, Any], path: Path, tolerance: float) -> Outline:
 
 
 def _free(plan: _Plan, picture: Path, path: Path) -> NDArray[np.bool_]:
-    """Return which pixels are known to be free, the lowest row first."""
+    """Return the mask of pixels that are known to be free, bottom row first."""
     try:
         with Image.open(picture) as image:
             opaque = np.asarray(image.convert("RGBA"))[::-1, :, 3] == 255
@@ -81,7 +78,7 @@ def _free(plan: _Plan, picture: Path, path: Path) -> NDArray[np.bool_]:
 
 
 def _outline(pixels: NDArray[np.bool_]) -> shapely.Geometry:
-    """Return the area of some pixels, each of size 1, the first at [0, 0]."""
+    """Return the union of the set pixels as unit squares, the first at [0, 0]."""
     edges = np.diff(np.pad(pixels, ((0, 0), (1, 1))).astype(np.int8), axis=1)
     row, begins = np.nonzero(edges == 1)
     _, ends = np.nonzero(edges == -1)

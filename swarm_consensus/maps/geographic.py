@@ -1,4 +1,4 @@
-"""Places in degrees: GeoJSON, and the fence of a plan that QGroundControl saved."""
+"""Import maps in geographic coordinates: GeoJSON, and the geofence of a QGroundControl plan."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ from swarm_consensus.maps.outlines import Outline, grown, shrunk
 from swarm_consensus.scenario.reading.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
 
-_ROUND = 16  # corners for each quarter of a circle
+_ROUND = 16  # segments per quarter circle
 _HOLDERS = {"FeatureCollection": "features", "GeometryCollection": "geometries", "Feature": "geometry"}
 
 
 class _Ring(NamedTuple):
-    """An outline in degrees."""
+    """A polygon ring or a circle in geographic coordinates."""
 
-    corners: Sequence[Sequence[float]]  # latitude and longitude of each
-    radius: float = 0.0  # m, about the only one of a circle
+    corners: Sequence[Sequence[float]]  # latitude and longitude, degrees
+    radius: float = 0.0  # m; non-zero for a circle, whose only corner is its centre
 
 
 class _Polygon(msgspec.Struct):
@@ -50,12 +50,9 @@ class _Fence(msgspec.Struct):
 
 
 def read_geojson(content: dict[str, Any], path: Path, tolerance: float, origin: Origin | None) -> Outline:
-    """Return the largest polygon as the fence, and its holes and all others as solid.
+    """Return the largest polygon as the geofence, with its holes and all other polygons as obstacles.
 
-    Raises
-    ------
-    InputError
-        If there is no polygon, or its numbers are no degrees.
+    Raises `InputError` if there is no polygon, or the coordinates are not in degrees.
     """
     polygons = list(_polygons(content))
     if not polygons:
@@ -70,12 +67,9 @@ def read_geojson(content: dict[str, Any], path: Path, tolerance: float, origin: 
 
 
 def read_fence(content: dict[str, Any], path: Path, tolerance: float, origin: Origin | None) -> Outline:
-    """Return the fence of a plan, and what that keeps vehicles out of.
+    """Return the inclusion zone of a plan as the geofence, and its exclusion zones as obstacles.
 
-    Raises
-    ------
-    InputError
-        If it has none, or several.
+    Raises `InputError` unless the plan has exactly one inclusion zone.
     """
     given = content.get("geoFence")
     known = {key: given[key] for key in ("polygons", "circles") if key in given} if isinstance(given, dict) else {}
@@ -95,7 +89,7 @@ def read_fence(content: dict[str, Any], path: Path, tolerance: float, origin: Or
 
 
 def _polygons(node: Any) -> Iterator[Any]:
-    """Yield the rings of all polygons in a GeoJSON object, whatever holds them."""
+    """Yield the rings of each polygon in a GeoJSON object, at any nesting depth."""
     kind = node.get("type") if isinstance(node, dict) else None
     inner = node.get(_HOLDERS[kind]) if kind in _HOLDERS else None
     for each in inner if isinstance(inner, list) else [inner]:
@@ -105,7 +99,7 @@ def _polygons(node: Any) -> Iterator[Any]:
 
 
 def _fence_problems(known: dict[str, Any], path: Path) -> Iterator[str]:
-    """Say what keeps a fence from being one; keys that are not ours are left alone."""
+    """Yield the validation errors of a geofence. Unknown keys are ignored."""
     if not any(known.values()):
         yield f"{path}: geoFence is missing or empty; draw the area to stay in as a fence, and save the plan again"
         return
@@ -115,7 +109,7 @@ def _fence_problems(known: dict[str, Any], path: Path) -> Iterator[str]:
 
 
 def _home(place: Any) -> Origin | None:
-    """Return where a plan's vehicle starts, if it says so."""
+    """Return the planned home position, or None if the plan has none."""
     if not isinstance(place, list) or len(place) < 2 or not any(place[:2]):
         return None
     altitude = float(place[2]) if len(place) > 2 and place[2] is not None else 0.0
@@ -123,19 +117,13 @@ def _home(place: Any) -> Origin | None:
 
 
 def _middle(corners: Sequence[Sequence[float]], path: Path) -> Origin:
-    """Return the middle of some corners, as a place on earth."""
+    """Return the mean of the corners as an origin."""
     latitude, longitude = np.mean([_degrees(corner, path) for corner in corners], axis=0).round(7).tolist()
     return Origin(latitude_deg=latitude, longitude_deg=longitude)
 
 
 def _degrees(corner: Any, path: Path) -> tuple[float, float]:
-    """Return latitude and longitude of a corner.
-
-    Raises
-    ------
-    InputError
-        If it has none.
-    """
+    """Return latitude and longitude of a corner, or raise `InputError` if they are invalid."""
     try:
         latitude, longitude = map(float, corner[:2])
         if abs(latitude) <= 90.0 and abs(longitude) <= 180.0:
@@ -147,7 +135,7 @@ def _degrees(corner: Any, path: Path) -> tuple[float, float]:
 
 
 def _local(ring: _Ring, zero: Origin, path: Path, around: bool = False) -> list[tuple[float, float]]:
-    """Return the corners of a ring, m from an origin; those of a circle lie on it, or else around it."""
+    """Return a ring's corners in m from the origin. A circle is inscribed, or circumscribed if `around` is true."""
     origin = GeoPlace(zero.latitude_deg, zero.longitude_deg, zero.altitude_m)
     corners = [from_origin(origin, *_degrees(corner, path)) for corner in ring.corners]
     if ring.radius:
@@ -161,7 +149,7 @@ def _local(ring: _Ring, zero: Origin, path: Path, around: bool = False) -> list[
 def _site(
     fence: shapely.Polygon, solid: Sequence[shapely.Polygon], origin: Origin, tolerance: float, path: Path
 ) -> Outline:
-    """Return a site whose fence and obstacles have fewer corners, on the safe side."""
+    """Simplify geofence and obstacles conservatively: the free area only shrinks."""
     for shape in (fence, *solid):
         if not shape.is_valid:
             raise InputError([f"{path}: a polygon crosses itself: {shapely.is_valid_reason(shape)}, m from the origin"])

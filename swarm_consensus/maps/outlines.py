@@ -1,4 +1,4 @@
-"""Outlines of maps with fewer corners, on the safe side, and in the form that world files have."""
+"""Conservative polygon simplification, and conversion to the polygons that world files accept."""
 
 from __future__ import annotations
 
@@ -9,32 +9,32 @@ import shapely
 
 from swarm_consensus.scenario.vehicles import Origin
 
-_ROUNDED = 0.001  # m, to which a world file's corners are written
+_ROUNDED = 0.001  # m, precision of the coordinates in a world file
 _SPECK = 1e-6  # m²
 
 
 class Outline(NamedTuple):
-    """What a map says of a place."""
+    """The geometry read from a map."""
 
     fence: shapely.Polygon  # m
-    solid: shapely.Geometry  # m, what nobody can pass; may reach beyond the fence
-    origin: Origin | None = None  # where on earth the zero is
-    notes: tuple[str, ...] = ()  # what a person should know
+    solid: shapely.Geometry  # m, obstacles; may extend beyond the geofence
+    origin: Origin | None = None  # geographic position of the world origin
+    notes: tuple[str, ...] = ()  # warnings for the user
 
 
 def grown(area: shapely.Geometry, tolerance: float) -> shapely.Geometry:
-    """Return an area with fewer corners that holds all of it, and reaches at most so many m farther."""
+    """Return a simplified superset of an area that extends at most `tolerance` m beyond it."""
     return area.buffer(0.5 * tolerance + _ROUNDED, join_style="mitre", mitre_limit=1.5).simplify(0.5 * tolerance)
 
 
 def shrunk(area: shapely.Geometry, tolerance: float) -> shapely.Polygon:
-    """Return the largest part of an area with fewer corners, all within it; it ends at most so many m sooner."""
+    """Return a simplified subset of an area's largest part, inset by at most `tolerance` m."""
     inner = area.buffer(-0.5 * tolerance - _ROUNDED, join_style="mitre", mitre_limit=1.5)
     return max(shapely.get_parts(inner), key=shapely.area, default=shapely.Polygon()).simplify(0.5 * tolerance)
 
 
 def without_holes(area: shapely.Geometry) -> Iterator[shapely.Polygon]:
-    """Cut an area into polygons that have an outline only, as obstacles have."""
+    """Split an area into polygons without holes, as obstacles require."""
     for part in shapely.get_parts(area):
         if part.geom_type != "Polygon" or part.area < _SPECK:
             continue

@@ -1,4 +1,4 @@
-"""From a map to a world that runs: its fence and obstacles, and a few rovers where there is most room."""
+"""Convert a map into a runnable world file: geofence, obstacles, and a few rovers in the widest free area."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ from swarm_consensus.scenario.reading.loading import dump, parse
 from swarm_consensus.scenario.reading.text import read
 from swarm_consensus.scenario.vehicles import Origin
 
-WALLS = 0.4  # m, that a rover keeps from walls
-ROOMY = 1.2  # m, about the middle of the rovers: less is for one
+WALLS = 0.4  # m, clearance between a rover and the walls
+ROOMY = 1.2  # m, free radius that a group of rovers needs; with less, one rover is placed
 SPACING = 0.8  # m, between rovers at the start
 
 
 def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tuple[str, tuple[str, ...]]:
-    """Return a world file's text, and what a person should know of it.
+    """Return the text of a world file for a map, and warnings for the user.
 
     Parameters
     ----------
     path
-        A floor plan's YAML file, a GeoJSON file, or a plan of QGroundControl.
+        The YAML file of a Nav2 map, a GeoJSON file, or a QGroundControl plan.
     tolerance
-        How far walls and fence may move to have fewer corners, m: always so that there is less room.
+        How far simplification may move walls and geofence, m. The free area only shrinks.
     origin
-        Where on earth the world's zero is; None: at the plan's home, or in the middle.
+        Geographic position of the world origin. None selects the plan's home position, or the map's centre.
 
     Raises
     ------
     InputError
-        If it is none of these, or there is no room for a rover.
+        If the format is not supported, or the free area is too narrow for a rover.
     """
     site = _site(path, tolerance, origin)
     room = site.fence.difference(site.solid)
@@ -50,7 +50,7 @@ def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tupl
         file_version=1,
         name=name,
         bounds_m=_corners(site.fence),
-        # maps tell no heights; as high as robots fly if nobody says more, walls can't be flown over
+        # Maps have no heights. The default height equals the default flight ceiling, so walls cannot be overflown.
         obstacles=[Obstacle(polygon_m=_corners(wall)) for wall in without_holes(site.solid)],
         radio=Radio(range_m=20.0),
         robots=[_robots(room, path)],
@@ -64,13 +64,7 @@ def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tupl
 
 
 def origin_at(latitude: float, longitude: float) -> Origin:
-    """Return a place on earth, degrees.
-
-    Raises
-    ------
-    InputError
-        If there is none.
-    """
+    """Return the origin at a latitude and longitude in degrees, or raise `InputError` if they are out of range."""
     given = {"latitude_deg": latitude, "longitude_deg": longitude}
     found = [f"--origin: {problem}" for problem in problems(given, inspect.type_info(Origin), "")]
     if found:
@@ -79,7 +73,7 @@ def origin_at(latitude: float, longitude: float) -> Origin:
 
 
 def _site(path: Path, tolerance: float, origin: Origin | None) -> Outline:
-    """Read a map of any kind."""
+    """Detect the format of a map and read it."""
     content = _content(path)
     if isinstance(content, dict):
         if content.get("fileType") == "Plan":
@@ -94,7 +88,7 @@ def _site(path: Path, tolerance: float, origin: Origin | None) -> Outline:
 
 
 def _content(path: Path) -> Any:
-    """Return what a file says, be it JSON or YAML."""
+    """Parse a JSON or YAML file."""
     try:
         text = path.read_text(encoding="utf-8-sig")
     except UnicodeDecodeError:
@@ -113,7 +107,7 @@ def _corners(shape: shapely.Polygon) -> list[list[float]]:
 
 
 def _robots(room: shapely.Geometry, path: Path) -> Robot:
-    """Return rovers where there is most room, or one."""
+    """Place three rovers in the widest free area, or one rover if that area is small."""
     widest = max(shapely.get_parts(room), key=shapely.area)
     circle = shapely.maximum_inscribed_circle(widest, tolerance=0.05)
     x, y = circle.coords[0]

@@ -1,4 +1,4 @@
-"""Observers that see a run a little later: the world does not wait for them while robots wait for the world."""
+"""Deferred observers, which run while the robots compute instead of delaying the simulation step."""
 
 from __future__ import annotations
 
@@ -11,14 +11,10 @@ from swarm_consensus.simulation.record import TickRecord
 
 
 class Backlog:
-    """Keeps what observers are to see until `tell`; an `Observer` itself, in their place.
+    """An `Observer` that queues the calls to other observers until `tell` is called.
 
-    They see the same in the same order. Only who looks at the world besides, as a film does, finds it a tick older.
-
-    Parameters
-    ----------
-    observers
-        Those that are told later.
+    They receive the same data in the same order. An observer that also reads the world directly, such as a video
+    recorder, finds it one tick further on.
     """
 
     def __init__(self, observers: Sequence[Observer]) -> None:
@@ -26,15 +22,13 @@ class Backlog:
         self._untold: list[Callable[[], None]] = []
 
     def observe(self, path: Array) -> None:
-        """Keep the positions of a period."""
         self._untold += [partial(observer.observe, path) for observer in self._observers]
 
     def record(self, record: TickRecord) -> None:
-        """Keep a tick."""
         self._untold += [partial(observer.record, record) for observer in self._observers]
 
     def tell(self) -> None:
-        """Let the observers see all that was kept."""
+        """Deliver all queued calls."""
         untold, self._untold = self._untold, []
         for show in untold:
             show()

@@ -14,29 +14,20 @@ from swarm_consensus.simulation.autopilots.firmware import Firmware
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 
-RESTART_S = 2.0  # for which a driver or an autopilot is down, unless the fault says otherwise
+RESTART_S = 2.0  # default downtime of a driver or autopilot restart
 LOW_CHARGE = 0.2
 GLITCH = (5.0, 0.0)  # m
 
 
 class SimulatedDrone:
-    """Carries messages and requests between a `Pilot` and a `Firmware`, as the driver's ROS node does in the field.
+    """Passes messages between a `Pilot` and a `Firmware`, as the driver's ROS node does on a real vehicle.
 
-    Parameters
-    ----------
-    task
-        For the driver.
-    firmware
-        Not booted yet.
-    power_on
-        When both start, s.
-    faults
-        Of this drone.
+    The driver starts and the firmware boots at `power_on`, s. `faults` are those of this drone only.
     """
 
     def __init__(self, task: FlightTask, firmware: Firmware, power_on: float, faults: Sequence[SortieFault]) -> None:
         self.firmware = firmware
-        self.pilot: Pilot | None = None  # None while the driver does not run
+        self.pilot: Pilot | None = None  # None while the driver is not running
         self._task = task
         self._endpoint = MavlinkEndpoint(firmware)
         self._driver_from = self._link_from = self._boot_at = power_on  # s
@@ -47,24 +38,11 @@ class SimulatedDrone:
         self._changes = sorted(changes, key=lambda change: change[:2], reverse=True)
 
     def sense(self, now: float, state: Sequence[float], altitude: float, told: TickInput) -> Seen | None:
-        """Run the autopilot's sensors and the driver's receiver, and add the driver's report to a robot's input.
+        """Run the autopilot's sensors and the driver's receiver, and add the driver's report to the robot's input.
 
-        Parameters
-        ----------
-        now
-            Time, s.
-        state
-            The measured position (NaN if the sensor is silent), the orientation, the velocity in the world frame and
-            the angular velocity in the body frame: 13 numbers.
-        altitude
-            The true one, m.
-        told
-            The robot's input.
-
-        Returns
-        -------
-        Seen or None
-            The odometry that the driver publishes in this tick.
+        `state` has 13 numbers: measured position (NaN during a dropout), orientation, world-frame velocity and
+        body-frame angular velocity. `altitude` is the true altitude, m. Returns the odometry that the driver publishes
+        in this tick, if any.
         """
         firmware = self.firmware
         while self._changes and self._changes[-1][0] <= now:
@@ -99,7 +77,7 @@ class SimulatedDrone:
         return pilot.see() if moved else None
 
     def steer(self, now: float, response: TickOutput | None, reports: bool) -> tuple[float, float, float, float]:
-        """Pass a robot's answer through driver and autopilot; return the body's command as `World.step` takes it.
+        """Pass a robot's output through driver and autopilot, and return the body's command for `World.step`.
 
         The driver receives the status only if `reports` is true.
         """
@@ -137,7 +115,7 @@ class SimulatedDrone:
                 self.pilot, self._driver_from = None, max(back, self._driver_from)
             case "autopilot_restart":
                 self._link_from = max(back, self._link_from)
-                if not firmware.airborne:  # a reboot in the air is a crash, which no software of ours can handle
+                if not firmware.airborne:  # a reboot in flight is a crash, which the driver cannot handle
                     firmware.disarm()
                     self._boot_at = self._link_from
 

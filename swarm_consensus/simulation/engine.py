@@ -1,7 +1,7 @@
-"""One simulation in lockstep: the world, the radio and the sensors, one control period at a time.
+"""The lockstep simulation engine: advances physics, radio and sensors by one control period at a time.
 
-`begin` says what reaches each robot at this tick; whoever runs the robots (in memory, over DDS) brings their
-answers to `finish`. The engine never sees how a robot decides, and a robot never sees the world.
+`begin` returns each robot's input for the tick. The caller runs the robots, in memory or over DDS, and passes their
+outputs to `finish`. The engine never sees a robot's internal state, and a robot never sees the ground truth.
 """
 
 from __future__ import annotations
@@ -38,39 +38,39 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class PowerEvent:
-    """A robot loses power at this tick, or gets it back."""
+    """A robot is switched off or on at this tick."""
 
-    robot: int  # index in the roster
+    robot: int  # robot index
     on: bool
-    dry: bool = False  # its battery is empty, so that its vehicle ends with it
-    first: bool = False  # it was off from the start
+    dry: bool = False  # the battery is empty, so the vehicle loses power too
+    first: bool = False  # first power-on of a robot that joins late
 
 
 class Observer(Protocol):
-    """Whoever watches a run: it may look, and changes nothing."""
+    """Receives the data of a run, and must not modify it."""
 
     def observe(self, path: Array) -> None:
-        """Take the true positions after each physics step of the period that follows that tick, (s, n, 3) m."""
+        """Receive the true positions after each physics step that follows the recorded tick, (s, n, 3) m."""
         ...
 
     def record(self, record: TickRecord) -> None:
-        """Take everything about one tick, before the physics advances."""
+        """Receive the record of a tick, before the physics advances."""
         ...
 
 
 class Simulation:
-    """A scenario in a world, tick by tick.
+    """Runs a scenario in a physics world, tick by tick.
 
     Parameters
     ----------
     scenario
-        Checked.
+        A validated scenario.
     robots
         The roster, as `place` returns it.
     world
-        Holds the same robots.
+        A world built for the same robots.
     rng
-        Source of the radio's and the sensors' randomness; nothing else draws from it.
+        Random generator for radio and sensors. Nothing else may draw from it.
     """
 
     def __init__(
@@ -94,15 +94,15 @@ class Simulation:
         rngs = {"readings": readings, "lies": lies, "strangers": strangers, "answers": answers, "other": rng}
         self._surroundings = Surroundings(Site(scenario, self.robots, rngs))
         self.devices, self.batteries = self._surroundings.devices, self._surroundings.batteries
-        self._others = len(self._surroundings.antennas)  # on the robots' air
+        self._others = len(self._surroundings.antennas)  # devices that share the robots' radio channel
         self._read: tuple[tuple[float, ...], ...] = ()
-        self._asked: list[list[bytes]] = []  # what reaches each antenna that is no robot's
+        self._asked: list[list[bytes]] = []  # packets received by each device antenna
         self._plan = _power_plan(scenario, robots)
         self._odometry: tuple[Odometry | None, ...] = ()
         self._airfield = world if isinstance(world, Airfield) else None
         self._drones = self._park(rng)
         self._landings = Landings(robots, on_ground=self._drones is not None)
-        self._permitted: frozenset[int] = frozenset()  # the touchdowns that the world knows of
+        self._permitted: frozenset[int] = frozenset()  # touchdown permissions last passed to the world
         self._truth: Truth = world.truth()
 
     def _park(self, rng: np.random.Generator) -> SortieDrones | None:
@@ -122,7 +122,7 @@ class Simulation:
 
     @property
     def time(self) -> float:
-        """Simulated time at the start of the present tick, s."""
+        """Simulated time at the start of the current tick, s."""
         return self.tick / self.scenario.control.rate_hz
 
     @property
@@ -131,12 +131,9 @@ class Simulation:
         return self.tick >= self.last_tick
 
     def begin(self) -> tuple[TickInput | None, ...]:
-        """Switch robots on and off as the faults say, then sense and deliver.
+        """Apply the scripted power faults, read the sensors and deliver radio frames.
 
-        Returns
-        -------
-        tuple
-            One stimulus for each robot; None for one without power. Robots switched at this tick are in ``events``.
+        Returns one input per robot, None for a robot without power. ``events`` lists the robots switched at this tick.
         """
         self.events = self._power_events()
         for event in self.events:
@@ -159,7 +156,7 @@ class Simulation:
         return tuple([each if alive else None for each, alive in zip(told, self.alive.tolist(), strict=True)])
 
     def _power_events(self) -> tuple[PowerEvent, ...]:
-        """Return who is switched at this tick: as the faults say, and off where a battery has come to its end."""
+        """Return this tick's power events: scripted faults, and batteries that have run empty."""
         planned = self._plan.get(self.tick, ())
         if self.batteries is None:
             return planned
@@ -168,8 +165,8 @@ class Simulation:
         return (*(event for event in planned if not empty[event.robot]), *dry)
 
     def set_power(self, robot: int, on: bool) -> None:
-        """Switch a robot off or on, in the world and on the air; also for a process that died by itself."""
-        self.alive = self.alive.copy()  # the one before stays as it was in all records
+        """Switch a robot off or on, in the physics and on the radio. Also used when its process exits unexpectedly."""
+        self.alive = self.alive.copy()  # earlier records refer to the old array
         self.alive[robot] = on
         if self._drones is None or robot not in self._drones:  # an autopilot and its driver outlive the node
             self.world.set_power(robot, on)
@@ -177,10 +174,7 @@ class Simulation:
     def finish(self, responses: Sequence[TickOutput | None]) -> None:
         """Send the frames, record the tick and advance the physics by one period.
 
-        Parameters
-        ----------
-        responses
-            One for each robot; None for one that did not answer: it sends nothing and stops.
+        `responses` has one entry per robot. A robot whose entry is None sends nothing and stops.
         """
         frames = [response.frame or None if response else None for response in responses]
         told = [STOP if response is None else response.command for response in responses]
@@ -215,7 +209,7 @@ class Simulation:
 
     @property
     def _on_air(self) -> NDArray[np.bool_]:
-        """Who has power: robots, and after them what else is on their air."""
+        """Mask of the powered radios: the robots, then the device antennas."""
         return np.append(self.alive, np.ones(self._others, dtype=bool)) if self._others else self.alive
 
     def _record(self, responses: Sequence[TickOutput | None], frames: Sequence[bytes | None], commands: Array) -> None:
@@ -244,12 +238,12 @@ class Simulation:
 
     @property
     def radio_counts(self) -> Mapping[str, int]:
-        """Frames so far by what became of them."""
+        """Frame counts so far, by outcome."""
         return self._channel.counts
 
 
 def _held(frame: bytes | None) -> frozenset[int] | None:
-    """Links that a robot says it holds in its own frame: what the verdict goes by is what went over the air."""
+    """Return the maintained links that a frame advertises. The verdict uses what was actually transmitted."""
     if frame is None:
         return None
     try:
@@ -259,7 +253,7 @@ def _held(frame: bytes | None) -> frozenset[int] | None:
 
 
 def _power_plan(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, tuple[PowerEvent, ...]]:
-    """Ticks at which robots are switched: those that join late, and the scenario's faults."""
+    """Return the power events by tick, for robots that join late and for the scripted faults."""
     index = {robot.name: i for i, robot in enumerate(robots)}
     rate = scenario.control.rate_hz
     late = [(i, tick) for i, robot in enumerate(robots) if (tick := round(robot.joins * rate))]
@@ -268,7 +262,8 @@ def _power_plan(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, 
         plan[0] = tuple(PowerEvent(i, on=False) for i, _ in late)
     for i, tick in late:
         plan[tick] = (*plan.get(tick, ()), PowerEvent(i, on=True, first=True))
-    for fault in sorted(scenario.faults, key=lambda fault: fault.crash_s):  # who is back may crash in the same tick
+    # a restart precedes a crash in the same tick
+    for fault in sorted(scenario.faults, key=lambda fault: fault.crash_s):
         switches = [(fault.crash_s, False)] + ([(fault.restart_s, True)] if fault.restart_s is not None else [])
         for time, on in switches:
             tick = round(time * rate)

@@ -1,4 +1,4 @@
-"""Which multirotors may be on the ground, and below the altitude band."""
+"""Tracks which multirotors may be on the ground or below the altitude band."""
 
 from __future__ import annotations
 
@@ -15,12 +15,7 @@ _UP = (LifeState.IN_SWARM, LifeState.RETURNING)
 class Landings:
     """A drone may touch the ground from the start of a landing until it has taken off again.
 
-    Parameters
-    ----------
-    robots
-        The roster.
-    on_ground
-        True if the multirotors start on the ground.
+    `on_ground` is true if the multirotors start on the ground.
     """
 
     def __init__(self, robots: Sequence[PlacedRobot], on_ground: bool) -> None:
@@ -29,7 +24,7 @@ class Landings:
         self._intends = set(self.permitted)
 
     def update(self, responses: Sequence[TickOutput | None], autopilots: Mapping[int, bool]) -> None:
-        """Take the robots' statuses, and for each simulated autopilot whether it is parked, takes off or lands."""
+        """Update from the robots' statuses and from whether each autopilot is parked, taking off or landing."""
         intends = self._intends
         for row in self._rows:
             response = responses[row]

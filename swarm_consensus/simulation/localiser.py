@@ -1,10 +1,10 @@
-r"""How localisation is wrong on real robots: it drifts, corrects itself in jumps, comes late, and at times not at all.
+r"""Localisation errors of real robots: drift, correction jumps, latency and dropouts.
 
-Drift is a Gauss-Markov process, the usual model of the slow error of satellite navigation,
+Drift is a Gauss-Markov process, the usual model of slowly varying GNSS error:
 
-.. math:: e_{k+1} = a e_k + \sqrt{1 - a^2} \, \sigma w_k, \qquad a = e^{-T / \tau},
+.. math:: e_{k+1} = a e_k + \sqrt{1 - a^2} \, \sigma w_k, \qquad a = e^{-T / \tau}.
 
-cut at 3 sigma, so that a world can say how much room a vehicle needs for it.
+It is truncated at 3 sigma, so that a finite safety margin can cover it.
 """
 
 from __future__ import annotations
@@ -20,25 +20,18 @@ from swarm_consensus.scenario.checks.robots import LIKELY
 from swarm_consensus.scenario.world import Sensors
 from swarm_consensus.simulation.physics.world import Truth
 
-FARTHEST = LIKELY  # standard deviations, the longest that a drift gets: vehicles have room for so much
+FARTHEST = LIKELY  # drift bound in standard deviations, which the vehicles' margins cover
 
 
 def errs(sensors: Sensors) -> bool:
-    """Tell whether there is more than white noise."""
+    """Return whether the sensors have errors other than white noise."""
     return any((sensors.drift_std_m, sensors.jump_m, sensors.delay_s, sensors.gap_s))
 
 
 class Localiser:
-    """What all robots are made to believe of where they are.
+    """Applies localisation errors to the ground truth of all robots, at `rate` ticks per second.
 
-    Parameters
-    ----------
-    sensors
-        Of each robot.
-    rng
-        Its own source of randomness; the same number of values is drawn every tick.
-    rate
-        Ticks a second.
+    It draws the same number of values from `rng` in every tick.
     """
 
     def __init__(self, sensors: Sequence[Sensors], rng: np.random.Generator, rate: int) -> None:
@@ -48,14 +41,14 @@ class Localiser:
         self._rng, self._count = rng, len(sensors)
         self._deviation = each("drift_std_m")[:, None]
         self._keeps = np.exp(-1.0 / (rate * each("drift_s")))[:, None]
-        self._farthest = 0.5 * each("jump_m")  # two such errors are at most a jump apart
+        self._farthest = 0.5 * each("jump_m")  # two such offsets differ by at most `jump_m`
         self._corrects, self._breaks = (1.0 / (rate * each(name)) for name in ("jump_every_s", "gap_every_s"))
         self._gap = np.round(rate * each("gap_s")).astype(int)  # ticks
         self._late = np.round(rate * each("delay_s")).astype(int)
         self._past: deque[Truth] = deque(maxlen=int(self._late.max(initial=0)) + 1)
         self._drift = self._deviation * rng.standard_normal((self._count, 3))
         self._offset = self._corrected()
-        self._silent = np.zeros(self._count, dtype=int)  # ticks left
+        self._silent = np.zeros(self._count, dtype=int)  # remaining ticks of each dropout
 
     def _corrected(self) -> Array:
         """Draw an error for each robot, (n, 3) m, uniformly from a ball."""
@@ -64,7 +57,7 @@ class Localiser:
         return np.asarray((self._farthest * share / length(way))[:, None] * way)
 
     def see(self, truth: Truth) -> tuple[Truth, NDArray[np.bool_]]:
-        """Return where the robots would be if it were right, and whose odometry is silent now."""
+        """Return the delayed and displaced states, and a mask of the robots whose odometry has dropped out."""
         rng, count = self._rng, self._count
         fresh = self._deviation * np.sqrt(1.0 - self._keeps**2) * rng.standard_normal((count, 3))
         self._drift = self._keeps * self._drift + fresh

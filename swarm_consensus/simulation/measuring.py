@@ -1,4 +1,4 @@
-"""What sensors make of the truth, for one robot after the other: plain arithmetic, to be compiled."""
+"""Convert ground truth and noise into odometry, in scalar arithmetic that mypyc compiles."""
 
 from __future__ import annotations
 
@@ -9,22 +9,14 @@ from librt.strings import read_f64_le
 
 from swarm_consensus.arrays import Array, Numbers
 
-_KNOWN: Final = 20  # numbers of each robot
+_KNOWN: Final = 20  # input values per robot
 
 
 def measured(known: bytes) -> Array:
-    """Return odometry of n robots: position, orientation, and in the body's frame velocity and angular velocity.
+    """Return the odometry of n robots, (n, 13): position, orientation, body-frame velocity and angular velocity.
 
-    Parameters
-    ----------
-    known
-        Twenty numbers a robot, as floats: where it is, m, its quaternion (x, y, z, w), body to world, its velocity and
-        angular velocity in the world frame, m/s and rad/s; and the noise of its position, its velocity and its heading.
-
-    Returns
-    -------
-    Array
-        Thirteen numbers a robot, shape (n, 13).
+    `known` holds 20 float64 values per robot: position, m; quaternion (x, y, z, w), body to world; world-frame
+    velocity, m/s, and angular velocity, rad/s; and the noise of position, velocity and heading.
     """
     told = Numbers()
     for robot in range(len(known) // (8 * _KNOWN)):
@@ -38,7 +30,7 @@ def measured(known: bytes) -> Array:
         told.add(_at(known, p) + _at(known, e))
         told.add(_at(known, p + 1) + _at(known, e + 1))
         told.add(_at(known, p + 2) + _at(known, e + 2))
-        told.add(c * x - n * y)  # turned further about the world's vertical
+        told.add(c * x - n * y)  # rotate by the heading noise about the world's z axis
         told.add(c * y + n * x)
         told.add(c * z + n * w)
         told.add(c * w - n * z)
@@ -52,14 +44,13 @@ def measured(known: bytes) -> Array:
 
 
 def _at(numbers: bytes, index: int) -> float:
-    """Return one of some floats."""
     return read_f64_le(numbers, 8 * index)
 
 
 def _in_body(
     x: float, y: float, z: float, w: float, east: float, north: float, up: float
 ) -> tuple[float, float, float]:
-    """Turn a vector v of the world into the body's frame: v - 2 u x (w v - u x v), with the quaternion (u, w)."""
+    """Rotate a world-frame vector v into the body frame: v - 2 u x (w v - u x v), with the quaternion (u, w)."""
     a = w * east - (y * up - z * north)
     b = w * north - (z * east - x * up)
     c = w * up - (x * north - y * east)

@@ -1,4 +1,4 @@
-"""From a scenario to what the radio channel is told."""
+"""Build the radio channel model of a scenario."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from swarm_consensus.scenario.roster import group_of
 
 
 def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot]) -> ChannelModel:
-    """Return the radio of a scenario: of its robots, and after them of the docks that arbitrate."""
+    """Return the channel model of a scenario. Its nodes are the robots, followed by the docks that arbitrate."""
     radio = scenario.radio
     docks = len(scenario.docks) if scenario.claims is not None else 0
     walls = tuple((prism.polygon, prism.height) for prism in blocking(scenario))
@@ -31,7 +31,7 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot]) -> ChannelM
 
 
 def _outage(partition: Partition, robots: Sequence[PlacedRobot], docks: int) -> Outage:
-    """Number the groups of a partition: robots in none of them, and docks, are group -1 together."""
+    """Number the groups of a partition. Docks and unlisted robots form group -1."""
     group = np.full(len(robots) + docks, -1)
     for number, names in enumerate(partition.groups):
         for index, robot in enumerate(robots):

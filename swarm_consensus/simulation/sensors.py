@@ -1,4 +1,4 @@
-"""Odometry with noise, all that a robot is told about where it is; and what its own frame tells others."""
+"""Simulated odometry, which is a robot's only source of position, and decoding of the frames that robots send."""
 
 from __future__ import annotations
 
@@ -18,22 +18,15 @@ from swarm_consensus.simulation.physics.world import Truth
 
 
 class OdometrySensor:
-    """Position, heading and velocities of all robots with white Gaussian noise.
+    """Measures position, heading and velocities of all robots with white Gaussian noise, `rate` times per second.
 
-    Parameters
-    ----------
-    robots
-        The roster; each has its own standard deviations.
-    rng
-        Its own source of randomness. The same number of values is drawn every tick, so that no robot's noise depends on
-        who else is alive.
-    rate
-        Ticks a second.
+    It draws the same number of values from `rng` in every tick, so a robot's noise does not depend on which other
+    robots have power.
     """
 
     def __init__(self, robots: Sequence[PlacedRobot], rng: np.random.Generator, rate: int = 20) -> None:
         sensors = [robot.sensors for robot in robots]
-        # of the last `measure`, in one piece; NaN where it is silent
+        # result of the last `measure` as one array; NaN during a dropout
         self.numbers: Array = np.zeros((len(sensors), 13))
         self._rng = rng
         self._localiser = Localiser(sensors, rng.spawn(1)[0], rate) if any(map(errs, sensors)) else None
@@ -42,7 +35,7 @@ class OdometrySensor:
         )
 
     def measure(self, truth: Truth, tick: int) -> tuple[Odometry | None, ...]:
-        """Return what each robot is told at this tick: position in the world frame, velocities in the body frame."""
+        """Return each robot's odometry for this tick: position in the world frame, velocities in the body frame."""
         silent = None
         if self._localiser is not None:
             truth, silent = self._localiser.see(truth)

@@ -1,4 +1,4 @@
-"""All multirotors of a world with the section ``sortie``: where they stand, and the autopilots that fly them."""
+"""The multirotors of a world with a ``sortie`` section: their parking positions and simulated autopilots."""
 
 from __future__ import annotations
 
@@ -22,23 +22,14 @@ from swarm_consensus.simulation.physics.world import Airfield, Truth
 from swarm_consensus.vehicles.mavlink.pilot import FlightTask
 
 DEFAULT_ORIGIN = GeoPlace(52.0, 4.0, 0.0)  # for worlds without `origin`
-REPORTS_PER_S = 2  # of a node's status; a run in memory has one each tick, but must fly the same path
+REPORTS_PER_S = 2  # status rate of a node; an in-memory run has a status in every tick, but must fly the same path
 _NOTHING = (math.nan,) * 13
 
 
 class SortieDrones:
-    """Parks the multirotors, and puts a driver and an autopilot between each suitable one and its robot.
+    """Parks the multirotors, and inserts a driver and an autopilot between each suitable vehicle and its robot.
 
-    Parameters
-    ----------
-    scenario
-        Checked, with the section ``sortie``.
-    robots
-        The roster.
-    world
-        Holds the same robots.
-    rng
-        Source of the placement errors and of the sensors' errors.
+    The scenario must have a ``sortie`` section. `rng` generates the placement and sensor errors.
     """
 
     def __init__(
@@ -48,9 +39,9 @@ class SortieDrones:
         assert sortie is not None
         zero = GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m) if origin else DEFAULT_ORIGIN
         kind = SimulatedPx4 if sortie.autopilot == "px4" else SimulatedArduPilot
-        self.drones: dict[int, SimulatedDrone] = {}  # by index in the roster
+        self.drones: dict[int, SimulatedDrone] = {}  # by robot index
         self._world, self._count, self._rate = world, len(robots), scenario.control.rate_hz
-        self._turning: set[int] = set()  # whose motors run in the world
+        self._turning: set[int] = set()  # robots whose motors are running in the physics
         for row, (robot, own) in enumerate(zip(robots, rng.spawn(len(robots)), strict=True)):
             if robot.model.dims == 2:
                 continue
@@ -87,7 +78,7 @@ class SortieDrones:
                 stimulus.odometry = Odometry(tick, *np.split(measured[row], (3, 7, 10)))
 
     def steer(self, tick: int, responses: Sequence[TickOutput | None], commands: Array) -> Array:
-        """Return the robots' commands, (n, 4), with those of the autopilots in place of their robots'."""
+        """Return the commands, (n, 4), with each autopilot's output in place of its robot's command."""
         now, flown = tick / self._rate, commands.copy()
         reports = tick % (self._rate // REPORTS_PER_S) == 0
         for row, drone in self.drones.items():
@@ -98,7 +89,7 @@ class SortieDrones:
         return flown
 
     def near_ground(self) -> dict[int, bool]:
-        """Return for each autopilot whether it is parked, takes off or lands."""
+        """Return for each autopilot whether it is parked, taking off or landing."""
         return {row: drone.firmware.near_ground for row, drone in self.drones.items()}
 
     def truth(self) -> tuple[AutopilotTruth | None, ...]:

@@ -1,4 +1,4 @@
-"""All that a scenario has beside robots and physics, put together once: the engine knows none of it by name."""
+"""The batteries and devices of a scenario, behind one interface, so that the engine depends on no system."""
 
 from __future__ import annotations
 
@@ -13,13 +13,7 @@ from swarm_consensus.simulation.device import Site
 
 
 class Surroundings:
-    """What is there.
-
-    Parameters
-    ----------
-    site
-        The world.
-    """
+    """Builds the batteries, and the devices that the scenario's systems contribute."""
 
     def __init__(self, site: Site) -> None:
         scenario, robots = site.scenario, site.robots
@@ -31,12 +25,12 @@ class Surroundings:
         self._none: tuple[tuple[float, ...], ...] = ((),) * len(robots)
 
     def sense(self, position: Array) -> tuple[tuple[float, ...], ...]:
-        """Return what the sensors of each robot read, but for odometry."""
+        """Return each robot's sensor readings, other than odometry."""
         read = [found for device in self.devices if (found := device.sense(position)) is not None]
         return tuple(map(tuple, np.hstack(read).tolist())) if read else self._none
 
     def answer(self, heard: Sequence[Sequence[bytes]]) -> list[bytes | None]:
-        """Return what each antenna sends after what it heard."""
+        """Return the reply of each device antenna to the packets that it received."""
         said: list[bytes | None] = []
         for device in self.devices:
             said += device.answer(heard[len(said) : len(said) + len(device.antennas)])

@@ -1,1 +1,1 @@
-"""Worlds in which bodies move: rigid ones in PyBullet or MuJoCo, and a kinematic one."""
+"""Physics backends: rigid bodies in PyBullet or MuJoCo, and a kinematic model."""

@@ -1,8 +1,8 @@
-"""What a multirotor weighs and measures.
+"""Mass and geometry of the simulated multirotors.
 
-Parameters: J. Foerster, "System identification of the Crazyflie 2.0 nano quadrocopter", ETH Zurich 2015 (thrust,
-torque, drag); B. Landry, "Planning and control for quadrotor flight through cluttered environments", MIT 2015
-(inertia); Bitcraze's data sheet (mass, size).
+Sources: J. Foerster, "System identification of the Crazyflie 2.0 nano quadrocopter", ETH Zurich 2015 (thrust, torque,
+drag); B. Landry, "Planning and control for quadrotor flight through cluttered environments", MIT 2015 (inertia);
+Bitcraze's data sheet (mass, size).
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.simulation.physics.multirotor import GRAVITY, Vector
 
-# the default `multirotor`. Its torque per thrust is four times what Bitcraze's firmware has, and mass, arm and inertia
-# are those of an older model: they stay, since every published run of a world with it would end elsewhere otherwise
+# The default `multirotor`. Its torque-to-thrust ratio is four times that in Bitcraze's firmware, and mass, arm and
+# inertia are those of an older model. Changing them would change every published run that uses this vehicle.
 MASS = 0.027  # kg
 ARM = 0.0397  # m, from the centre to each rotor's axis
 INERTIA = (1.4e-5, 1.4e-5, 2.17e-5)  # kg m^2, about the body's axes
@@ -22,25 +22,25 @@ THRUST = 3.16e-10 * (60.0 / (2.0 * math.pi)) ** 2  # N per (rad/s)^2, of one rot
 TORQUE = 7.94e-12 * (60.0 / (2.0 * math.pi)) ** 2  # N m per (rad/s)^2
 THRUST_TO_WEIGHT = 2.25
 DRAG = (9.1785e-7, 9.1785e-7, 10.311e-7)  # N per m/s and per rad/s of all rotors together, body axes
-HULL = (0.06, 0.025)  # m, radius and height of the cylinder about it and its rotors
+HULL = (0.06, 0.025)  # m, radius and height of the bounding cylinder, rotors included
 
-# a Crazyflie 2.x, as Bitcraze's firmware has it
-_RADIUS = 0.075  # m, of the ball that holds it
+# A Crazyflie 2.x, with the values in Bitcraze's firmware.
+_RADIUS = 0.075  # m, of the bounding sphere
 _MASS = 0.029  # kg
 _ARM = 0.046  # m
 _INERTIA = (16.57e-6, 16.66e-6, 29.26e-6)  # kg m^2
-_TORQUE = 0.005964552  # m, of a rotor for its thrust
-_GROWTH = 2.5  # of the mass with the size: a copter five times as wide, on a 450 mm frame, weighs about 1.5 kg
+_TORQUE = 0.005964552  # m, torque-to-thrust ratio of a rotor
+_GROWTH = 2.5  # mass grows with size to this power: five times as wide (a 450 mm frame) gives about 1.5 kg
 
 
 @dataclass(frozen=True, slots=True)
 class Airframe:
-    """Four rotors on a rigid body, X layout, and how quickly it is turned."""
+    """A rigid quadrotor in X layout, and its attitude control gains."""
 
     mass: float = MASS  # kg
     arm: float = ARM  # m, from the centre to each rotor's axis
     inertia: Vector = INERTIA  # kg m^2, about the body's axes
-    torque: float = TORQUE / THRUST  # m, a rotor's torque for its thrust
+    torque: float = TORQUE / THRUST  # m, torque-to-thrust ratio of a rotor
     thrust: float = THRUST  # N per (rad/s)^2, of one rotor
     drag: Vector = DRAG  # N per m/s and per rad/s of all rotors together, body axes
     attitude_gain: float = 14.0  # 1/s
@@ -48,7 +48,7 @@ class Airframe:
 
     @property
     def most_thrust(self) -> float:
-        """Greatest thrust of one rotor, N."""
+        """Maximum thrust of one rotor, N."""
         return THRUST_TO_WEIGHT * self.mass * GRAVITY / 4.0
 
 
@@ -58,8 +58,8 @@ DEFAULT = Airframe()
 def airframe_of(model: VehicleModel) -> Airframe:
     """Return the airframe of a multirotor.
 
-    Whoever has inertia is a Crazyflie, made larger or smaller to fit the ball of its data: lengths grow with the
-    radius, forces with the weight, and the times in which it tilts with the square root, as those of a pendulum.
+    A model with inertia is a Crazyflie scaled to the model's radius. Lengths scale with the radius, forces with the
+    weight, and attitude time constants with the square root of the radius, as for a pendulum.
     """
     if not model.trails:
         return DEFAULT
@@ -78,7 +78,7 @@ def airframe_of(model: VehicleModel) -> Airframe:
 
 
 def hull_of(model: VehicleModel) -> tuple[float, float]:
-    """Return radius and height of the cylinder about a multirotor, m: it fits into the ball of its data."""
+    """Return radius and height of a multirotor's collision cylinder, m, which fits inside its bounding sphere."""
     if not model.trails:
         return HULL
     half = min(max(model.height, 0.1 * model.radius), 0.6 * model.radius)

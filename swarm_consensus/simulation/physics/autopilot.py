@@ -1,4 +1,4 @@
-"""The autopilot of a multirotor that has inertia: it flies a body such that this comes to rest as its data say."""
+"""Flight controller of a multirotor with inertia, which reproduces the stopping distance of its vehicle model."""
 
 from __future__ import annotations
 
@@ -14,32 +14,21 @@ if TYPE_CHECKING:
     from swarm_consensus.simulation.physics.airframe import Airframe
     from swarm_consensus.simulation.physics.multirotor import Vector
 
-_TILT: Final = GRAVITY  # m/s^2, greatest horizontal acceleration asked for: a tilt of 45 degrees
-_CLIMB: Final = 6.0  # m/s^2, greatest vertical one
-_APART: Final = 3.0  # the velocity loop is so many times slower than the attitude loop inside it
+_TILT: Final = GRAVITY  # m/s^2, maximum horizontal acceleration: a tilt of 45 degrees
+_CLIMB: Final = 6.0  # m/s^2, maximum vertical acceleration
+_APART: Final = 3.0  # minimum bandwidth ratio of the attitude loop to the velocity loop
 
 
 class TrailingControl(MultirotorControl):
-    r"""The autopilot of one multirotor, with a reference model in front of the cascade.
+    """A `MultirotorControl` with a reference model in front of the cascade.
 
-    The reference model takes up the commands as `Response` does. The body is to have its velocity v_r and its
-    acceleration, and to be where it is, which lies ahead by g:
+    The reference model is a `Response`. The body tracks its velocity v_r, its acceleration a_r, and its position, which
+    is ahead by g:
 
         a = a_r + k (v_r - v + h g) + drag of v_r
 
-    The body tilts for a_r while the dead time of a command runs, since tilting takes time itself. So its way to rest is
-    that of the model, and it answers a gust as a body of the kinematic world does (`GustStray`).
-
-    Parameters
-    ----------
-    heading
-        At the start, rad.
-    step
-        Time between two calls of `wrench`, s.
-    frame
-        What it flies.
-    model
-        The vehicle's data.
+    Tilting takes time, so the body starts to tilt for a_r during the command's dead time. Its stopping distance then
+    matches the vehicle model, and it responds to a gust like a body of the kinematic world (`GustStray`).
     """
 
     def __init__(self, heading: float, step: float, frame: Airframe, model: VehicleModel) -> None:
@@ -49,15 +38,15 @@ class TrailingControl(MultirotorControl):
         self._gain = min(velocity_gain(model), self._attitude_gain / _APART)
         self._hold = place_gain(self._gain)
         self._gap: Vector = (0.0, 0.0, 0.0)
-        self._most_gap: float = model.speed  # m: a second's way, if a wall holds it back
+        self._most_gap: float = model.speed  # m, one second of travel: anti-windup if a wall blocks the body
         hover = 4.0 * math.sqrt(self._mass * GRAVITY / 4.0 / self._thrust)  # rad/s, of all rotors together
         dx, dy, dz = self._drag
         self._lost: Vector = (hover / self._mass * dx, hover / self._mass * dy, hover / self._mass * dz)  # 1/s, by drag
 
     def _acceleration(self, x: float, y: float, z: float) -> Vector:
-        """Return what is asked for at a velocity, m/s^2."""
+        """Return the desired acceleration at the given velocity, m/s^2."""
         gx, gy, gz = self._gap
-        gx, gy, gz = gx - self._step * x, gy - self._step * y, gz - self._step * z  # the way gone since the last call
+        gx, gy, gz = gx - self._step * x, gy - self._step * y, gz - self._step * z  # displacement since the last call
         share = min(1.0, self._most_gap / max(math.sqrt(gx * gx + gy * gy + gz * gz), 1e-9))
         gx, gy, gz = share * gx, share * gy, share * gz
         wx, wy, wz = self._response.advance(self._told)

@@ -29,11 +29,11 @@ from swarm_consensus.simulation.physics.scenery import (
     prism,
 )
 
-_SKIN = 0.5  # friction of robots; that of a pair is the product
+_SKIN = 0.5  # friction coefficient of robots; PyBullet multiplies those of a pair
 
 
 def _add(client: int, shape: int, seen: int, place: Sequence[float], **other: object) -> int:
-    """Add one body; nothing here has joints, and so the engine can take its solver for single bodies, the fastest."""
+    """Add one body. No body has joints, so PyBullet can use its faster maximal-coordinate solver."""
     return int(
         pybullet.createMultiBody(
             baseCollisionShapeIndex=shape,
@@ -53,7 +53,7 @@ def _add_robot(client: int, robot: PlacedRobot, shape: int, seen: int, mass: flo
     pybullet.changeDynamics(
         body,
         -1,
-        mass=mass,  # who sets an inertia alone sets a mass of 0
+        mass=mass,  # setting the inertia alone would reset the mass to 0
         localInertiaDiagonal=inertia,
         lateralFriction=_SKIN,
         linearDamping=0.0,
@@ -65,7 +65,7 @@ def _add_robot(client: int, robot: PlacedRobot, shape: int, seen: int, mass: flo
 
 
 def add_ground(client: int) -> tuple[int, int]:
-    """Add the ground twice: a rough one for all but rovers, and for these a smooth one, see `add_rover`."""
+    """Add two ground planes: a frictionless one for rovers (see `add_rover`) and a rough one for all other bodies."""
     shape = pybullet.createCollisionShape(pybullet.GEOM_PLANE, physicsClientId=client)
     seen = pybullet.createVisualShape(
         pybullet.GEOM_BOX, halfExtents=[100, 100, 0.001], rgbaColor=[*FLOOR, 1], physicsClientId=client
@@ -77,7 +77,7 @@ def add_ground(client: int) -> tuple[int, int]:
 
 
 def keep_apart(client: int, first: int, second: int) -> None:
-    """Let two bodies pass through each other."""
+    """Disable collisions between two bodies."""
     pybullet.setCollisionFilterPair(first, second, -1, -1, 0, physicsClientId=client)
 
 
@@ -96,15 +96,16 @@ def add_obstacle(client: int, obstacle: Obstacle) -> list[int]:
             physicsClientId=client,
         )
         body = _add(client, shape, seen, [*middle, 0.0])
-        pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)  # else a hull is a little fatter
+        # a margin would inflate the hull
+        pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)
         bodies.append(body)
     return bodies
 
 
 def _mesh(faces: Sequence[Array]) -> dict[str, list[Any]]:
-    """Return the mesh of convex faces, each (k, 3) m and counter-clockwise from outside.
+    """Return a mesh of convex faces, each (k, 3) m and counter-clockwise from outside.
 
-    Each face has corners of its own, since light rounds the edges where faces share them.
+    Faces do not share vertices, because shading would round the edges.
     """
     mesh: dict[str, list[Any]] = {"vertices": [], "indices": [], "normals": []}
     for face in faces:
@@ -113,12 +114,12 @@ def _mesh(faces: Sequence[Array]) -> dict[str, list[Any]]:
         mesh["vertices"] += face.tolist()
         mesh["normals"] += [(normal / np.linalg.norm(normal)).tolist()] * len(face)
         for k in range(first + 1, first + len(face) - 1):
-            mesh["indices"] += [first, k, k + 1, first, k + 1, k]  # seen from both sides
+            mesh["indices"] += [first, k, k + 1, first, k + 1, k]  # double-sided
     return mesh
 
 
 def show_fence(client: int, corners: Array) -> None:
-    """Draw the fence as a low kerb that nothing can touch."""
+    """Draw the geofence as a low kerb without collision geometry."""
     for start, end in zip(corners, np.roll(corners, -1, axis=0), strict=True):
         along = end - start
         kerb = pybullet.createVisualShape(
@@ -132,7 +133,7 @@ def show_fence(client: int, corners: Array) -> None:
 
 
 def add_multirotor(client: int, robot: PlacedRobot) -> int:
-    """Add a multirotor: mass and inertia of its airframe, in one piece."""
+    """Add a multirotor as one rigid body with the mass and inertia of its airframe."""
     frame, (radius, height) = airframe_of(robot.model), hull_of(robot.model)
     drawn = drawn_hull(robot)
     shape = pybullet.createCollisionShape(pybullet.GEOM_CYLINDER, radius=radius, height=height, physicsClientId=client)
@@ -143,7 +144,7 @@ def add_multirotor(client: int, robot: PlacedRobot) -> int:
 
 
 def add_rover(client: int, robot: PlacedRobot) -> int:
-    """Add a rover, chassis, wheels and casters in one piece that slides: `driving` says how it holds the ground."""
+    """Add a rover as one sliding body of chassis, wheels and casters. `driving` computes the tyre forces."""
     build = build_of(robot.model)
     side, low = 0.5 * build.track, -build.wheel_drop
     floor = low - build.wheel_radius + build.caster_radius + build.caster_lift

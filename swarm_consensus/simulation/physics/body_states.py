@@ -1,4 +1,4 @@
-"""The states of all robots of a world of rigid bodies, 13 numbers each; see `BodyEngine.states`."""
+"""State vectors of the robots in a rigid-body world, 13 numbers each; see `BodyEngine.states`."""
 
 from __future__ import annotations
 
@@ -6,16 +6,10 @@ import math
 
 
 def from_free_joints(places: list[float], speeds: list[float], joints: list[tuple[int, int]]) -> list[list[float]]:
-    """Return the states of free bodies, out of MuJoCo's vectors.
+    """Return the states of free bodies from MuJoCo's ``qpos`` (`places`) and ``qvel`` (`speeds`).
 
-    Parameters
-    ----------
-    places
-        Of all joints; a free one's are its position and a quaternion (w, x, y, z).
-    speeds
-        Of all joints; a free one's are its velocity in the world frame and its angular velocity in the body's.
-    joints
-        Where each body's begin in both.
+    In ``qpos`` a free joint has a position and a quaternion (w, x, y, z). In ``qvel`` it has a world-frame velocity and
+    a body-frame angular velocity. `joints` holds each body's offsets into the two vectors.
     """
     found: list[list[float]] = []
     for place, speed in joints:
@@ -31,25 +25,16 @@ def from_free_joints(places: list[float], speeds: list[float], joints: list[tupl
 def from_poses(
     before: list[list[float]], poses: list[tuple[tuple[float, ...], tuple[float, ...]]], step: float
 ) -> list[list[float]]:
-    """Return the states of bodies that an engine has moved by a physics step, as their velocities at its end said.
+    """Return the states after a physics step of `step` s, from the new positions and quaternions (x, y, z, w).
 
-    So the way of a body says its velocity, and an engine need not be asked for that.
-
-    Parameters
-    ----------
-    before
-        Their states before the step.
-    poses
-        Positions and quaternions (x, y, z, w) after it.
-    step
-        Its length, s.
+    The engine integrates with the end-of-step velocities, so finite differences recover them without another query.
     """
     found: list[list[float]] = []
     for index, (place, turn) in enumerate(poses):
         old = before[index]
         px, py, pz, pw = -old[3], -old[4], -old[5], old[6]
         x, y, z, w = turn[0], turn[1], turn[2], turn[3]
-        # the rotation from the one to the other, (a, b, c, d) = (x, y, z, w) (px, py, pz, pw)
+        # the relative rotation, (a, b, c, d) = (x, y, z, w) (px, py, pz, pw)
         a, b = w * px + x * pw + y * pz - z * py, w * py + y * pw + z * px - x * pz
         c, d = w * pz + z * pw + x * py - y * px, w * pw - x * px - y * py - z * pz
         size = math.sqrt(a * a + b * b + c * c)
@@ -63,7 +48,7 @@ def from_poses(
 
 
 def farthest(before: list[list[float]], after: list[list[float]]) -> float:
-    """Return how far the robot has gone that went farthest, m."""
+    """Return the largest displacement of any robot, m."""
     most = 0.0
     for index in range(len(after)):
         old, new = before[index], after[index]
@@ -73,7 +58,7 @@ def farthest(before: list[list[float]], after: list[list[float]]) -> float:
 
 
 def lowest(states: list[list[float]], rows: list[int]) -> float:
-    """Return the least altitude of some robots, m."""
+    """Return the minimum altitude of the robots in `rows`, m."""
     least = math.inf
     for row in rows:
         least = min(least, states[row][2])

@@ -1,4 +1,4 @@
-"""The PyBullet world: rigid bodies, wheels on the ground, rotors in the air, contacts counted by the engine."""
+"""The PyBullet rigid-body backend, with wheel and rotor forces and the engine's contact detection."""
 
 from __future__ import annotations
 
@@ -25,27 +25,18 @@ try:
     from swarm_consensus.simulation.physics import bodies
 except ImportError:
     raise SwarmError(
-        "the PyBullet world needs pybullet: pip install 'swarm_consensus[sim]', or use --physics mujoco or kinematic"
+        "the PyBullet world needs pybullet: pip install pybullet, or use --physics mujoco or kinematic"
     ) from None
 
 _SOLVER_ITERATIONS = 10
 _REST = [0.0] * 6  # velocities
-WINDOW = (1024, 768)  # pixels, as the engine opens it
+WINDOW = (1024, 768)  # pixels, PyBullet's default
 
 
 class BulletWorld(RigidWorld):
-    """A world of rigid bodies; see `swarm_consensus.simulation.physics.world.World`.
+    """A `World` of rigid bodies in PyBullet.
 
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster, as `place` returns it.
-    gui
-        Whether to show a window.
-    control_hz
-        Control periods a second; None: the scenario's.
+    `gui` opens a window. `control_hz` overrides the scenario's control rate.
     """
 
     def __init__(
@@ -55,12 +46,12 @@ class BulletWorld(RigidWorld):
         super().__init__(scenario, robots, self._bullet, control_hz)
 
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
-        """Return a picture of the whole world from above at an angle, shape (height, width, 3)."""
+        """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
         return self._bullet.render(width, height)
 
 
 def show_whole_world(client: int, bounds: Array) -> None:
-    """Open the window on the whole world, bounds (m, 2) m, without the engine's own panels."""
+    """Point the window's camera at the area `bounds`, (m, 2) m, and hide PyBullet's panels."""
     for panel in (
         pybullet.COV_ENABLE_GUI,
         pybullet.COV_ENABLE_RGB_BUFFER_PREVIEW,
@@ -73,17 +64,7 @@ def show_whole_world(client: int, bounds: Array) -> None:
 
 
 class BulletEngine:
-    """PyBullet as a `BodyEngine`.
-
-    Parameters
-    ----------
-    scenario
-        Whose obstacles and fence there are.
-    robots
-        The roster.
-    gui
-        Whether to show a window.
-    """
+    """PyBullet as a `BodyEngine`. `gui` opens a window."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], *, gui: bool = False) -> None:
         self.client = int(pybullet.connect(pybullet.GUI if gui else pybullet.DIRECT))
@@ -94,7 +75,7 @@ class BulletEngine:
             (bodies.add_multirotor if robot.model.dims == 3 else bodies.add_rover)(self.client, robot)
             for robot in robots
         ]
-        pybullet.stepSimulation(self.client)  # at rest, without gravity: only then does the engine go by their inertia
+        pybullet.stepSimulation(self.client)  # one step at rest without gravity makes PyBullet apply the inertias
         self._set_up()
         grounds = bodies.add_ground(self.client)
         self._number = dict.fromkeys(grounds, len(robots))
@@ -111,7 +92,7 @@ class BulletEngine:
         self._standing = {pair for body in rovers for ground in grounds for pair in ((ground, body), (body, ground))}
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
-        """Put forces and torques on bodies for the next step."""
+        """Apply forces and torques during the next step."""
         client, world = self.client, pybullet.WORLD_FRAME
         for row, (force, torque) in zip(rows, wrenches, strict=True):
             body = self.bodies[row]
@@ -123,7 +104,7 @@ class BulletEngine:
         self._tyres.drive(rows, speeds, torques)
 
     def advance(self) -> None:
-        """Go on by one physics step."""
+        """Advance one physics step."""
         self.push(self._tyres.rows, self._tyres.wrenches(self.states))
         pybullet.stepSimulation(self.client)
         self.states = from_poses(self.states, self._poses(), 1.0 / PHYSICS_HZ)
@@ -136,13 +117,13 @@ class BulletEngine:
                 yield min(first, second), max(first, second), contact[8]
 
     def put(self, robot: int, place: Sequence[float], orientation: Sequence[float]) -> None:
-        """Put a robot somewhere, at rest."""
+        """Reset a robot to a pose, at rest."""
         pybullet.resetBasePositionAndOrientation(self.bodies[robot], place, orientation, physicsClientId=self.client)
         self.states = [*self.states]
         self.states[robot] = [*place, *orientation, *_REST]
 
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
-        """Return a picture of the whole world from above at an angle, shape (height, width, 3)."""
+        """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
         _, middle, away = camera(self._bounds, width, height)
         view = pybullet.computeViewMatrixFromYawPitchRoll(middle.tolist(), away, 0, -math.degrees(PITCH), 0, 2)
         lens = pybullet.computeProjectionMatrixFOV(math.degrees(VIEW), width / height, 0.1, 6.0 * away)
@@ -163,7 +144,7 @@ class BulletEngine:
             pybullet.disconnect(self.client)
 
     def _poses(self) -> list[tuple[tuple[float, ...], tuple[float, ...]]]:
-        """Return positions and orientations of all robots: one call for each, and each takes its time."""
+        """Return the poses of all robots. This is slow: it takes one engine call per robot."""
         return [pybullet.getBasePositionAndOrientation(body, self.client) for body in self.bodies]
 
     def _set_up(self) -> None:
@@ -172,6 +153,6 @@ class BulletEngine:
             fixedTimeStep=1.0 / PHYSICS_HZ,
             numSolverIterations=_SOLVER_ITERATIONS,
             deterministicOverlappingPairs=1,
-            useSplitImpulse=0,  # else bodies are pushed apart without a velocity that says so
+            useSplitImpulse=0,  # split impulses would move bodies without a matching velocity
             physicsClientId=self.client,
         )

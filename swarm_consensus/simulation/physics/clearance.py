@@ -1,4 +1,4 @@
-"""How far robots may go before any can touch anything: where nobody can, nobody has to look."""
+"""Lower bounds on the distance to the next contact, which let most steps skip collision checks."""
 
 from __future__ import annotations
 
@@ -12,23 +12,15 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
 
-_ROUNDED = 1e-9  # m, by which sums of short ways may be wrong
+_ROUNDED = 1e-9  # m, allowance for rounding errors in accumulated distances
 
 
 class Clearance:
-    """Gaps between robots, each the ball that holds its body, and from them to obstacles.
-
-    Parameters
-    ----------
-    robots
-        The roster.
-    obstacles
-        Of the scenario.
-    """
+    """Gaps between the robots' bounding spheres, and between those spheres and the obstacles."""
 
     def __init__(self, robots: Sequence[PlacedRobot], obstacles: Sequence[Obstacle]) -> None:
-        self.apart = 0.0  # m, no two robots touch before both together have gone so far
-        self.from_walls = 0.0  # m, no robot touches an obstacle before it has gone so far
+        self.apart = 0.0  # m, combined travel that two robots need before they can touch
+        self.from_walls = 0.0  # m, travel that a robot needs before it can touch an obstacle
         self.pairs = np.triu_indices(len(robots), 1)
         self._radius = np.array([robot.model.radius for robot in robots])
         self._reach: Array = self._radius[self.pairs[0]] + self._radius[self.pairs[1]]  # m
@@ -37,7 +29,7 @@ class Clearance:
         shapely.prepare(self._walls)
 
     def go(self, way: float) -> None:
-        """Take note that no robot has gone farther than so, m."""
+        """Reduce the bounds after a step in which no robot moved farther than the given distance, m."""
         self.apart -= 2.0 * way
         self.from_walls -= way
 
@@ -49,7 +41,7 @@ class Clearance:
         return np.asarray(gaps)
 
     def to_walls(self, position: Array, counts: NDArray[np.bool_]) -> Array:
-        """Measure the gaps from robots to obstacles, (n, m) m; `from_walls` is that of the robots that count, (n,)."""
+        """Measure the robot-obstacle gaps, (n, m) m, and set `from_walls` from the robots in the mask `counts`."""
         points = shapely.points(position[:, :2])
         across = shapely.distance(points[:, None], self._walls[None])
         above = np.maximum(position[:, 2:] - self._heights[None], 0.0)

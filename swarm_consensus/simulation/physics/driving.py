@@ -1,8 +1,7 @@
-"""What drives the wheels of all rovers of a world of rigid bodies; and, for an engine without wheels, what they do.
+"""Wheel speed control for rovers in a rigid-body world, and a tyre model for engines without wheel joints.
 
-In each physics step a wheel takes the force that brings its rover to where its rolling leads, ahead and aside, as long
-as its motor has the torque and its tyre the grip. An engine that solves joints and rubber together with all that bodies
-touch needs most of its time for that.
+In each physics step a wheel applies the longitudinal and lateral force that rolling without slip requires, limited by
+motor torque and tyre grip. This is much faster than having the engine solve wheel joints and tyre contacts.
 """
 
 from __future__ import annotations
@@ -18,40 +17,30 @@ from swarm_consensus.simulation.physics.rover import build_of
 if TYPE_CHECKING:
     from swarm_consensus.scenario.placement import PlacedRobot
 
-GRIP: Final = 1.0  # friction of a tyre on the ground
-_UPRIGHT: Final = 0.9  # cosine of the tilt up to which a rover stands on its wheels
-_OFF: Final = 2.0  # times the gap below its casters: so much higher than it rests its wheels are off the ground
+GRIP: Final = 1.0  # tyre-ground friction coefficient
+_UPRIGHT: Final = 0.9  # cosine of the largest tilt at which a rover is still on its wheels
+_OFF: Final = 2.0  # the wheels leave the ground at this multiple of the caster clearance above the resting height
 
 
 class TrailingRovers:
-    """Motor controllers that take up speed and yaw rate such that each rover rests as its data say.
+    """Motor controllers that give the rovers in `rows` the stopping distances of their vehicle models.
 
-    Parameters
-    ----------
-    rows
-        Which of the robots they are.
-    robots
-        All.
-    step
-        Length of a physics step, s.
+    `robots` is the whole roster, and `step` the physics step, s.
     """
 
     def __init__(self, rows: list[int], robots: Sequence[PlacedRobot], step: float) -> None:
         builds = [build_of(robots[row].model) for row in rows]
         self.rows = rows
-        self.torques: list[float] = [build.torque for build in builds]  # N m, of each motor at the most
+        self.torques: list[float] = [build.torque for build in builds]  # N m, maximum per motor
         self._step = step
         self._responses = [RoverResponse(robots[row].model, step) for row in rows]
         self._wheels: list[float] = [build.wheel_radius for build in builds]
         self._halves: list[float] = [0.5 * build.track for build in builds]
 
     def wheels(self, commands: list[list[float]]) -> list[tuple[float, float]]:
-        """Go on by one physics step; return the speeds of left and right wheel of each rover, rad/s.
+        """Advance one physics step, and return each rover's left and right wheel speed, rad/s.
 
-        Parameters
-        ----------
-        commands
-            Of all robots, as for `World.step`.
+        `commands` are those of all robots, as for `World.step`.
         """
         found: list[tuple[float, float]] = []
         for index, row in enumerate(self.rows):
@@ -63,20 +52,12 @@ class TrailingRovers:
 
 
 class Tyre:
-    """One rover's pair of wheels.
-
-    Parameters
-    ----------
-    robot
-        Whose.
-    step
-        Length of a physics step, s.
-    """
+    """The pair of driven wheels of one rover. `step` is the physics step, s."""
 
     def __init__(self, robot: PlacedRobot, step: float) -> None:
         build = build_of(robot.model)
-        self.left = self.right = 0.0  # rad/s, what the motors are told
-        self.torque = 0.0  # N m, that each has at the most
+        self.left = self.right = 0.0  # rad/s, commanded wheel speeds
+        self.torque = 0.0  # N m, maximum per motor
         self._step = step
         self._mass: float = build.mass
         self._inertia: float = build.inertia[2]
@@ -84,20 +65,20 @@ class Tyre:
         self._track: float = build.track
         self._rest: float = robot.model.height
         self._off: float = self._rest + _OFF * build.caster_lift  # m
-        self._grip = 0.5 * GRIP * build.mass * GRAVITY  # N, of one wheel: the two carry all of a rover that rolls
-        self._eased = GRIP * self._rest / build.caster_ahead  # of that, lost to a caster by each newton ahead
+        self._grip = 0.5 * GRIP * build.mass * GRAVITY  # N per wheel: the two wheels carry the whole weight
+        self._eased = GRIP * self._rest / build.caster_ahead  # grip lost to a caster per newton of traction
 
     def wrench(self, state: list[float]) -> Wrench:
-        """Return what the ground does to the rover for a physics step, by its state; see `BodyEngine.states`."""
+        """Return the ground's force and torque on the rover for one physics step; see `BodyEngine.states`."""
         x, y, z, w = state[3], state[4], state[5], state[6]
         lies = 1.0 - 2.0 * (x * x + y * y) < _UPRIGHT
         if state[2] > (self._track if lies else self._off):
             return (0.0, 0.0, 0.0), (0.0, 0.0, 0.0)
-        c, s = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + z * w)  # its heading, as long as it does not stand on end
+        c, s = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + z * w)  # heading; undefined if the nose is vertical
         size = math.sqrt(c * c + s * s)
         c, s = (c / size, s / size) if size > 0.0 else (1.0, 0.0)
         left, right, most = self._radius * self.left, self._radius * self.right, self.torque / self._radius
-        if lies:  # on its side, it scrapes along
+        if lies:  # tipped over: sliding friction only
             left, right, most = 0.0, 0.0, self._grip
         speed, turn = 0.5 * (left + right), (right - left) / self._track
         heavy = self._mass / self._step
@@ -111,7 +92,7 @@ class Tyre:
         return (east, north, 0.0), (self._rest * north, -self._rest * east, 0.5 * self._track * (other[0] - one[0]))
 
     def _held(self, ahead: float, aside: float, most: float) -> tuple[float, float]:
-        """Return which of the forces asked of a wheel its motor and its grip allow, N."""
+        """Limit a wheel's longitudinal and lateral force to its motor torque and grip, N."""
         ahead = min(max(ahead, -most), most)
         asked = math.sqrt(ahead * ahead + aside * aside) + self._eased * abs(ahead)
         share = self._grip / max(asked, self._grip)
@@ -119,18 +100,10 @@ class Tyre:
 
 
 class Tyres:
-    """The wheels of all rovers of a world.
-
-    Parameters
-    ----------
-    robots
-        All robots of the world.
-    step
-        Length of a physics step, s.
-    """
+    """The tyre models of all rovers in the roster. `step` is the physics step, s."""
 
     def __init__(self, robots: Sequence[PlacedRobot], step: float) -> None:
-        self.rows = [row for row, robot in enumerate(robots) if robot.model.dims == 2]  # which of the robots are rovers
+        self.rows = [row for row, robot in enumerate(robots) if robot.model.dims == 2]  # robot indices of the rovers
         self._of = {row: Tyre(robots[row], step) for row in self.rows}
 
     def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
@@ -141,5 +114,5 @@ class Tyres:
             tyre.torque = torques[index]
 
     def wrenches(self, states: list[list[float]]) -> list[Wrench]:
-        """Return what the ground does to each rover for a physics step, by the states of all robots."""
+        """Return the ground's wrench on each rover for one physics step, given the states of all robots."""
         return [self._of[row].wrench(states[row]) for row in self.rows]

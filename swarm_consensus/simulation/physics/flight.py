@@ -1,4 +1,4 @@
-"""All multirotors of a world of rigid bodies: which autopilot flies which body, and what the wind does to them."""
+"""The flight controllers and wind forces of all multirotors in a rigid-body world."""
 
 from __future__ import annotations
 
@@ -15,22 +15,13 @@ if TYPE_CHECKING:
 
 
 class Autopilots:
-    """The autopilots of all multirotors.
-
-    Parameters
-    ----------
-    robots
-        All robots of the world.
-    wind
-        Pushes those that have inertia.
-    step
-        Length of a physics step, s.
-    """
+    """One flight controller per multirotor. The wind acts only on models with inertia; `step` is in s."""
 
     def __init__(self, robots: Sequence[PlacedRobot], wind: Wind, step: float) -> None:
-        self.rows = [row for row, robot in enumerate(robots) if robot.model.dims == 3]  # which of the robots they fly
+        # robot indices of the multirotors
+        self.rows = [row for row, robot in enumerate(robots) if robot.model.dims == 3]
         self._controls: list[MultirotorControl] = []
-        self._blown: list[float] = []  # kg that the wind pushes
+        self._blown: list[float] = []  # kg, mass on which the wind acts
         self._wind = wind
         self._robots = robots
         self._step = step
@@ -46,30 +37,23 @@ class Autopilots:
         return MultirotorControl(heading, self._step, airframe_of(model))
 
     def renew(self, robot: int, heading: float) -> None:
-        """Replace a robot's controller with one that has no command under way."""
+        """Replace a robot's controller with one that has no pending commands."""
         self._controls[self.rows.index(robot)] = self._control(robot, heading)
 
     def command(self, commands: list[list[float]]) -> None:
-        """Take the commands of all robots; see `World.step`."""
+        """Set the commands of all robots; see `World.step`."""
         for index, row in enumerate(self.rows):
             forward, left, up, turn = commands[row]
             self._controls[index].command(forward, left, up, turn)
 
     def reset(self, robot: int, heading: float) -> None:
-        """Start a robot's autopilot anew, after a crash."""
+        """Reset a robot's controller after a crash."""
         self._controls[self.rows.index(robot)].reset(heading)
 
     def wrenches(self, states: list[list[float]], power: list[bool], time: float) -> list[Wrench]:
-        """Return what acts on each multirotor for a physics step.
+        """Return the wrench on each multirotor for the physics step at `time`, s.
 
-        Parameters
-        ----------
-        states
-            Of all robots; see `BodyEngine.sense`.
-        power
-            Who has it: rotors without power stand still.
-        time
-            Since the start, s.
+        `states` (see `BodyEngine.states`) and `power` cover all robots. Rotors without power produce no force.
         """
         found: list[Wrench] = []
         px, py, pz = self._wind.push(time)

@@ -1,12 +1,12 @@
-r"""Inertia: how a vehicle takes up a velocity that it is told, such that its way to rest is what its data state.
+"""Velocity response of a vehicle with inertia, which reproduces the stopping distance of its vehicle model.
 
-A command takes effect after a dead time D. From then on the velocity that it still lacks, e, shrinks by
+A command takes effect after a dead time D. The velocity error e then decays as
 
     de/dt = -e / (T + |e| / b)
 
-which is a first-order lag T where little is lacking, and an acceleration b where much is. On its way to rest from a
-speed v the vehicle goes D v, then the integral of |e| dt = T v + v^2 / (2 b): with D + T = `lag` and b = `braking` the
-way that `VehicleModel.stopping` returns, at any speed.
+which is a first-order lag T for small errors and a constant acceleration b for large ones. Stopping from speed v takes
+the distance D v plus the integral of |e| dt = T v + v^2 / (2 b). With D + T = `lag` and b = `braking`, this equals
+`VehicleModel.stopping` at every speed.
 """
 
 from __future__ import annotations
@@ -18,24 +18,14 @@ if TYPE_CHECKING:
     from swarm_consensus.robot.vehicle import VehicleModel
     from swarm_consensus.simulation.physics.multirotor import Vector
 
-DEAD: Final = 0.5  # share of the dead time in a lag: ArduCopter's times to 10, 50, 90 % of a new velocity come out best
+DEAD: Final = 0.5  # dead time as a fraction of the lag: best fit to ArduCopter's 10, 50 and 90 % rise times
 
 
 class Response:
     """The velocity of a body with inertia, advanced one physics step at a time.
 
-    Its three parts share one acceleration: a body turns as it brakes.
-
-    Parameters
-    ----------
-    lag
-        s.
-    braking
-        m/s^2; may be infinite.
-    step
-        Length of a physics step, s.
-    sooner
-        Time by which all happens earlier, s, as far as the dead time allows.
+    The three axes share one acceleration limit `braking`, m/s^2, which may be infinite. `lag` and `step` are in s.
+    `sooner` shortens the dead time by that many seconds, at most to zero.
     """
 
     def __init__(self, lag: float, braking: float, step: float, sooner: float = 0.0) -> None:
@@ -45,38 +35,31 @@ class Response:
         self._step = step
         self._lag = lag - step * dead
         self._ease = 1.0 / braking  # s^2/m
-        self._told = [(0.0, 0.0, 0.0)] * (max(dead - round(sooner / step), 0) + 1)  # a ring of the last commands
+        self._told = [(0.0, 0.0, 0.0)] * (max(dead - round(sooner / step), 0) + 1)  # ring buffer of commands
         self._now = 0
 
     def advance(self, told: Vector) -> Vector:
-        """Go on by one step in which the body is told a velocity, m/s; return the way that it goes, m."""
+        """Advance one step with a commanded velocity, m/s, and return the displacement, m."""
         ring = self._told
         ring[self._now] = told
         self._now = (self._now + 1) % len(ring)
         tx, ty, tz = ring[self._now]
         vx, vy, vz = self.velocity
-        x, y, z = tx - vx, ty - vy, tz - vz  # what is lacking
+        x, y, z = tx - vx, ty - vy, tz - vz  # velocity error
         ease = math.sqrt(x * x + y * y + z * z) * self._ease
-        share = self._step / (self._step + self._lag + ease)  # of that, gained in this step
+        share = self._step / (self._step + self._lag + ease)  # fraction of the error removed in this step
         x, y, z = share * x, share * y, share * z
         self.velocity = (vx + x, vy + y, vz + z)
         self.acceleration = (x / self._step, y / self._step, z / self._step)
-        late = self._lag + (1.0 - 0.5 * share) * ease  # with which the ways sum up exactly
+        late = self._lag + (1.0 - 0.5 * share) * ease  # makes the displacements sum to the exact distance
         return self._step * tx - late * x, self._step * ty - late * y, self._step * tz - late * z
 
 
 class RoverResponse:
-    """Forward speed and yaw rate of a rover with inertia, m/s and rad/s.
+    """Forward speed, m/s, and yaw rate, rad/s, of a rover with inertia.
 
-    What the data state holds of the point that the rover steers, also sideways, where it moves at yaw rate times
-    lookahead.
-
-    Parameters
-    ----------
-    model
-        Its data.
-    step
-        Length of a physics step, s.
+    The vehicle model applies to the rover's look-ahead point, whose lateral speed is the yaw rate times the look-ahead
+    distance. `step` is the physics step, s.
     """
 
     def __init__(self, model: VehicleModel, step: float) -> None:
@@ -89,5 +72,5 @@ class RoverResponse:
         return self._forward.velocity[0], self._turn.velocity[0]
 
     def advance(self, forward: float, turn: float) -> tuple[float, float]:
-        """Go on by one step; return how far the rover drives in it, m, and turns, rad."""
+        """Advance one step, and return the distance driven, m, and the angle turned, rad."""
         return self._forward.advance((forward, 0.0, 0.0))[0], self._turn.advance((turn, 0.0, 0.0))[0]

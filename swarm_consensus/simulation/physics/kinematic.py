@@ -1,8 +1,8 @@
-"""The kinematic world: no forces between bodies, but honest motion; for many runs, and where no engine is installed.
+"""The kinematic backend: vehicle dynamics without contact forces. It is fast and needs no physics engine.
 
-Multirotors follow a velocity command with a first-order lag and a bound on acceleration; rovers drive exact arcs.
-Vehicles with inertia (`VehicleModel.trails`) come to rest as their data say, and go on when their node dies. Bodies are
-spheres; touching is counted from the true distances.
+Multirotors follow a velocity command with a first-order lag and bounded acceleration. Rovers drive exact arcs. Vehicles
+with inertia (`VehicleModel.trails`) have the stopping distance of their model, and keep running when their node dies.
+Bodies are spheres, and contacts are detected from the true distances.
 """
 
 from __future__ import annotations
@@ -26,17 +26,7 @@ from swarm_consensus.simulation.physics.world import Contact, Truth
 
 
 class KinematicWorld:
-    """A world of points with velocities; see `swarm_consensus.simulation.physics.world.World`.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster, as `place` returns it.
-    substeps
-        Integration steps in one control period.
-    """
+    """A `World` of point bodies, with `substeps` integration steps per control period."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], substeps: int = 12) -> None:
         models = [robot.model for robot in robots]
@@ -60,7 +50,7 @@ class KinematicWorld:
         self._silence = Silence(models, 1.0 / scenario.control.rate_hz)
 
     def truth(self) -> Truth:
-        """Return the present ground truth."""
+        """Return the current ground truth."""
         return Truth.of(state_all(self._bodies))
 
     def step(self, commands: Array) -> Array:
@@ -86,7 +76,7 @@ class KinematicWorld:
         self._clearance.from_walls = 0.0
 
     def run_dry(self, robot: int) -> None:
-        """Take the power from a robot and its vehicle for good."""
+        """Permanently cut the power of a robot and its vehicle."""
         self._silence.run_dry(robot)
         self.set_power(robot, False)
 
@@ -103,13 +93,13 @@ class KinematicWorld:
         self._bodies[robot].power = on and bool(self._power[robot])
 
     def permit_touchdown(self, robots: frozenset[int]) -> None:
-        """Name the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
+        """Set the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
         self._touchdowns.permitted = robots
         self._aloft = self._flies & [robot not in robots for robot in range(len(self._bodies))]
         self._fliers = [body for body, aloft in zip(self._bodies, self._aloft, strict=True) if aloft]
 
     def _renew(self, robot: int, place: Sequence[float]) -> None:
-        """Replace a body with one at rest, which has no command under way."""
+        """Replace a body with one that is at rest and has no pending commands."""
         fresh = replace(self._robots[robot], position=np.array(place), heading=self._bodies[robot].heading, joins=0.0)
         self._bodies[robot] = point_body(fresh, self._step, self._wind)
         self.permit_touchdown(self._touchdowns.permitted)
@@ -118,7 +108,7 @@ class KinematicWorld:
         """Nothing to release."""
 
     def _count_contacts(self, path: Array) -> None:
-        """Look who touched on the way, step by step only where anybody can have."""
+        """Record the new contacts along a path. Single steps are checked only if a contact is possible."""
         way = max([body.way for body in self._bodies])
         rising = self._take_off.rising(path[..., 2])
         if not any(body.low and body.power for body in self._fliers) and self._is_clear(way):
@@ -139,7 +129,7 @@ class KinematicWorld:
             self._touching = touching
 
     def _is_clear(self, way: float) -> bool:
-        """Tell whether nobody can have touched anything, if nobody went farther than so in the period, m."""
+        """Return whether contacts are impossible if no robot travelled farther than the given distance, m."""
         if self._clearance.apart <= 2.0 * way:
             self._clearance.between(self._position)
         if self._clearance.from_walls <= way:
@@ -147,14 +137,14 @@ class KinematicWorld:
         return self._clearance.apart > 2.0 * way and self._clearance.from_walls > way
 
     def _body_contacts(self, position: Array) -> set[tuple[str, str]]:
-        """Robots that touch each other, at least one with power."""
+        """Return the pairs of touching robots of which at least one has power."""
         first, second = self._clearance.pairs
         near = np.flatnonzero(self._clearance.between(position) <= 0.0)
         alive = self._power[first[near]] | self._power[second[near]]
         return {(self._names[first[p]], self._names[second[p]]) for p in near[alive]}
 
     def _wall_contacts(self, position: Array) -> set[tuple[str, str]]:
-        """Robots with power that touch an obstacle."""
+        """Return the contacts between powered robots and obstacles."""
         gaps = self._clearance.to_walls(position, self._power)
         hits: tuple[NDArray[np.intp], ...] = np.nonzero((gaps <= 0.0) & self._power[:, None])
         return {(self._names[i], f"obstacle_{j}") for i, j in zip(*hits, strict=True)}

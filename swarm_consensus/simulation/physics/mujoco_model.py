@@ -1,6 +1,6 @@
 """Bodies in MuJoCo: multirotors, rovers, obstacles and the ground.
 
-Of two bodies that touch the rougher one says how much they rub, and a body with priority has the say alone.
+A contact uses the higher friction coefficient of its two bodies, unless one of them has priority.
 """
 
 from __future__ import annotations
@@ -21,31 +21,31 @@ from swarm_consensus.simulation.physics.multirotor import GRAVITY
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.rover import build_of
 
-_GAP = 0.01  # m, about each body: pairs are listed as about to touch at twice that
-_FLOOR, _TYRE, _SKIN = 0.5, 1.0, 0.25  # friction of the ground, of wheels, and of all else
-_LYING = [np.sqrt(0.5), np.sqrt(0.5), 0.0, 0.0]  # a cylinder's axis is its z, a wheel's the y of its rover
-_GEARED = 0.25  # inertia of a motor behind its gears, as a share of what half the rover has about the wheel
-_GAIN = 0.5  # of what would bring a wheel that spins freely to its speed in one step
+_GAP = 0.01  # m, around each body: pairs closer than twice this are listed as near contacts
+_FLOOR, _TYRE, _SKIN = 0.5, 1.0, 0.25  # friction coefficients of ground, wheels and all other shapes
+_LYING = [np.sqrt(0.5), np.sqrt(0.5), 0.0, 0.0]  # rotates a cylinder's z axis onto the rover's y axis
+_GEARED = 0.25  # reflected motor inertia, as a fraction of the inertia of half the rover about the wheel
+_GAIN = 0.5  # fraction of the deadbeat gain of a freely spinning wheel
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Model:
-    """The compiled model, and where in it the bodies are that a `BodyEngine` numbers."""
+    """The compiled model, and the mapping between its indices and the body numbers of a `BodyEngine`."""
 
     compiled: mujoco.MjModel
-    bodies: NDArray[np.intp]  # (n,) of each robot, its chassis
+    bodies: NDArray[np.intp]  # (n,) chassis body of each robot
     owners: NDArray[np.intp]  # (g,) number of the body that each shape belongs to
     wheels: NDArray[np.intp]  # (n, 2) motors of the left and the right wheel, -1 for a multirotor
 
 
 def build(scenario: Scenario, robots: Sequence[PlacedRobot], step: float) -> Model:
-    """Put the bodies of a scenario into a model whose steps take so long, s."""
+    """Build the model of a scenario with a physics step of `step` s."""
     spec = mujoco.MjSpec()
     spec.option.timestep = step
     spec.option.gravity = [0.0, 0.0, -GRAVITY]
     spec.option.cone = mujoco.mjtCone.mjCONE_ELLIPTIC
     spec.option.disableflags |= mujoco.mjtDisableBit.mjDSBL_AUTORESET
-    usual = spec.default.geom  # of whatever does not say otherwise
+    usual = spec.default.geom  # defaults of all shapes
     usual.friction, usual.gap, usual.solref = _rubs(_SKIN), _GAP, [2.0 * step, 1.0]
     world, standing = spec.worldbody, [len(robots)]
     world.add_geom(type=mujoco.mjtGeom.mjGEOM_PLANE, size=[0, 0, 1], friction=_rubs(_FLOOR))
@@ -59,7 +59,7 @@ def build(scenario: Scenario, robots: Sequence[PlacedRobot], step: float) -> Mod
         added.append(body)
     compiled = spec.compile()
     bodies = np.array([body.id for body in added])
-    roots = compiled.body_rootid[compiled.geom_bodyid[len(standing) :]]  # a wheel's is its rover
+    roots = compiled.body_rootid[compiled.geom_bodyid[len(standing) :]]  # a wheel's root is its rover
     motors = iter(np.arange(compiled.nu).reshape(-1, 2).tolist())
     return Model(
         compiled,
@@ -70,12 +70,12 @@ def build(scenario: Scenario, robots: Sequence[PlacedRobot], step: float) -> Mod
 
 
 def _rubs(friction: float) -> list[float]:
-    """Return the friction of a shape that slides, but neither twists nor rolls on what it touches."""
+    """Return friction coefficients with sliding friction only, neither torsional nor rolling."""
     return [friction, 0.0, 0.0]
 
 
 def _add_obstacle(spec: mujoco.MjSpec, obstacle: Obstacle, index: int) -> int:
-    """Add a prism, one shape for each convex piece of its polygon; return how many."""
+    """Add a prism with one shape per convex piece of its polygon, and return the number of shapes."""
     pieces = convex_pieces(Polygon(obstacle.polygon_m))
     for number, piece in enumerate(pieces):
         corners = np.array(piece.exterior.coords)[:-1]
@@ -116,7 +116,7 @@ def _shape_rover(spec: mujoco.MjSpec, body: mujoco.MjsBody, robot: PlacedRobot, 
         joint = f"{name} {len(spec.joints)}"
         wheel.add_joint(name=joint, type=mujoco.mjtJoint.mjJNT_HINGE, axis=[0.0, 1.0, 0.0], armature=motor)
         wheel.add_geom(
-            type=mujoco.mjtGeom.mjGEOM_ELLIPSOID,  # round tyres stand on a point, and turn without scrubbing
+            type=mujoco.mjtGeom.mjGEOM_ELLIPSOID,  # point contact, so the tyre turns without scrubbing
             size=[made.wheel_radius, made.wheel_radius, 0.5 * made.wheel_width],
             quat=_LYING,
             mass=made.wheel_mass,

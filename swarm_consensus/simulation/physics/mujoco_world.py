@@ -1,4 +1,4 @@
-"""The MuJoCo world: rigid bodies, wheels on the ground, rotors in the air, contacts counted by the engine."""
+"""The MuJoCo rigid-body backend, with wheel motors, rotor forces and the engine's contact detection."""
 
 from __future__ import annotations
 
@@ -24,49 +24,31 @@ try:
     from swarm_consensus.simulation.physics.mujoco_model import build
 except ImportError:
     raise SwarmError(
-        "the MuJoCo world needs mujoco: pip install 'swarm_consensus[mujoco]' with Python 3.11 or later, "
-        "or use --physics pybullet or kinematic"
+        "the MuJoCo world needs mujoco: pip install mujoco with Python 3.11 or later, or use --physics "
+        "pybullet or kinematic"
     ) from None
-if int(mujoco.__version__.partition(".")[0]) < _OLDEST:  # gaps between bodies meant something else
+if int(mujoco.__version__.partition(".")[0]) < _OLDEST:  # older versions define `gap` differently
     raise SwarmError(
-        f"the MuJoCo world needs mujoco {_OLDEST} or later, and {mujoco.__version__} is installed: "
-        "pip install --upgrade 'swarm_consensus[mujoco]'"
+        f"the MuJoCo world needs mujoco {_OLDEST} or later, and {mujoco.__version__} is installed: pip install "
+        "--upgrade mujoco"
     )
 
 
 class MujocoWorld(RigidWorld):
-    """A world of rigid bodies; see `swarm_consensus.simulation.physics.world.World`.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster, as `place` returns it.
-    control_hz
-        Control periods a second; None: the scenario's.
-    """
+    """A `World` of rigid bodies in MuJoCo. `control_hz` overrides the scenario's control rate."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], *, control_hz: int | None = None) -> None:
         super().__init__(scenario, robots, MujocoEngine(scenario, robots), control_hz)
         self._scenery = Scenery(scenario, robots)
 
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
-        """Return a picture of the whole world from above at an angle, shape (height, width, 3)."""
+        """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
         truth = self.truth()
         return self._scenery.picture(truth.position, truth.orientation, width, height)
 
 
 class MujocoEngine:
-    """MuJoCo as a `BodyEngine`.
-
-    Parameters
-    ----------
-    scenario
-        Whose obstacles there are.
-    robots
-        The roster.
-    """
+    """MuJoCo as a `BodyEngine`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         model = build(scenario, robots, 1.0 / PHYSICS_HZ)
@@ -81,11 +63,11 @@ class MujocoEngine:
         joints = self.model.body_jntadr[self._bodies]
         begins = np.stack((self.model.jnt_qposadr[joints], self.model.jnt_dofadr[joints]), axis=-1)
         self._joints = [(place, speed) for place, speed in begins.tolist()]
-        self._places, self._speeds = self.data.qpos, self.data.qvel  # the engine's own memory
+        self._places, self._speeds = self.data.qpos, self.data.qvel  # views of MuJoCo's memory
         self._look()
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
-        """Put forces and torques on bodies for the next step."""
+        """Apply forces and torques during the next step."""
         acting = [number for force, torque in wrenches for number in (*force, *torque)]
         self.data.xfrc_applied[self._bodies[rows]] = np.array(acting).reshape(-1, 6)
 
@@ -97,7 +79,7 @@ class MujocoEngine:
                     self.model.actuator_forcerange[wheel] = -torque, torque
 
     def advance(self) -> None:
-        """Go on by one physics step, and see who touches at its end."""
+        """Advance one physics step, and detect the contacts at its end."""
         if self.model.nu:
             self.data.ctrl[:] = self._motors.turn(self._speeds.tolist())
         mujoco.mj_step2(self.model, self.data)
@@ -114,14 +96,14 @@ class MujocoEngine:
                 yield first, second, float(contact.dist[index])
 
     def put(self, robot: int, place: Sequence[float], orientation: Sequence[float]) -> None:
-        """Put a robot somewhere, at rest."""
+        """Reset a robot to a pose, at rest."""
         (places, speeds), (x, y, z, w) = self._joints[robot], orientation
         self._places[places : places + 7] = [*place, w, x, y, z]
         self._speeds[speeds : speeds + 6] = 0.0
         self._look()
 
     def _look(self) -> None:
-        """See where all are, and who touches."""
+        """Update the states and the contacts."""
         mujoco.mj_step1(self.model, self.data)
         self.states = from_free_joints(self._places.tolist(), self._speeds.tolist(), self._joints)
 

@@ -1,8 +1,8 @@
-r"""The cascade that flies a multirotor: velocity -> attitude -> body rate -> motors, at the physics rate.
+"""Cascaded multirotor control at the physics rate: velocity -> attitude -> body rate -> motors.
 
-The attitude loop is the geometric one of Lee, Leok and McClamroch, "Geometric tracking control of a quadrotor UAV on
-SE(3)", CDC 2010, with its rate loop split off as on the real autopilot. It is fed the true state: on the real robot the
-autopilot's own estimator stands there.
+The attitude loop is the geometric controller of Lee, Leok and McClamroch, "Geometric tracking control of a quadrotor
+UAV on SE(3)", CDC 2010, with a separate rate loop as in a real autopilot. It uses the true state where a real autopilot
+uses its estimate.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 GRAVITY: Final = 9.81  # m/s^2
 
-_TILT: Final = 5.5  # m/s^2, greatest horizontal acceleration asked for: a tilt of 29 degrees
-_CLIMB: Final = 5.0  # m/s^2, greatest vertical one
+_TILT: Final = 5.5  # m/s^2, maximum horizontal acceleration: a tilt of 29 degrees
+_CLIMB: Final = 5.0  # m/s^2, maximum vertical acceleration
 _VELOCITY_GAIN: Final = 7.0  # 1/s
-_DRIFT_GAIN: Final = 3.0  # 1/s^2, integral of the velocity error: drag and a wrong mass leave no steady error
+_DRIFT_GAIN: Final = 3.0  # 1/s^2, integral gain: removes the steady-state error from drag and mass mismatch
 _DRIFT_ERROR: Final = 0.2  # m/s, a larger error is a manoeuvre, not drift
 _DRIFT_MOST: Final = 1.5  # m/s^2
 
@@ -27,16 +27,10 @@ Wrench: TypeAlias = tuple[Vector, Vector]  # force, N, and torque, N m, on a bod
 
 
 class MultirotorControl:
-    """The autopilot of one multirotor.
+    """The flight controller of one multirotor.
 
-    Parameters
-    ----------
-    heading
-        At the start, rad; it is held unless a yaw rate is commanded.
-    step
-        Time between two calls of `wrench`, s.
-    frame
-        What it flies.
+    It holds the initial `heading`, rad, unless a yaw rate is commanded. `step` is the time between calls of `wrench`,
+    s.
     """
 
     def __init__(self, heading: float, step: float, frame: Airframe) -> None:
@@ -56,33 +50,27 @@ class MultirotorControl:
         self._drift: Vector = (0.0, 0.0, 0.0)  # m/s^2
 
     def command(self, forward: float, left: float, up: float, turn: float) -> None:
-        """Take a command: velocities in the heading frame, m/s, and the yaw rate, rad/s."""
+        """Set the command: velocities in the heading frame, m/s, and the yaw rate, rad/s."""
         cosine, sine = math.cos(self._heading), math.sin(self._heading)
         self._turn = turn
         self._told = (cosine * forward - sine * left, sine * forward + cosine * left, up)
 
     def reset(self, heading: float) -> None:
-        """Start anew, after a crash."""
+        """Reset the integrator and the heading after a crash."""
         self._drift = (0.0, 0.0, 0.0)
         self._heading = heading
 
     def wrench(self, state: list[float]) -> Wrench:
-        """Return force and torque of the rotors and of drag, N and N m, world frame.
-
-        Parameters
-        ----------
-        state
-            The true one, 13 numbers; see `swarm_consensus.simulation.physics.rigid.BodyEngine`.
-        """
+        """Return the world-frame force, N, and torque, N m, of rotors and drag; see `BodyEngine.states`."""
         x, y, z, w = state[3], state[4], state[5], state[6]
         vx, vy, vz = state[7], state[8], state[9]
-        # axes of the body, nose, left and up, in the world frame
+        # body axes (nose, left, up) in the world frame
         nx, ny, nz = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + w * z), 2.0 * (x * z - w * y)
         lx, ly, lz = 2.0 * (x * y - w * z), 1.0 - 2.0 * (x * x + z * z), 2.0 * (y * z + w * x)
         ux, uy, uz = 2.0 * (x * z + w * y), 2.0 * (y * z - w * x), 1.0 - 2.0 * (x * x + y * y)
         ax, ay, az = self._acceleration(vx, vy, vz)
         az += GRAVITY
-        # the same axes as they should be: thrust along the wished acceleration, nose along the heading
+        # desired axes: thrust along the desired acceleration, nose along the heading
         self._heading += self._step * self._turn
         cosine, sine = math.cos(self._heading), math.sin(self._heading)
         size = math.sqrt(ax * ax + ay * ay + az * az)
@@ -91,19 +79,19 @@ class MultirotorControl:
         size = math.sqrt(sx * sx + sy * sy + sz * sz)
         sx, sy, sz = sx / size, sy / size, sz / size
         fx, fy, fz = sy * tz - sz * ty, sz * tx - sx * tz, sx * ty - sy * tx
-        # attitude loop: the vee of (T' B - B' T) / 2, with T the wished axes and B the present ones; body frame
+        # attitude loop, body frame: the vee of (T' B - B' T) / 2, with desired axes T and current axes B
         gain = -0.5 * self._attitude_gain
         p = gain * ((lx * tx + ly * ty + lz * tz) - (ux * sx + uy * sy + uz * sz))
         q = gain * ((ux * fx + uy * fy + uz * fz) - (nx * tx + ny * ty + nz * tz))
         r = gain * ((nx * sx + ny * sy + nz * sz) - (lx * fx + ly * fy + lz * fz)) + self._turn
-        # rate loop, with what turns a spinning body by itself, w x I w
+        # rate loop, with the gyroscopic term w x I w
         wx, wy, wz = state[10], state[11], state[12]
         wx, wy, wz = nx * wx + ny * wy + nz * wz, lx * wx + ly * wy + lz * wz, ux * wx + uy * wy + uz * wz
         ix, iy, iz = self._inertia
         mx = ix * self._rate_gain * (p - wx) + (iz - iy) * wy * wz
         my = iy * self._rate_gain * (q - wy) + (ix - iz) * wz * wx
         mz = iz * self._rate_gain * (r - wz) + (iy - ix) * wx * wy
-        # rotors in X layout, alternately turning: front left, back left, back right, front right
+        # X layout with alternating spin directions: front left, back left, back right, front right
         lift = self._mass * (ax * ux + ay * uy + az * uz)
         roll, pitch, yaw = mx / self._side, my / self._side, mz / self._torque
         a = self._rotor(lift + roll - pitch - yaw)
@@ -111,7 +99,7 @@ class MultirotorControl:
         c = self._rotor(lift - roll + pitch - yaw)
         d = self._rotor(lift - roll - pitch + yaw)
         mx, my, mz = self._side * (a + b - c - d), self._side * (b + c - a - d), self._torque * (b + d - a - c)
-        # drag grows with the speeds of all rotors together, rad/s
+        # drag is proportional to the sum of the rotor speeds, rad/s
         speeds = math.sqrt(a / self._thrust) + math.sqrt(b / self._thrust)
         speeds += math.sqrt(c / self._thrust) + math.sqrt(d / self._thrust)
         dx, dy, dz = self._drag
@@ -123,11 +111,11 @@ class MultirotorControl:
         return force, torque
 
     def _rotor(self, four: float) -> float:
-        """Return the thrust of a rotor, N, that is asked for a quarter of so much."""
+        """Return a quarter of `four`, limited to the thrust range of a rotor, N."""
         return min(max(0.25 * four, 0.0), self._most_thrust)
 
     def _acceleration(self, x: float, y: float, z: float) -> Vector:
-        """Velocity loop: what is asked for at a velocity, m/s^2; proportional and integral, within the airframe's."""
+        """PI velocity loop: return the desired acceleration at the given velocity, within its limits, m/s^2."""
         tx, ty, tz = self._told
         x, y, z = tx - x, ty - y, tz - z
         gain = _DRIFT_GAIN * self._step
@@ -140,11 +128,11 @@ class MultirotorControl:
 
 
 def tilted(x: float, y: float, z: float, tilt: float, climb: float) -> Vector:
-    """Return an acceleration within the greatest horizontal and the greatest vertical one, m/s^2."""
+    """Limit an acceleration to `tilt` horizontally and `climb` vertically, m/s^2."""
     share = min(1.0, tilt / max(math.sqrt(x * x + y * y), 1e-9))
     return share * x, share * y, within(z, climb)
 
 
 def within(value: float, most: float) -> float:
-    """Return a number between plus and minus another one."""
+    """Clamp a value to [-most, most]."""
     return min(max(value, -most), most)

@@ -1,4 +1,4 @@
-"""The bodies of the kinematic world: points, and how each kind of vehicle takes up a command."""
+"""The point bodies of the kinematic world, one class per vehicle dynamics."""
 
 from __future__ import annotations
 
@@ -14,20 +14,12 @@ if TYPE_CHECKING:
     from swarm_consensus.scenario.placement import PlacedRobot
     from swarm_consensus.simulation.physics.multirotor import Vector
 
-LAG: Final = 0.15  # s, of a multirotor's velocity: that of the PyBullet one
+LAG: Final = 0.15  # s, time constant of a multirotor's velocity, as in the PyBullet world
 ACCELERATION: Final = 5.0  # m/s^2, of a multirotor: a tilt of 27 degrees
 
 
 class PointBody:
-    """A robot that is a point; its kind says how it moves.
-
-    Parameters
-    ----------
-    robot
-        Who and where it is.
-    step
-        Length of a physics step, s.
-    """
+    """A robot modelled as a point. Subclasses define its dynamics; `step` is the physics step, s."""
 
     def __init__(self, robot: PlacedRobot, step: float) -> None:
         x, y, z = robot.rests.tolist()
@@ -36,22 +28,15 @@ class PointBody:
         self.heading: float = robot.heading  # rad
         self.yaw_rate = 0.0  # rad/s
         self.power = True
-        self.way = 0.0  # m, gone in the last control period
-        self.low = False  # whether it lay on the ground in it
-        self._rest: float = robot.model.height  # m, of its centre when it does
+        self.way = 0.0  # m, distance travelled in the last control period
+        self.low = False  # whether it touched the ground in that period
+        self._rest: float = robot.model.height  # m, height of its centre on the ground
         self._step = step
 
     def move(self, command: list[float], time: float, steps: int, path: Numbers) -> None:
-        """Go on by a control period, and add to a path where it is after each physics step, three numbers, m.
+        """Advance a control period of `steps` physics steps from `time`, s; see `World.step` for `command`.
 
-        Parameters
-        ----------
-        command
-            As for `World.step`.
-        time
-            Since the start, s.
-        steps
-            Physics steps in the period.
+        The position after each step is appended to `path`, m.
         """
         forward, left, up, turn = command
         self.way = 0.0
@@ -78,24 +63,23 @@ class PointBody:
             path.add(z)
 
     def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        """Return the way that it goes in a physics step as it is told, m."""
+        """Return the displacement of one physics step under a command, m."""
         raise NotImplementedError
 
     def _fall(self) -> Vector:
-        """Return the way that it goes in a physics step without power, m."""
+        """Return the displacement of one physics step without power, m."""
         self.velocity = (0.0, 0.0, 0.0)
         return 0.0, 0.0, 0.0
 
 
 class PointMultirotor(PointBody):
-    """Its velocity follows the command with a first-order lag and a bound on acceleration."""
+    """A multirotor whose velocity follows the command with a first-order lag and bounded acceleration."""
 
     def __init__(self, robot: PlacedRobot, step: float) -> None:
         super().__init__(robot, step)
-        self._share = 1.0 - math.exp(-step / LAG)  # of the way to what is wished, in one step
+        self._share = 1.0 - math.exp(-step / LAG)  # fraction of the velocity error removed per step
 
     def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        """Return the way of a physics step, m."""
         tx, ty, tz = self._told(forward, left, up, turn)
         vx, vy, vz = self.velocity
         x, y, z = self._share * (tx - vx), self._share * (ty - vy), self._share * (tz - vz)
@@ -108,7 +92,7 @@ class PointMultirotor(PointBody):
         return self._step * vx, self._step * vy, self._step * vz
 
     def _told(self, forward: float, left: float, up: float, turn: float) -> Vector:
-        """Turn by a physics step, and return the command's velocity in the world frame, m/s."""
+        """Advance the heading by one physics step, and return the commanded velocity in the world frame, m/s."""
         middle = self.heading + 0.5 * self._step * turn
         self.heading += self._step * turn
         self.yaw_rate = turn
@@ -116,14 +100,13 @@ class PointMultirotor(PointBody):
         return cosine * forward - sine * left, sine * forward + cosine * left, up
 
     def _fall(self) -> Vector:
-        """Return the way of a physics step without power, m."""
         down = min(self.velocity[2], 0.0) - GRAVITY * self._step if self.place[2] > self._rest else 0.0
         self.velocity = (0.0, 0.0, down)
         return 0.0, 0.0, self._step * down
 
 
 class TrailingMultirotor(PointMultirotor):
-    """It comes to rest as its data say, and strays in the wind."""
+    """A multirotor with the stopping distance of its vehicle model, which gusts displace."""
 
     def __init__(self, robot: PlacedRobot, step: float, wind: Wind) -> None:
         super().__init__(robot, step)
@@ -132,7 +115,6 @@ class TrailingMultirotor(PointMultirotor):
         self._wind = wind
 
     def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        """Return the way of a physics step, m."""
         x, y, z = self._response.advance(self._told(forward, left, up, turn))
         if not self._wind.blows:
             self.velocity = self._response.velocity
@@ -145,17 +127,16 @@ class TrailingMultirotor(PointMultirotor):
 
 
 class PointRover(PointBody):
-    """It drives exact arcs."""
+    """A rover that drives exact arcs."""
 
     def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        """Return the way of a physics step, m."""
         self.yaw_rate = turn
         x, y, _ = self._arc(self._step * forward, self._step * turn)
         self.velocity = (x / self._step, y / self._step, 0.0)
         return x, y, 0.0
 
     def _arc(self, way: float, turn: float) -> Vector:
-        """Turn by an angle, rad, on a way, m, and return the chord of that arc, m."""
+        """Turn by an angle, rad, over an arc length, m, and return the chord of the arc, m."""
         half = 0.5 * turn
         middle = self.heading + half
         self.heading += turn
@@ -164,14 +145,13 @@ class PointRover(PointBody):
 
 
 class TrailingRover(PointRover):
-    """Its speed and yaw rate change gradually, such that it comes to rest as its data say; each step is an arc."""
+    """A rover with the stopping distance of its vehicle model. Each step is an arc."""
 
     def __init__(self, robot: PlacedRobot, step: float) -> None:
         super().__init__(robot, step)
         self._response = RoverResponse(robot.model, step)
 
     def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        """Return the way of a physics step, m."""
         way, turned = self._response.advance(forward, turn)
         chord = self._arc(way, turned)
         speed, self.yaw_rate = self._response.velocity
@@ -180,14 +160,14 @@ class TrailingRover(PointRover):
 
 
 def point_body(robot: PlacedRobot, step: float, wind: Wind) -> PointBody:
-    """Return the body of a robot, by its data."""
+    """Return the body that matches a robot's vehicle model."""
     if robot.model.dims == 3:
         return TrailingMultirotor(robot, step, wind) if robot.model.trails else PointMultirotor(robot, step)
     return TrailingRover(robot, step) if robot.model.trails else PointRover(robot, step)
 
 
 def move_all(bodies: list[PointBody], commands: list[list[float]], time: float, steps: int) -> Array:
-    """Move n bodies by a control period; return where each is after each step, (n, s, 3) m; see `PointBody.move`."""
+    """Advance n bodies by a control period, and return their positions after each step, (n, s, 3) m."""
     path = Numbers()
     for index in range(len(bodies)):
         bodies[index].move(commands[index], time, steps, path)
@@ -201,7 +181,7 @@ def state_all(bodies: list[PointBody]) -> Array:
         x, y, z = body.place
         u, v, w = body.velocity
         half = 0.5 * body.heading
-        found.add(x)  # one by one: a loop would make an object of each
+        found.add(x)  # unrolled: a loop would box each float
         found.add(y)
         found.add(z)
         found.add(0.0)

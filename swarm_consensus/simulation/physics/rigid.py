@@ -1,4 +1,4 @@
-"""A world of rigid bodies: what flies and drives them, whatever engine moves them, and which contacts count."""
+"""The engine-independent part of a rigid-body world: vehicle control and contact counting."""
 
 from __future__ import annotations
 
@@ -26,72 +26,50 @@ from swarm_consensus.simulation.physics.world import Contact, Truth
 
 PHYSICS_HZ = 240
 _STANDING = (0.0, 0.0)  # rad/s, of a rover's wheels
-_LISTED = 0.05  # m, between two bodies, beyond which no engine lists them as about to touch
+_LISTED = 0.05  # m, distance beyond which no engine lists a near contact
 
 
 class BodyEngine(Protocol):
-    """An engine that moves the bodies of a scenario, one physics step at a time.
+    """A physics engine that advances the bodies of a scenario one step at a time.
 
-    Bodies have numbers: first the n robots in the order of the roster, then the ground, n, then the obstacles, from
-    n + 1 on. Small lists cross this line, since for each body an engine is asked little, and often.
+    The n robots are numbered by robot index, the ground is n, and the obstacles start at n + 1. The interface uses
+    plain lists instead of arrays, because calls are frequent and carry little data.
     """
 
     states: list[list[float]]
-    """Of each robot 13 numbers in the world frame: position, m; quaternion (x, y, z, w), body to world; velocity, m/s;
-    angular velocity, rad/s. Each step and each `put` brings another list."""
+    """13 numbers per robot, world frame: position, m; quaternion (x, y, z, w), body to world; velocity, m/s;
+    angular velocity, rad/s. Each step and each `put` replaces the list."""
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
-        """Let forces and torques act on some robots in the next step, at their centres of mass."""
+        """Apply forces and torques at the centres of mass of the robots in `rows` during the next step."""
         ...
 
     def drive(self, rows: Sequence[int], speeds: Sequence[tuple[float, float]], torques: Sequence[float]) -> None:
-        """Set the wheel motors of some rovers until told otherwise.
-
-        Parameters
-        ----------
-        rows
-            Which of the robots.
-        speeds
-            Of their left and right wheels, rad/s.
-        torques
-            That each motor has at the most, N m.
-        """
+        """Set left and right wheel speeds, rad/s, and torque limits, N m, of the rovers in `rows` until changed."""
         ...
 
     def advance(self) -> None:
-        """Go on by one physics step."""
+        """Advance one physics step."""
         ...
 
     def near(self) -> Iterable[tuple[int, int, float]]:
-        """Yield pairs of bodies that touch or are about to: the lower number, the higher one, their distance, m.
+        """Yield (lower body number, higher body number, distance in m) for pairs that touch or are about to.
 
-        At least one is a robot. Rovers with the ground are left out, since that is where they belong.
+        At least one body is a robot. Contacts between rovers and the ground are omitted.
         """
         ...
 
     def put(self, robot: int, place: Sequence[float], orientation: Sequence[float]) -> None:
-        """Put a robot somewhere, m, with a quaternion (x, y, z, w), at rest."""
+        """Reset a robot to a position, m, and a quaternion (x, y, z, w), at rest."""
         ...
 
     def close(self) -> None:
-        """Release what the engine holds."""
+        """Release the engine's resources."""
         ...
 
 
 class RigidWorld:
-    """A world of rigid bodies; see `swarm_consensus.simulation.physics.world.World`.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster, as `place` returns it.
-    engine
-        Moves the bodies of both.
-    control_hz
-        Control periods a second; None: the scenario's.
-    """
+    """A `World` of rigid bodies on any `BodyEngine`. `control_hz` overrides the scenario's control rate."""
 
     def __init__(
         self, scenario: Scenario, robots: Sequence[PlacedRobot], engine: BodyEngine, control_hz: int | None = None
@@ -119,7 +97,7 @@ class RigidWorld:
         self._widest = max((robots[row].model.radius for row in self._autopilots.rows), default=0.0)
 
     def truth(self) -> Truth:
-        """Return the present ground truth."""
+        """Return the current ground truth."""
         return Truth.of(np.array(self._engine.states))
 
     def step(self, commands: Array) -> Array:
@@ -155,13 +133,13 @@ class RigidWorld:
         return places
 
     def _drive_on(self, told: Sequence[Sequence[float]]) -> None:
-        """Tell the motors of rovers without inertia what they are to do for a control period."""
+        """Set the wheel motors of the rovers without inertia for one control period."""
         on = [self._power[row] for row in self._rovers]
         speeds = [wheel_speeds(told[row][0], told[row][3]) if self._power[row] else _STANDING for row in self._rovers]
         self._engine.drive(self._rovers, speeds, [TORQUE if power else GEAR_FRICTION for power in on])
 
     def set_power(self, robot: int, on: bool) -> None:
-        """Switch a robot off or on again; see `World.set_power`. Wheels without power are held by their gears alone."""
+        """Switch a robot off or on again; see `World.set_power`. Only gear friction brakes unpowered wheels."""
         if self._silence.switch(robot, on):
             return
         returns = on and not self._power[robot]
@@ -171,11 +149,11 @@ class RigidWorld:
             self._autopilots.reset(robot, self._heading(robot))
         self._power[robot] = on
         self._clearance.from_walls = 0.0
-        if returns:  # what it came to lie against without power it does not begin to touch now
+        if returns:  # contacts made while it had no power do not count as new
             self._touching |= {self._pair(first, second) for first, second, _ in self._near(robot)}
 
     def run_dry(self, robot: int) -> None:
-        """Take the power from a robot and its vehicle for good."""
+        """Permanently cut the power of a robot and its vehicle."""
         self._silence.run_dry(robot)
         self.set_power(robot, False)
 
@@ -194,7 +172,7 @@ class RigidWorld:
             self._stopped.add(robot)
 
     def permit_touchdown(self, robots: frozenset[int]) -> None:
-        """Name the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
+        """Set the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
         self._touchdowns.permitted = robots
 
     def close(self) -> None:
@@ -202,7 +180,7 @@ class RigidWorld:
         self._engine.close()
 
     def _set_upright(self, robot: int) -> None:
-        """Turn a multirotor over that lies on its back: its rotors would only press it to the ground."""
+        """Turn an inverted multirotor upright, since its rotors would only press it to the ground."""
         x, y = self._engine.states[robot][3:5]
         if x * x + y * y > 0.5 and self._near(robot):
             self._engine.put(robot, self._engine.states[robot][:3], upright(self._heading(robot)))
@@ -211,14 +189,14 @@ class RigidWorld:
         return heading_of(np.array(self._engine.states[robot][3:7]))
 
     def _near(self, robot: int) -> list[tuple[int, int, float]]:
-        """Return what touches a robot or is about to."""
+        """Return a robot's contacts and near contacts."""
         return [pair for pair in self._engine.near() if robot in pair[:2]]
 
     def _count_contacts(self) -> None:
-        """Note which pairs touch that did not before; the engine says who touches.
+        """Record the contacts that began in this step.
 
-        It also lists pairs that are about to touch, at a distance above 0. A pair that has touched does so until the
-        engine lists it no more: bodies that push each other come apart by a hair, again and again.
+        The engine also lists near contacts, with a positive distance. A contact lasts until the engine stops listing
+        the pair, because bodies that push each other separate by tiny amounts repeatedly.
         """
         if not self._can_touch():
             self._touching = set()
@@ -239,13 +217,13 @@ class RigidWorld:
         self._touching = touching
 
     def _can_touch(self) -> bool:
-        """Tell whether the engine may list anything that counts."""
+        """Return whether the engine can list a contact that counts."""
         if self._take_off.under_way or min(self._clearance.apart, self._clearance.from_walls) <= _LISTED:
             return True
         return lowest(self._engine.states, self._autopilots.rows) <= self._widest + _LISTED
 
     def _lives(self, body: int) -> bool:
-        """Tell whether a body is a robot with power."""
+        """Return whether a body is a robot with power."""
         return body < self._ground and self._power[body]
 
     def _pair(self, first: int, second: int) -> tuple[str, str]:

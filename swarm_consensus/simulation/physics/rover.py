@@ -1,4 +1,4 @@
-"""The rover: a box on two driven wheels and two casters that slide."""
+"""Mass and geometry of the simulated rover: a box on two driven wheels and two sliding casters."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ WHEEL_MASS = 0.1  # kg
 TRACK = 0.22  # m, between the wheels
 WHEEL_DROP = 0.01  # m, of the axle below the centre of the chassis
 CASTER_RADIUS = 0.02  # m
-CASTER_LIFT = 0.001  # m, of the casters above the ground when it stands level: the wheels carry the weight, and grip
+CASTER_LIFT = 0.001  # m, ground clearance of the casters when level, so that the wheels carry the weight
 CASTER_AHEAD = 0.085  # m, in front of and behind the axle
-TORQUE = 0.4  # N m, greatest of one wheel's motor
-GEAR_FRICTION = 0.06  # N m, of a motor without power: the rover rolls out in a fraction of a metre
-WHEEL_SPEED = 30.0  # rad/s, greatest
+TORQUE = 0.4  # N m, maximum per motor
+GEAR_FRICTION = 0.06  # N m, of an unpowered motor: the rover coasts to a stop in well under a metre
+WHEEL_SPEED = 30.0  # rad/s, maximum
 
-_RADIUS = 0.18  # m, of the ball that holds the default rover
-_GROWTH = 2.5  # of the mass with the size
+_RADIUS = 0.18  # m, of the default rover's bounding sphere
+_GROWTH = 2.5  # mass grows with size to this power
 
 
 @dataclass(frozen=True, slots=True)
 class Build:
-    """What a rover measures and weighs; lengths in m, masses in kg."""
+    """Dimensions, m, and masses, kg, of a rover."""
 
     chassis: tuple[float, float, float] = CHASSIS
     chassis_mass: float = CHASSIS_MASS
@@ -45,7 +45,7 @@ class Build:
 
     @property
     def mass(self) -> float:
-        """Of all together."""
+        """Total mass, kg."""
         return self.chassis_mass + 2.0 * (self.wheel_mass + self.caster_mass)
 
     @property
@@ -63,9 +63,9 @@ class Build:
 
 
 def build_of(model: VehicleModel) -> Build:
-    """Return the build of a rover: whoever has inertia is the default one, made to fit the ball and height of its data.
+    """Return the build of a rover.
 
-    Its motors can accelerate it as much as those of the default one do.
+    A model with inertia is the default rover, scaled to the model's radius and height, with the same acceleration.
     """
     if not model.trails:
         return Build()
@@ -88,9 +88,9 @@ def build_of(model: VehicleModel) -> Build:
 
 
 def wheel_speeds(forward: float, turn: float) -> tuple[float, float]:
-    """Speeds of left and right wheel, rad/s, for a forward speed, m/s, and a yaw rate, rad/s: (v -+ w b / 2) / r.
+    """Return left and right wheel speed, rad/s, for a forward speed, m/s, and a yaw rate, rad/s: (v -+ w b / 2) / r.
 
-    Where a wheel would be too fast both are slowed down alike, which keeps the curve.
+    If a wheel exceeds its limit, both are scaled equally to preserve the curvature.
     """
     aside = 0.5 * TRACK * turn
     left, right = (forward - aside) / WHEEL_RADIUS, (forward + aside) / WHEEL_RADIUS

@@ -1,4 +1,4 @@
-"""How a world of rigid bodies looks: shapes and colours of robots, obstacles and the fence, and a picture of all."""
+"""Shapes, colours and camera for rendering a rigid-body world."""
 
 from __future__ import annotations
 
@@ -23,18 +23,19 @@ from swarm_consensus.simulation.physics.rover import build_of
 BLUE, ORANGE, DARK, STONE = (0.0, 0.45, 0.7), (0.9, 0.62, 0.0), (0.15, 0.15, 0.15), (0.75, 0.75, 0.78)
 FLOOR, KERB = (0.93, 0.93, 0.9), (0.8, 0.2, 0.1)
 KERB_SIZE = 0.04  # m, half of its width and of its height
-SEEN = (0.2, 0.08)  # m, what is drawn at the least: a Crazyflie is too small to be seen from above a whole world
-PITCH, VIEW, AWAY = math.radians(50.0), math.radians(45.0), 0.95  # of the camera; its distance is a share of the width
+SEEN = (0.2, 0.08)  # m, minimum drawn radius and height: a Crazyflie would be invisible in a view of the whole world
+# camera pitch, field of view, and distance as a fraction of the world's width
+PITCH, VIEW, AWAY = math.radians(50.0), math.radians(45.0), 0.95
 _SHADOW = 0.8  # brightness of the ground below a multirotor
 _ROUND = np.linspace(0.0, 2.0 * np.pi, 12, endpoint=False)
 _CIRCLE = np.column_stack((np.cos(_ROUND), np.sin(_ROUND)))
-_LYING = np.array([[1.0, 0.0, 0.0], [0.0, 0.0, 1.0], [0.0, -1.0, 0.0]])  # turns what stands along z to lie along y
+_LYING = np.array([[1.0, 0.0, 0.0], [0.0, 0.0, 1.0], [0.0, -1.0, 0.0]])  # rotates the z axis onto the y axis
 
 Faces = list[tuple[Array, tuple[float, float, float]]]  # corners (k, 3) m, counter-clockwise from outside; colour
 
 
 def prism(corners: Array, low: float, high: float) -> list[Array]:
-    """Return sides and top of an upright prism, each (k, 3) m, counter-clockwise from outside; corners (m, 2) alike."""
+    """Return the sides and top of an upright prism, each (k, 3) m. Faces and `corners` are counter-clockwise."""
     ends = np.roll(corners, -1, axis=0)
     sides = [np.column_stack(([a, b, b, a], [low, low, high, high])) for a, b in zip(corners, ends, strict=True)]
     return [*sides, np.column_stack((corners, np.full(len(corners), high)))]
@@ -47,7 +48,7 @@ def drawn_hull(robot: PlacedRobot) -> tuple[float, float]:
 
 
 def camera(bounds: Array, width: int, height: int) -> tuple[Array, Array, float]:
-    """Return from where all within bounds (m, 2) m is seen, and at what to look, (3,) m; and how far that is, m."""
+    """Return position and target, (3,) m, and distance, m, of a camera that sees all of `bounds`, (m, 2) m."""
     low, high = bounds.min(axis=0), bounds.max(axis=0)
     away = AWAY * float(max(high[0] - low[0], (high[1] - low[1]) * width / height))
     middle = np.append(0.5 * (low + high), 0.0)
@@ -55,7 +56,7 @@ def camera(bounds: Array, width: int, height: int) -> tuple[Array, Array, float]
 
 
 def seen_at(bounds: Array, places: Array, width: int, height: int) -> Array:
-    """Return where places (n, 3) m are in a picture of that camera, (n, 2) px from its upper left corner."""
+    """Project positions, (n, 3) m, to pixels of that camera, (n, 2), from the upper left corner."""
     eye, _, _ = camera(bounds, width, height)
     x, y, z = (places - eye).T
     sine, cosine = math.sin(PITCH), math.cos(PITCH)
@@ -65,32 +66,16 @@ def seen_at(bounds: Array, places: Array, width: int, height: int) -> Array:
 
 
 class Scenery:
-    """Pictures of a scenario from above at an angle.
-
-    Parameters
-    ----------
-    scenario
-        Whose fence and obstacles are drawn.
-    robots
-        The roster.
-    """
+    """Renders oblique overhead images of a scenario."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
         self._flies = [robot.model.dims == 3 for robot in robots]
         self._robots = [_multirotor(robot) if robot.model.dims == 3 else _rover(robot) for robot in robots]
-        self._empty: dict[tuple[int, int], Canvas] = {}  # by the size of the picture
+        self._empty: dict[tuple[int, int], Canvas] = {}  # backgrounds by image size
 
     def picture(self, position: Array, orientation: Array, width: int, height: int) -> NDArray[np.uint8]:
-        """Return a picture, shape (height, width, 3).
-
-        Parameters
-        ----------
-        position, orientation
-            Of the robots, (n, 3) m, and quaternions (x, y, z, w), (n, 4).
-        width, height
-            Of the picture, pixels.
-        """
+        """Return an image, (height, width, 3), of robots at positions (n, 3) m with quaternions (x, y, z, w)."""
         if (width, height) not in self._empty:
             self._empty[width, height] = self._without_robots(width, height)
         canvas = self._empty[width, height].copy()
@@ -128,7 +113,7 @@ def _rover(robot: PlacedRobot) -> Faces:
     box = np.array([[-long, -wide], [long, -wide], [long, wide], [-long, wide]])
     faces: Faces = [(face, ORANGE) for face in prism(box, -high, high)]
     for side in (0.5 * made.track, -0.5 * made.track):
-        for end in (1.0, -1.0):  # a prism has no floor, and a wheel is seen from both sides
+        for end in (1.0, -1.0):  # a prism has no bottom face, and a wheel is visible from both sides
             half = prism(made.wheel_radius * _CIRCLE, 0.0, 0.5 * made.wheel_width)
             axle = np.array([0.0, side, -made.wheel_drop])
             faces += [(face * (1.0, end, end) @ _LYING + axle, DARK) for face in half]

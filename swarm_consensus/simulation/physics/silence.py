@@ -1,4 +1,4 @@
-"""A node that died: the vehicle under it lives on, and its own autopilot stops it when no command comes any more."""
+"""Command timeouts: when a robot's node dies, the vehicle keeps running until its own autopilot stops it."""
 
 from __future__ import annotations
 
@@ -11,30 +11,22 @@ from swarm_consensus.robot.vehicle import VehicleModel
 
 
 def outlives(model: VehicleModel) -> bool:
-    """Tell whether a vehicle has an autopilot of its own, which goes on when the computer that commands it dies."""
+    """Return whether a vehicle has its own autopilot, which keeps running when the companion computer fails."""
     return model.trails or model.silence > 0.0
 
 
 class Silence:
-    """What vehicles go by, whether or not anybody commands them.
-
-    Parameters
-    ----------
-    models
-        Of all robots.
-    period
-        Control period, s.
-    """
+    """Applies each vehicle's command timeout. `period` is the control period, s."""
 
     def __init__(self, models: Sequence[VehicleModel], period: float) -> None:
         self._period = period
         self._outlives = [outlives(model) for model in models]
         self._silence = [model.silence for model in models]
-        self._left = np.full(len(models), np.inf)  # s, for which a vehicle goes on as told last; infinite: it is told
+        self._left = np.full(len(models), np.inf)  # s until the timeout; infinite while commands arrive
         self._last = np.zeros((len(models), 4))
 
     def switch(self, robot: int, on: bool) -> bool:
-        """Take note that a robot's computer died or is back; return whether its vehicle keeps its power."""
+        """Record that a robot's computer failed or restarted, and return whether its vehicle keeps its power."""
         if not self._outlives[robot]:
             return False
         if on:
@@ -44,13 +36,14 @@ class Silence:
         return True
 
     def run_dry(self, robot: int) -> None:
-        """Take note that a robot's battery is empty: nothing of its vehicle goes on."""
+        """Record that a robot's battery is empty, which stops its autopilot too."""
         self._outlives[robot] = False
 
     def heed(self, commands: Array) -> Array:
-        """Return what the vehicles go by in this period, (n, 4), given what they are told, (n, 4).
+        """Return the commands that the vehicles execute in this period, (n, 4), given those sent to them, (n, 4).
 
-        In a period in which a silence ends, the last command counts by the share of the period that was left.
+        In the period in which a timeout expires, the last command is scaled by the fraction of the period before
+        expiry.
         """
         if not any(self._outlives):
             return commands

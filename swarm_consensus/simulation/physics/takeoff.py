@@ -1,4 +1,4 @@
-"""Taking off: a multirotor that gets its power back lies where it fell, on the ground and below its altitude band."""
+"""Take-off after a restart: the multirotor starts where it fell, on the ground and below its altitude band."""
 
 from __future__ import annotations
 
@@ -9,27 +9,19 @@ from swarm_consensus.arrays import Array
 
 
 class TakeOff:
-    """Who was switched on again and has not been in the altitude band since.
-
-    Parameters
-    ----------
-    count
-        Robots in the roster.
-    floor
-        Lower end of the band, m.
-    """
+    """Tracks which of `count` robots have restarted and not yet reached `floor`, the bottom of the band in m."""
 
     def __init__(self, count: int, floor: float) -> None:
-        self.under_way = False  # whether anybody is taking off
+        self.under_way = False  # whether any robot is taking off
         self._floor = floor
         self._rising: NDArray[np.bool_] = np.zeros(count, dtype=bool)
 
     def begin(self, robot: int) -> None:
-        """Take note that a robot was switched on."""
+        """Record that a robot was switched on."""
         self._rising[robot] = self.under_way = True
 
     def rising(self, altitude: Array) -> NDArray[np.bool_]:
-        """Return who is still taking off at each of some steps, (s, n), from the altitudes there, (s, n), m."""
+        """Return the mask of robots that are still taking off at each step, (s, n), given their altitudes, (s, n) m."""
         if not self.under_way:
             return np.zeros(altitude.shape, dtype=bool)
         rising = np.logical_and.accumulate(altitude < self._floor) & self._rising

@@ -16,20 +16,12 @@ TOUCHING = 0.02  # m above its resting height, below which a body is on the grou
 
 
 def resting_height(model: VehicleModel) -> float:
-    """Return the greatest height at which a multirotor's centre rests in any of the physics, m."""
+    """Return the maximum resting height of a multirotor's centre over all physics backends, m."""
     return max(model.height, 0.5 * hull_of(model)[1])
 
 
 class Touchdowns:
-    """Finds hard impacts of the multirotors that may touch the ground.
-
-    Parameters
-    ----------
-    robots
-        The roster.
-    step
-        Length of a physics step, s.
-    """
+    """Detects hard impacts of the multirotors that may touch the ground. `step` is the physics step, s."""
 
     def __init__(self, robots: Sequence[PlacedRobot], step: float) -> None:
         self.permitted: frozenset[int] = frozenset()

@@ -1,4 +1,4 @@
-"""Gusts, and how far a flying body strays in them."""
+"""Wind gusts, and the displacement that they cause in a flying body."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ if TYPE_CHECKING:
     from swarm_consensus.scenario import Gust
     from swarm_consensus.simulation.physics.multirotor import Vector
 
-HOLD: Final = 1.0  # 1/s, greatest gain on the distance to where the commands have led: ArduCopter's default
-QUICKEST: Final = 0.15  # s, time constant of the quickest velocity loop
+HOLD: Final = 1.0  # 1/s, maximum position-hold gain: ArduCopter's default
+QUICKEST: Final = 0.15  # s, minimum time constant of the velocity loop
 
 
 class Wind:
@@ -19,10 +19,10 @@ class Wind:
 
     def __init__(self, gusts: Sequence[Gust]) -> None:
         self._gusts = [(gust.from_s, gust.until_s, [*gust.push_m_s2, 0.0]) for gust in gusts]
-        self.blows = bool(gusts)  # ever
+        self.blows = bool(gusts)  # whether the scenario has any gust
 
     def push(self, time: float) -> Vector:
-        """Return the acceleration that all gusts together give at a time, m/s^2."""
+        """Return the total acceleration from all gusts at a time, m/s^2."""
         x = y = z = 0.0
         for begin, end, push in self._gusts:
             if begin <= time < end:
@@ -31,17 +31,10 @@ class Wind:
 
 
 class GustStray:
-    """How far a body is from where its commands led it: s'' = push - k (s' + h s).
+    """Displacement s of a body from its commanded path: s'' = push - k (s' + h s).
 
-    The autopilot's velocity loop is of first order, with the lag of the vehicle, 1 / k; around it stands a loop of gain
-    h that holds the place. A body therefore strays while the wind pushes, and comes back.
-
-    Parameters
-    ----------
-    model
-        Its data.
-    step
-        Length of a physics step, s.
+    The velocity loop is of first order, and 1 / k is the vehicle's lag. An outer loop with gain h holds the position,
+    so the body drifts during a gust and then returns. `step` is the physics step, s.
     """
 
     def __init__(self, model: VehicleModel, step: float) -> None:
@@ -52,7 +45,7 @@ class GustStray:
         self._step = step
 
     def advance(self, push: Vector) -> Vector:
-        """Go on by one step under a push, m/s^2; return the way that it strays in it, m."""
+        """Advance one step under a wind acceleration, m/s^2, and return the displacement in that step, m."""
         step, gain, hold = self._step, self._gain, self._hold
         px, py, pz = push
         vx, vy, vz = self.velocity
@@ -72,5 +65,5 @@ def velocity_gain(model: VehicleModel) -> float:
 
 
 def place_gain(velocity: float) -> float:
-    """Return the gain of the loop that holds the place, 1/s, given that of the velocity loop: it does not swing."""
+    """Return the position-hold gain, 1/s, that does not overshoot with the given velocity gain."""
     return min(HOLD, velocity / 4.0)

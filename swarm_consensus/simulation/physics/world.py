@@ -1,4 +1,4 @@
-"""What every simulated world offers: ground truth, a step, power switches and counted contacts."""
+"""The interface of a physics backend: ground truth, stepping, power switching and contacts."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarm_consensus.arrays import Array
 
 @dataclass(frozen=True, slots=True)
 class Truth:
-    """Where the robots really are; no controller ever sees this."""
+    """The true states of the robots. No controller has access to them."""
 
     position: Array  # (n, 3) m, world frame (ENU), centre of the body
     orientation: Array  # (n, 4) quaternion x, y, z, w, body to world
@@ -19,17 +19,17 @@ class Truth:
 
     @classmethod
     def of(cls, states: Array) -> Truth:
-        """Return what these say, (n, 13), columns in the order of the fields."""
+        """Split an array of states, (n, 13), whose columns are in field order."""
         return cls(states[:, :3], states[:, 3:7], states[:, 7:10], states[:, 10:])
 
 
 @dataclass(frozen=True, slots=True)
 class Contact:
-    """Two bodies began to touch; counted when at least one of them is a living robot."""
+    """The start of a contact between two bodies, of which at least one is a powered robot."""
 
     time: float  # s since the start
     first: str  # name of a robot
-    second: str  # name of a robot, "obstacle_<index>" or "ground" (the latter for living multirotors only)
+    second: str  # name of a robot, "obstacle_<index>" or "ground" (for powered multirotors only)
 
 
 @runtime_checkable
@@ -41,27 +41,27 @@ class Airfield(Protocol):
         ...
 
     def set_motors(self, robot: int, on: bool) -> None:
-        """Start or stop the motors of a multirotor; for contacts it is alive either way."""
+        """Start or stop the motors of a multirotor. Its contacts count in both cases."""
         ...
 
     def permit_touchdown(self, robots: frozenset[int]) -> None:
-        """Name the multirotors for which only a hard impact counts as a contact with the ground."""
+        """Set the multirotors for which only a hard impact counts as a ground contact."""
         ...
 
 
 class World(Protocol):
-    """A physical world in which a scenario's robots move, advanced one control period at a time.
+    """A physics world in which a scenario's robots move, advanced one control period at a time.
 
-    Where batteries end a world may have ``run_dry(robot)``, which takes the power from a vehicle and its computer.
-    One whose vehicles may go by themselves has a further method, ``away() -> Sequence[str]``: why each vehicle does not
-    do what it is told, as its driver says it, '' where it does.
+    Two methods are optional. ``run_dry(robot)`` cuts the power of a vehicle and its computer when the battery is empty.
+    ``away() -> Sequence[str]`` returns, for each vehicle, its driver's reason why it is not following commands, or ''
+    if it is.
     """
 
     substeps: int  # physics steps in one control period
     contacts: list[Contact]  # all contacts so far, in order of time
 
     def truth(self) -> Truth:
-        """Return the present ground truth."""
+        """Return the current ground truth."""
         ...
 
     def step(self, commands: Array) -> Array:
@@ -78,9 +78,9 @@ class World(Protocol):
     def set_power(self, robot: int, on: bool) -> None:
         """Switch a robot off or on again.
 
-        A vehicle without inertia and silence loses its power: rotors stop, wheels roll free. Any other has an autopilot
-        of its own, and what dies is the node that commands it. It goes on as told last for `VehicleModel.silence`, is
-        then told to stop, and stays where it comes to rest, in the air too; for contacts it is alive.
+        A vehicle with neither inertia nor a command timeout loses power: rotors stop and wheels coast. Any other
+        vehicle has its own autopilot, and only the commanding node dies. It executes the last command for
+        `VehicleModel.silence`, then stops and holds its position, also in the air. Its contacts still count.
         """
         ...
 
