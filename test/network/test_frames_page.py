@@ -1,4 +1,4 @@
-"""docs/frames.md shows a real frame, byte for byte, and names every cause of dropping."""
+"""docs/frames.md shows a real frame, byte for byte, and names every drop cause."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ FRAME = Frame(
 
 
 def annotated(frame: Frame) -> list[tuple[bytes, str]]:
-    """Cut a frame into its parts, each with what it says."""
+    """Split a frame into its fields, each with a label."""
     data = encode(frame)
     news = NEWS.entries[0]
     pack = msgspec.msgpack.encode
@@ -59,7 +59,7 @@ def annotated(frame: Frame) -> list[tuple[bytes, str]]:
         (pack(frame.pushing), "not pushing"),
         (b"\x91", "one message"),
         (b"\x92" + pack("sightings"), 'array of 2, tag "sightings"'),
-        (b"\x91", "one sighting"),
+        (b"\x91", "one relayed state"),
         (b"\x95" + pack(news.robot), f"array of 5, robot {news.robot}"),
         (pack(news.tick), f"tick {news.tick}"),
         *((pack(value), f"{axis} {value} m") for axis, value in zip("xyz", (news.x, news.y, news.z), strict=True)),
@@ -78,7 +78,7 @@ def triple(name: str, vector: tuple[float, float, float], unit: str) -> list[tup
 
 
 def numbered(parts: list[tuple[bytes, str]]) -> str:
-    """Return a listing as it stands on the page."""
+    """Format a listing as the page shows it."""
     lines, offset = [], 0
     for part, meaning in parts:
         lines.append(f"{offset:4d}  {part.hex(' '):<36}{meaning}".rstrip())
@@ -101,10 +101,10 @@ def test_the_page_lists_a_real_message_of_values_byte_for_byte() -> None:
         (b"\x91", "one entry"),
         (b"\x93\x91" + pack(21.5), "array of 3, value 21.5"),
         (pack(told.degree), f"degree {told.degree}"),
-        (b"\x91", "one input is passed on"),
+        (b"\x91", "one relayed input"),
         (b"\x93" + pack(other.robot), f"array of 3, robot {other.robot}"),
         (pack(other.age), f"{other.age} ticks ago"),
-        (b"\x91" + pack(other.value[0]), f"put in {other.value[0]}"),
+        (b"\x91" + pack(other.value[0]), f"input {other.value[0]}"),
     ]
     assert b"".join(part for part, _ in parts) == bytes(packed(Values((write(told),))))
     listing = numbered(parts)
@@ -137,14 +137,14 @@ def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte()
         (b"\x95" + pack(known.term), f"array of 5, term {known.term}"),
         (pack(known.leader), f"robot {known.leader} leads"),
         (pack(known.applied), f"applied up to {known.applied}"),
-        (pack(known.commit), f"settled up to {known.commit}"),
+        (pack(known.commit), f"committed up to {known.commit}"),
         (pack(known.last), f"stored up to {known.last}"),
         (b"\x93" + pack("log"), 'array of 3, tag "log"'),
         (pack(3), "entry 40 is of term 3"),
         (b"\x91", "one entry"),
         (b"\x93" + pack(3), "array of 3, of term 3"),
         (pack(COMMAND), "a command"),
-        (pack(b"tea"), "3 bytes of it"),
+        (pack(b"tea"), "its 3 bytes"),
     ]
     assert b"".join(part for part, _ in parts) == pack_told(told, None, b"")
     assert numbered(parts) in PAGE, f"docs/frames.md should show:\n{numbered(parts)}"

@@ -177,12 +177,12 @@ def test_the_messages_on_the_page_are_the_real_ones() -> None:
 
 
 def test_the_vehicles_on_the_page_are_the_real_ones() -> None:
-    table = PAGE.split("## Vehicles")[1]
+    table = PAGE.split("## Built-in vehicles")[1]
     for words, value in (
         ("radius", lambda model: model.radius),
         ("reach", lambda model: model.reach),
         ("tracking", lambda model: model.tracking),
-        ("greatest speed", lambda model: model.speed),
+        ("maximum speed", lambda model: model.speed),
     ):
         (row,) = re.findall(rf"^\| {words}.*?\| ([\d.]+) \| ([\d.]+) \|$", table, flags=re.MULTILINE)
         assert [float(cell) for cell in row] == [value(VEHICLES["multirotor"]), value(VEHICLES["rover"])]
