@@ -1,6 +1,6 @@
 file_version: 1
 name: alone
-description: One rover by itself finds its way out of a U-shaped wall.
+description: A single rover escapes from a U-shaped wall.
 bounds_m: [[-6, -5], [6, 5]]
 obstacles:
   - {polygon_m: [[-2, -2], [1.5, -2], [1.5, 2], [-2, 2], [-2, 1.5], [1, 1.5], [1, -1.5], [-2, -1.5]], height_m: 1.0}

@@ -1,6 +1,6 @@
 file_version: 1
 name: antipodal
-description: Twenty robots on a circle, multirotors and rovers in turn, all cross to the far side at once.
+description: Twenty robots on a circle, alternating multirotors and rovers, cross to the opposite side simultaneously.
 bounds_m: [[-8, -8], [8, 8]]
 radio: {range_m: 6.5, loss: 0.1, delay_s: 0.05}
 robots:

@@ -1,6 +1,6 @@
 file_version: 1
 name: biased
-description: One of six drones has an altimeter that is off by 1.2 m. With proportional action alone the drones stay apart about their level; integral action brings them together.
+description: One of six drones has an altimeter bias of 1.2 m. Proportional action leaves a steady-state disagreement about the altitude; integral action removes it.
 bounds_m: [[-8, -5], [8, 5]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 5.0, loss: 0.1}
@@ -15,6 +15,6 @@ mission: {behaviour: rendezvous, goal_m: [4, 0]}
 quantities:
   - {name: level_p, unit: m, law: proportional, source: altitude, biases: {drone_6: 1.2}, leak_1_s: 1.0}
   - {name: level_pi, unit: m, law: integral, source: altitude, biases: {drone_6: 1.2}, leak_1_s: 1.0}
-# with all in reach of each other the biased one stays 1.2 m / (6 + 1) = 0.17 m apart, else farther
+# The biased drone's steady-state offset is 1.2 m / (6 + 1) = 0.17 m on the complete graph, and larger otherwise.
 expect: {connected: true, links_kept: true, contacts: 0, inside_fence: true, arrived_within_m: 2.0, apart_by: {level_p: 0.15}, agreed_within: {level_pi: 0.01}, by_s: 40}
 duration_s: 45

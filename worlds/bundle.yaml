@@ -1,6 +1,6 @@
 file_version: 1
 name: bundle
-description: A map spreads from one rover through twelve while they form up, three hops deep and a tenth of the frames lost. A relay alters each piece that it hands on, another crashes halfway. All get the map byte for byte, and go by it from one entry of the log on.
+description: A map spreads from one rover to a formation of twelve, over three hops with 10 % packet loss. One relay corrupts every chunk and another crashes. All receive the map intact and activate it at the same log entry.
 bounds_m: [[-12, -8], [12, 8]]
 radio: {range_m: 5.0, loss: 0.1, delay_s: 0.05}
 robots:

@@ -1,6 +1,6 @@
 file_version: 1
 name: captured
-description: Seven rovers decide where to meet. Two of them are captured and tell half of the others one place and half another, signed; one of the two is the first to propose. The five honest ones decide on one place all the same, and meet there.
+description: Seven rovers agree on a meeting point. Two are Byzantine, including the first proposer, and sign conflicting proposals. The five honest rovers decide on one point and meet there.
 bounds_m: [[-10, -7], [10, 7]]
 radio: {range_m: 7.0, loss: 0.1, delay_s: 0.05}
 robots:

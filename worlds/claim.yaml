@@ -1,6 +1,6 @@
 file_version: 1
 name: claim
-description: Six rovers keep up a patrol and claim two docks from the docks themselves, over a radio that loses a third; one dies while it charges, one is cut off there.
+description: Six patrolling rovers lease two docks from the docks themselves, with a third of the packets lost; one fails while charging and one is cut off on a dock.
 bounds_m: [[-7, -5], [7, 5]]
 radio:
   range_m: 14.0

@@ -1,6 +1,6 @@
 file_version: 1
 name: commanded
-description: A commander draws a fence that robots go into and keep to, disarms them all, and arms them again; an operator who tries the same is denied.
+description: A commander sets a geofence that the robots enter and stay inside, then disarms and rearms them; an operator without that role is denied.
 bounds_m: [[-9, -6], [9, 6]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 14.0, loss: 0.1, delay_s: 0.05}
@@ -15,12 +15,12 @@ operators:
   - {name: carol, role: commander}
   - {name: bob, role: operator}
 commands:
-  - {at_s: 4, operator: bob, order: fence, polygon_m: [[0, -5], [8, -5], [8, 5], [0, 5]], heard_by: [rover_1]}  # may not
+  - {at_s: 4, operator: bob, order: fence, polygon_m: [[0, -5], [8, -5], [8, 5], [0, 5]], heard_by: [rover_1]}  # denied by role
   - {at_s: 10, operator: carol, order: fence, polygon_m: [[0, -5], [8, -5], [8, 5], [4, 5], [4, 1], [0, 1]], altitude_m: [0.3, 1.6], heard_by: [rover_1]}
-  - {at_s: 30, operator: carol, order: fence, polygon_m: [[0, -5], [12, -5], [12, 5]], heard_by: [drone_1]}  # leaves the bounds
-  - {at_s: 32, operator: bob, order: disarm, heard_by: [drone_1]}  # may not
+  - {at_s: 30, operator: carol, order: fence, polygon_m: [[0, -5], [12, -5], [12, 5]], heard_by: [drone_1]}  # denied, outside the bounds
+  - {at_s: 32, operator: bob, order: disarm, heard_by: [drone_1]}  # denied by role
   - {at_s: 35, operator: carol, order: disarm, heard_by: [drone_1]}
-  - {at_s: 45, operator: carol, order: fence, polygon_m: [[-8, -5], [0, -5], [0, 5], [-8, 5]], heard_by: [drone_2]}  # stand all the same
+  - {at_s: 45, operator: carol, order: fence, polygon_m: [[-8, -5], [0, -5], [0, 5], [-8, 5]], heard_by: [drone_2]}  # the disarmed robots stay stopped
   - {at_s: 55, operator: carol, order: arm, heard_by: [rover_2]}
 expect: {links_kept: true, contacts: 0, inside_fence: true, one_log: true, orders_agree: true, disarmed_within_s: 8, fenced_within_s: 30}
 duration_s: 90

@@ -1,6 +1,6 @@
 file_version: 1
 name: convoy
-description: Eight robots follow a leader that alone knows where to, round two walls.
+description: Eight robots follow a leader around two walls; only the leader knows the goal.
 bounds_m: [[-12, -7], [12, 7]]
 altitude_m: [0.3, 3.0]
 obstacles:

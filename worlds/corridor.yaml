@@ -1,6 +1,6 @@
 file_version: 1
 name: corridor
-description: Six multirotors and six rovers pass a gap in a wall that blocks the radio, and gather round the corner.
+description: Six multirotors and six rovers pass through a gap in a wall that blocks the radio, and gather around the corner.
 bounds_m: [[-10, -6], [10, 6]]
 altitude_m: [0.3, 2.5]
 obstacles:

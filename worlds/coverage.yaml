@@ -1,6 +1,6 @@
 file_version: 1
 name: coverage
-description: Ten mixed robots spread over a field, closer together where a peak wants them.
+description: Ten rovers and multirotors cover an area, more densely around a peak.
 bounds_m: [[-6, -4], [6, 4]]
 obstacles:
   - {polygon_m: [[-1, 0.5], [0, 0.5], [0, 1.5], [-1, 1.5]], height_m: 3.0}

@@ -1,6 +1,6 @@
 file_version: 1
 name: crash
-description: Eight rovers gather; one dies for good on the way, another one comes back.
+description: Eight rovers gather; one fails permanently on the way and another restarts.
 bounds_m: [[-10, -6], [10, 6]]
 radio: {range_m: 7.0, loss: 0.1, delay_s: 0.05}
 robots:

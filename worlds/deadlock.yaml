@@ -1,6 +1,6 @@
 file_version: 1
 name: deadlock
-description: Two rovers take two docks in opposite orders, each keeping one until it has the other; one of them alone gives way, and both get round.
+description: Two rovers acquire two docks in opposite orders and deadlock; exactly one yields, and both complete their tours.
 bounds_m: [[-6, -4], [6, 4]]
 radio: {range_m: 10.0, loss: 0.2, delay_s: 0.05}
 robots:

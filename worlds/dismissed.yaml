@@ -1,6 +1,6 @@
 file_version: 1
 name: dismissed
-description: An operator is dismissed while the swarm is split; the part that is cut off denies him, so does the other, and healed all follow one again.
+description: An operator's role is revoked during a network partition. Both parts deny that operator's orders, and all follow the same orders after the partition heals.
 bounds_m: [[-8, -6], [8, 6]]
 altitude_m: [0.3, 3.0]
 radio:
@@ -20,9 +20,9 @@ operators:
   - {name: bob, role: operator}
 commands:
   - {at_s: 4, operator: bob, order: goto, goal_m: [-1, 0], heard_by: [rover_1]}
-  - {at_s: 16, operator: bob, order: goto, goal_m: [-1, 2.5], heard_by: [drone_1]}  # only the drones hear of it
+  - {at_s: 16, operator: bob, order: goto, goal_m: [-1, 2.5], heard_by: [drone_1]}  # reaches only the drones
   - {at_s: 20, operator: alice, order: revoke, who: bob, heard_by: [drone_2]}
-  - {at_s: 26, operator: bob, order: goto, goal_m: [-4, -3], heard_by: [rover_2]}  # which knows no better, but knows that
+  - {at_s: 26, operator: bob, order: goto, goal_m: [-4, -3], heard_by: [rover_2]}  # denied, since this robot's copy of the roles is stale
   - {at_s: 30, operator: bob, order: goto, goal_m: [-4, -3], heard_by: [drone_1, drone_3]}
   - {at_s: 50, operator: alice, order: goto, goal_m: [3, 0], heard_by: [rover]}
 expect: {links_kept: true, contacts: 0, inside_fence: true, one_log: true, dismissed_obeyed_s: 2.1, orders_agree: true}

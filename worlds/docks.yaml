@@ -1,6 +1,6 @@
 file_version: 1
 name: docks
-description: Ten rovers keep up a patrol and share two docks by permits; one dies while it charges, one is cut off there, no dock is ever overfull.
+description: Ten patrolling rovers lease two docks through the replicated log; one fails while charging and one is cut off on a dock, but no dock exceeds its capacity.
 bounds_m: [[-7, -5], [7, 5]]
 radio:
   range_m: 14.0

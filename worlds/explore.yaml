@@ -1,6 +1,6 @@
 file_version: 1
 name: explore
-description: Eight rovers see all of an area with walls, linked to a base that stays, and come back.
+description: Eight rovers explore an area with walls while connected to a stationary base, and return.
 bounds_m: [[-7, -5], [7, 5]]
 obstacles:
   - {polygon_m: [[-3, -5], [-2.7, -5], [-2.7, -1], [-3, -1]], height_m: 2.0}

@@ -1,6 +1,6 @@
 file_version: 1
 name: formation
-description: Twelve mixed robots share out the places of a wedge and form it beyond a wall.
+description: Twelve rovers and multirotors assign the slots of a wedge and form it beyond a wall.
 bounds_m: [[-12, -8], [12, 8]]
 altitude_m: [0.3, 3.0]
 obstacles:

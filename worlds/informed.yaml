@@ -1,6 +1,6 @@
 file_version: 1
 name: informed
-description: Ten robots of which two know the goal, and nobody is told who they are; all arrive, round a pillar.
+description: Only two of ten robots know the goal, and the others do not know which two; all arrive, around a pillar.
 bounds_m: [[-12, -7], [12, 7]]
 altitude_m: [0.3, 3.0]
 obstacles:

@@ -1,6 +1,6 @@
 file_version: 1
 name: jobs
-description: A report is due every ten seconds, on a swarm of five whose leader is killed right after sending one, and an alarm when it gets hot; each is sent once.
+description: Five robots send a report every ten seconds and an alarm at high temperature. The leader crashes just after sending a report; each occurrence takes effect once.
 bounds_m: [[-8, -6], [8, 6]]
 radio: {range_m: 12.0, loss: 0.1, delay_s: 0.05}
 robots:

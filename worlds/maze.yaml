@@ -1,6 +1,6 @@
 file_version: 1
 name: maze
-description: Eight rovers start in a U-shaped wall that faces away from the goal and blocks the radio, and find out of it together.
+description: Eight rovers escape together from a U-shaped wall that opens away from the goal and blocks the radio.
 bounds_m: [[-8, -6], [10, 6]]
 obstacles:
   - {polygon_m: [[-4, 2.0], [2, 2.0], [2, -4], [-4, -4], [-4, -3.6], [1.6, -3.6], [1.6, 1.6], [-4, 1.6]], height_m: 2.0}

@@ -1,6 +1,6 @@
 file_version: 1
 name: office
-description: Seven rovers see all rooms of an office whose walls block the radio; a chain reaches into each, and links give way in turn.
+description: Seven rovers explore an office whose walls block the radio, forming a relay chain into each room.
 bounds_m: [[-8, -6], [8, 6]]
 obstacles:
   - {polygon_m: [[-8, 1.8], [-6, 1.8], [-6, 2.0], [-8, 2.0]], height_m: 2.0}

@@ -1,6 +1,6 @@
 file_version: 1
 name: outage
-description: Ten mixed robots gather on a bad radio that falls apart for three seconds, twice.
+description: Ten rovers and multirotors gather over a lossy radio with two outages of three seconds.
 bounds_m: [[-10, -7], [10, 7]]
 altitude_m: [0.3, 4.0]
 obstacles:

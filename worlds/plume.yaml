@@ -1,6 +1,6 @@
 file_version: 1
 name: plume
-description: Eight mixed robots spread over an area with a gas leak, map the plume together while no measurement leaves its robot, and gather at the source.
+description: Eight rovers and multirotors map a gas plume without sharing their measurements, and gather at its source.
 bounds_m: [[-8, -5], [8, 5]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 7.0, loss: 0.2, delay_s: 0.05, jitter_s: 0.05}

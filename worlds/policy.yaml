@@ -1,6 +1,6 @@
 file_version: 1
 name: policy
-description: Eight mixed robots with different interests settle one cruise speed over a bad radio, then fly it; one of them dies on the way.
+description: Eight rovers and multirotors with different costs agree on a cruise speed over a lossy radio, then travel at it; one fails on the way.
 bounds_m: [[-11, -5], [11, 5]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 6.0, loss: 0.2, delay_s: 0.05, jitter_s: 0.05}

@@ -1,6 +1,6 @@
 file_version: 1
 name: power
-description: Twelve robots come to a charger that can't feed them all, and share its power by a price; frames are lost, two robots die, one comes back, and never is more drawn than there is.
+description: Twelve robots share a limited charger by price. Despite packet loss, two failures and one restart, the total draw never exceeds the limit.
 bounds_m: [[-8, -6], [8, 6]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 7.0, loss: 0.3, delay_s: 0.1, jitter_s: 0.1}

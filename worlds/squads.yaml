@@ -1,6 +1,6 @@
 file_version: 1
 name: squads
-description: Forty-eight rovers in six squads, each with a log of its own, share six docks; one squad is cut off over two barriers, two lose a voter each.
+description: Forty-eight rovers in six squads, each with its own log, share six docks; one squad is cut off for two barriers, and two lose a voter each.
 bounds_m: [[-13.5, -7.5], [13.5, 7.5]]
 radio:
   range_m: 8.0

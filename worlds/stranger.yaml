@@ -1,6 +1,6 @@
 file_version: 1
 name: stranger
-description: Eight mixed robots gather past a stranger's radio, which replays, alters and forges their frames; they believe nothing of it.
+description: Eight rovers and multirotors gather near an attacker that replays, alters and forges their frames; they reject all of its packets.
 bounds_m: [[-10, -6], [10, 6]]
 altitude_m: [0.3, 3.0]
 obstacles:

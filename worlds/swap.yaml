@@ -1,6 +1,6 @@
 file_version: 1
 name: swap
-description: Two rovers and two multirotors trade places, each pair head on.
+description: Two rovers and two multirotors swap positions, each pair head on.
 bounds_m: [[-5, -5], [5, 5]]
 radio: {range_m: 8.0, loss: 0.2, delay_s: 0.1, jitter_s: 0.05}
 robots:

@@ -1,6 +1,6 @@
 file_version: 1
 name: thermometer
-description: Ten mixed robots spread over a field and agree, while they move, on the mean of the temperatures that they measure.
+description: Ten rovers and multirotors cover an area and, while moving, estimate the mean of their temperature readings.
 bounds_m: [[-10, -7], [10, 7]]
 altitude_m: [0.3, 3.0]
 radio: {range_m: 7.0, loss: 0.3, delay_s: 0.1, jitter_s: 0.05}

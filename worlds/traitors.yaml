@@ -1,6 +1,6 @@
 file_version: 1
 name: traitors
-description: Each of nine rovers proposes its own place to meet; two of them lie about it, to draw the others away. With W-MSR the rest meets within the range of the honest proposals.
+description: Nine rovers each propose a meeting point; two are Byzantine and try to draw the others away. With W-MSR the others meet within the range of the honest proposals.
 bounds_m: [[-12, -8], [12, 8]]
 radio: {range_m: 6.0, loss: 0.2, delay_s: 0.05}
 robots:
