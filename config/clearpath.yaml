@@ -1,5 +1,5 @@
-# A ground robot of Clearpath on Jazzy: parameters of its robot node, on top of rover.yaml (docs/bases.md).
-# Its twist_mux takes a TwistStamped from cmd_vel.
+# Robot node parameters for a Clearpath ground robot on Jazzy, applied on top of rover.yaml (docs/bases.md). Its
+# twist_mux subscribes to a TwistStamped on cmd_vel.
 /**:
   ros__parameters:
     stamped: true

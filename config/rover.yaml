@@ -1,4 +1,4 @@
-# A ground robot on board: parameters of its robot node (docs/ros.md). Commands go out as a Twist or a TwistStamped, as
-# the base's driver takes them; `stamped: true` or `false` sets it.
+# Robot node parameters for a ground robot (docs/ros.md). Commands are published as Twist or TwistStamped, whichever the
+# base's driver subscribes to. Set `stamped: true` or `false` to force the type.
 /**:
   ros__parameters: {}

@@ -1,4 +1,4 @@
-"""A ground station: RViz's goal tool, signed by an operator, for a swarm on the air or in a simulated world."""
+"""Launch a ground station that signs RViz goals with an operator's key, for real or simulated robots."""
 
 from launch import LaunchDescription
 from launch.actions import DeclareLaunchArgument
@@ -7,9 +7,9 @@ from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
 ARGUMENTS = {
-    "keys": "folder of keys ($SWARM_KEYS or ~/.swarm/keys)",
-    "swarm": "for which swarm signatures are (the scenario's name)",
-    "robot": "of a simulated world, by whose topics to talk",
+    "keys": "key directory (default: $SWARM_KEYS or ~/.swarm/keys)",
+    "swarm": "swarm name that signatures are bound to (default: the world's name)",
+    "robot": "simulation only: the robot whose topics carry the requests",
 }
 
 
@@ -17,10 +17,12 @@ def generate_launch_description() -> LaunchDescription:
     names = ("scenario", "operator", "seal", *ARGUMENTS)
     return LaunchDescription(
         [
-            DeclareLaunchArgument("scenario", description="placed scenario, the same as on the robots"),
-            DeclareLaunchArgument("operator", description="who signs, with the private key NAME.key"),
-            DeclareLaunchArgument("seal", default_value="identity", description="identity, group, none or simulated"),
-            *(DeclareLaunchArgument(name, default_value="", description=words) for name, words in ARGUMENTS.items()),
+            DeclareLaunchArgument("scenario", description="world file with placed robots, the same as on the robots"),
+            DeclareLaunchArgument("operator", description="operator who signs, with the private key NAME.key"),
+            DeclareLaunchArgument(
+                "seal", default_value="identity", description="authentication: identity, group, none or simulated"
+            ),
+            *(DeclareLaunchArgument(name, default_value="", description=text) for name, text in ARGUMENTS.items()),
             Node(
                 package="swarm_consensus",
                 executable="ground_station",

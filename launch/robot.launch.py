@@ -1,11 +1,11 @@
-"""One robot, on board: its node in its namespace, with the vehicle's topics and the air.
+"""Launch one robot's node on board, in the robot's namespace, remapped to the vehicle's topics and the radio topic.
 
-With ``driver:=mavlink connection:=...`` the node that flies an ArduPilot or PX4 vehicle runs beside it, with
-``driver:=crazyflie connection:=...`` that of a Crazyflie. With ``base:=...`` it finds the topics of a known base.
+``driver:=mavlink connection:=...`` also starts the driver for an ArduPilot or PX4 vehicle, and ``driver:=crazyflie
+connection:=...`` the driver for a Crazyflie. ``base:=...`` selects the topics of a known mobile base.
 
-``ros2 launch`` ends with exit status 1 if a node did not start, or ended by itself. What was launched beside it, such
-as the vehicle's driver, goes on meanwhile. The deadman and the robot's node end together, so that systemd can restart
-both.
+``ros2 launch`` exits with status 1 if a node failed to start or exited unexpectedly. Other processes of the launch,
+such as the vehicle's driver, keep running until then. The deadman and the robot node exit together, so that systemd can
+restart both.
 """
 
 import signal
@@ -26,69 +26,73 @@ from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
 
-DRIVERS = {  # executables, and what `connection` is to them
+DRIVERS = {  # executable, and an example of `connection`
     "mavlink": ("mavlink_node", EXAMPLES),
     "crazyflie": ("crazyflie_node", "cf231, its name in crazyflies.yaml"),
 }
-MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of that driver alone
+MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of the MAVLink driver only
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery")} | {"tx": "/swarm/air", "rx": "/swarm/air"}
-TOPICS |= {"tf": "/tf"}  # and with `_static` at its end
-BASES = {  # where their topics are, in the robot's namespace; config/ has a file of parameters for each
+TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
+BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
     "ros2_control": {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"},
     "clearpath": {"odom": "platform/odom/filtered", "battery": "platform/bms/state", "tf": "tf"},
     "turtlebot3": {"battery": "battery_state"},
     "turtlebot4": {"battery": "battery_state", "tf": "tf"},
 }
-DRIVES_ON = {"turtlebot3"}  # bases that go on for good as told last: a node stops them when the robot's is silent
-DEADMAN_GRACE_S = 1.0  # by which the deadman outlives the robot's node: its timeout of 0.4 s, and time to send the stop
+NEEDS_DEADMAN = {"turtlebot3"}  # bases without a command timeout, which need the deadman node
+DEADMAN_GRACE_S = 1.0  # the deadman outlives the robot node by its timeout (0.4 s) and the time to send the stop
 
 
 def generate_launch_description() -> LaunchDescription:
     return LaunchDescription(
         [
-            DeclareLaunchArgument("scenario", description="placed scenario, the world.yaml of a run folder"),
-            DeclareLaunchArgument("robot", description="name of this robot in the scenario"),
-            DeclareLaunchArgument("params_file", default_value="", description="on top of that of the vehicle"),
+            DeclareLaunchArgument("scenario", description="world file with placed robots, such as world.yaml of a run"),
+            DeclareLaunchArgument("robot", description="name of this robot in the world file"),
+            DeclareLaunchArgument(
+                "params_file", default_value="", description="overrides the vehicle's parameter file"
+            ),
             DeclareLaunchArgument(
                 "rejoin",
                 default_value="",
                 choices=["", "true", "false"],
-                description="true: it comes back after a crash",
+                description="true: the robot rejoins after a crash",
             ),
             DeclareLaunchArgument("seal", default_value="", description="identity (default), group, none, simulated"),
-            DeclareLaunchArgument("keys", default_value="", description="folder ($SWARM_KEYS or ~/.swarm/keys)"),
+            DeclareLaunchArgument("keys", default_value="", description="key directory ($SWARM_KEYS or ~/.swarm/keys)"),
             DeclareLaunchArgument(
                 "driver",
                 default_value="",
                 choices=["", *DRIVERS],
-                description="of the vehicle; none unless named",
+                description="vehicle driver to start (default: none)",
             ),
             DeclareLaunchArgument(
-                "base", default_value="", choices=["", *BASES], description="ground robot whose topics these are"
+                "base", default_value="", choices=["", *BASES], description="mobile base whose topic names to use"
             ),
             DeclareLaunchArgument(
                 "connection",
                 default_value="",
-                description="; ".join(f"of driver:={name}: {what}" for name, (_, what) in DRIVERS.items()),
+                description="; ".join(f"for driver:={name}: {what}" for name, (_, what) in DRIVERS.items()),
             ),
             DeclareLaunchArgument(
-                "system", default_value=MAVLINK["system"], description="MAVLink system; 0: the first heard"
+                "system",
+                default_value=MAVLINK["system"],
+                description="MAVLink system ID; 0: the first autopilot detected",
             ),
             DeclareLaunchArgument(
                 "configure",
                 default_value=MAVLINK["configure"],
                 choices=["true", "false"],
-                description="true: the driver sets what is wrong among the autopilot's parameters",
+                description="true: the driver corrects wrong autopilot parameters",
             ),
             DeclareLaunchArgument(
                 "level",
                 default_value=MAVLINK["level"],
                 choices=["true", "false"],
-                description="false: the driver counts altitude from sea level, not from the ground under the vehicle",
+                description="false: altitude is measured from sea level, not from the ground under the vehicle",
             ),
             *(
-                DeclareLaunchArgument(name, default_value=topic, description=f"topic to take for {name}")
+                DeclareLaunchArgument(name, default_value=topic, description=f"topic to use for {name}")
                 for name, topic in TOPICS.items()
             ),
             OpaqueFunction(function=_robot),
@@ -108,19 +112,19 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         if not params.is_file():  # ROS would start the node without it
             raise InputError([f"params_file {params}: no such file"])
     texts = {"scenario": str(scenario), "robot": robot}
-    texts |= {name: argument(name) for name in ("seal", "keys") if argument(name)}  # else as params_file has them
+    texts |= {name: argument(name) for name in ("seal", "keys") if argument(name)}  # these override params_file
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     if argument("rejoin"):
         own["rejoin"] = argument("rejoin") == "true"
-    failed: list[str] = []  # what ended by itself, and with which status
+    failed: list[str] = []  # one message per node that exited unexpectedly
 
     def ended(event: ProcessExited, context: LaunchContext) -> None:
         if event.returncode not in (0, 130) and not context.is_shutdown:  # 130: interrupted
             name = event.action.node_executable if isinstance(event.action, Node) else event.process_name
             failed.append(f"{name} of {robot} ended with exit status {event.returncode}")
 
-    def tell(event: Shutdown, context: LaunchContext) -> None:
-        """Tell whoever started the launch, maybe systemd: only an exception gives it another status than 0."""
+    def raise_failures(event: Shutdown, context: LaunchContext) -> None:
+        """Raise if a node failed: only an exception makes ``ros2 launch`` exit with a non-zero status."""
         if failed:
             raise SwarmError("\n".join(failed))
 
@@ -136,8 +140,8 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         )
 
     nodes = [node("robot_node", [*map(str, files), own])]
-    handlers = [RegisterEventHandler(OnShutdown(on_shutdown=tell))]
-    if base in DRIVES_ON:
+    handlers = [RegisterEventHandler(OnShutdown(on_shutdown=raise_failures))]
+    if base in NEEDS_DEADMAN:
         nodes.append(node("deadman", []))
         handlers += _end_together(*nodes)
     driver = argument("driver")
@@ -145,14 +149,14 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         executable, example = DRIVERS[driver]
         if not argument("connection"):
             raise InputError([f"connection is missing: how driver:={driver} reaches it, as {example}"])
-        told: dict[str, object] = {name: own[name] for name in ("scenario", "robot")}
-        told["connection"] = ParameterValue(argument("connection"), value_type=str)
+        settings: dict[str, object] = {name: own[name] for name in ("scenario", "robot")}
+        settings["connection"] = ParameterValue(argument("connection"), value_type=str)
         if driver == "mavlink":
             if not argument("system").isdecimal():
                 raise InputError([f"system:={argument('system')}: not a whole number from 0 to 255"])
-            told |= {"system": int(argument("system"))}
-            told |= {name: argument(name) == "true" for name in ("configure", "level")}
-        nodes.append(node(executable, [told]))
+            settings |= {"system": int(argument("system"))}
+            settings |= {name: argument(name) == "true" for name in ("configure", "level")}
+        nodes.append(node(executable, [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
         raise InputError([f"{foreign[0]} is for driver:=mavlink alone"])
@@ -160,9 +164,9 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
 
 
 def _end_together(robot: Node, deadman: Node) -> list[RegisterEventHandler]:
-    """End each of the two nodes when the other has ended, and leave all other processes of the launch running.
+    """Terminate each of the two nodes when the other exits, and leave all other processes of the launch running.
 
-    The deadman first gets the time to stop the base. The robot must not drive without the deadman, its only stop.
+    The deadman first gets time to stop the base. The robot must not drive without the deadman, its only stop.
     """
 
     def after(ended: Node, other: Node, delay: float) -> RegisterEventHandler:
@@ -177,7 +181,7 @@ def _end_together(robot: Node, deadman: Node) -> list[RegisterEventHandler]:
 
 
 def _remappings(given: dict[str, str], base: dict[str, str]) -> list[tuple[str, str]]:
-    """Return where each topic is: as given, or else as a base has it."""
+    """Return the topic remappings. Launch arguments override the defaults of the base."""
     found = {name: base.get(name, topic) if topic == TOPICS[name] else topic for name, topic in given.items()}
     tf = found.pop("tf")
     moved = [(name, topic) for name, topic in found.items() if topic != name]
@@ -185,7 +189,7 @@ def _remappings(given: dict[str, str], base: dict[str, str]) -> list[tuple[str, 
 
 
 def _vehicle(scenario: Path, robot: str) -> str:
-    """Look up in the scenario what kind of vehicle the robot is."""
+    """Return the robot's vehicle kind according to the world file."""
     roster = {placed.name: placed.model.kind for placed in place(load(scenario), np.random.default_rng(0))}
     if robot not in roster:
         raise InputError([f"{scenario}: no robot is named '{robot}'{nearest(robot, list(roster))}"])

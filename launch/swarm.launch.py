@@ -1,6 +1,7 @@
-"""A world and its robots, each its own process: ``ros2 launch swarm_consensus swarm.launch.py world:=rendezvous``.
+"""Launch a simulation with one process per robot: ``ros2 launch swarm_consensus swarm.launch.py world:=rendezvous``.
 
-``ros2 launch`` ends with exit status 0 if every expectation of the world held, or if the run was interrupted; else 1.
+``ros2 launch`` exits with status 0 if all expectations of the world passed or the run was interrupted, otherwise with
+1.
 """
 
 import atexit
@@ -22,29 +23,29 @@ from swarm_consensus.run.run import resolve
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 
-PATIENCE_S = "60"  # from SIGTERM to SIGKILL, for recording and report to be written; else 5 s
-WELL = (0, 130)  # exit status of the world's node: every expectation held, interrupted
+SIGKILL_TIMEOUT_S = "60"  # from SIGTERM to SIGKILL, to write the recording and the report; launch's default is 5 s
+CLEAN_EXITS = (0, 130)  # exit status of the world node: all expectations passed; interrupted
 
 
 def generate_launch_description() -> LaunchDescription:
     return LaunchDescription(
         [
-            DeclareLaunchArgument("world", description="a scenario file, or the name of a world"),
-            DeclareLaunchArgument("seed", default_value="0", description="of starts, radio and noise"),
-            DeclareLaunchArgument("robots", default_value="", description="so many instead of the world's"),
-            DeclareLaunchArgument("duration", default_value="", description="s, instead of the world's"),
+            DeclareLaunchArgument("world", description="a world file, or the name of a shipped world"),
+            DeclareLaunchArgument("seed", default_value="0", description="seed of start poses, radio and noise"),
+            DeclareLaunchArgument("robots", default_value="", description="overrides the world's number of robots"),
+            DeclareLaunchArgument("duration", default_value="", description="overrides the world's duration, in s"),
             DeclareLaunchArgument("out", default_value="", description="run folder (runs/<world>-seed<seed>)"),
             DeclareLaunchArgument(
                 "physics",
                 default_value="",
                 choices=["", "pybullet", "mujoco", "kinematic"],
-                description="the first of them that is installed",
+                description="physics engine (default: the first one installed)",
             ),
             DeclareLaunchArgument(
                 "pace",
                 default_value="realtime",
                 choices=["realtime", "fast"],
-                description="by the clock or in lockstep",
+                description="realtime: wall clock; fast: lockstep",
             ),
             OpaqueFunction(function=_swarm),
         ]
@@ -52,7 +53,7 @@ def generate_launch_description() -> LaunchDescription:
 
 
 def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
-    """Place the world once, and start all that is in it."""
+    """Place the robots once, then start the world node and all robot nodes."""
 
     def argument(name: str) -> str:
         return LaunchConfiguration(name).perform(context)
@@ -72,14 +73,14 @@ def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     path.write_text(dump(as_placed(scenario, robots)), encoding="utf-8")
     world = {"seed": seed, "world": _text(path)}
     world |= {name: _text(argument(name)) for name in ("physics", "pace", "out")}
-    atexit.register(folder.cleanup)  # after the world has taken the robots' logs over into the run folder
+    atexit.register(folder.cleanup)  # after the world node has copied the robots' logs into the run folder
     return [
         Node(
             package="swarm_consensus",
             executable="world_node",
             parameters=[world],
             output="screen",
-            sigkill_timeout=PATIENCE_S,
+            sigkill_timeout=SIGKILL_TIMEOUT_S,
             on_exit=_ended,
         ),
         *(_robot(robot, path, argument("pace")) for robot in robots),
@@ -87,8 +88,8 @@ def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
 
 
 def _ended(event: ProcessExited, context: LaunchContext) -> Shutdown:
-    """End the launch with the run; only by an exception does ``ros2 launch`` come to an exit status other than 0."""
-    if event.returncode not in WELL and not context.is_shutdown:
+    """End the launch with the run. Only an exception makes ``ros2 launch`` exit with a non-zero status."""
+    if event.returncode not in CLEAN_EXITS and not context.is_shutdown:
         how = "did not hold" if event.returncode == 1 else "could not be judged"
         raise SwarmError(f"the world's expectations {how}: world_node ended with exit status {event.returncode}")
     return Shutdown(reason="the run has ended")
@@ -109,5 +110,5 @@ def _robot(robot: PlacedRobot, world: Path, pace: str) -> Node:
 
 
 def _text(value: object) -> ParameterValue:
-    """Keep a string a string, whatever it would mean in YAML."""
+    """Wrap a value so that launch does not parse it as YAML."""
     return ParameterValue(str(value), value_type=str)

@@ -1,6 +1,6 @@
-"""RViz with a view of the whole swarm: ``ros2 launch swarm_consensus view.launch.py``.
+"""Launch RViz with a view of the whole swarm: ``ros2 launch swarm_consensus view.launch.py``.
 
-For recordings and simulated worlds: ``use_sim_time:=true``.
+Add ``use_sim_time:=true`` for recordings and simulated worlds.
 """
 
 from pathlib import Path
@@ -10,13 +10,14 @@ from launch.actions import DeclareLaunchArgument
 from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 
-VIEW = Path(__file__).parents[1] / "config" / "swarm.rviz"  # beside launch/, installed or not
+# next to launch/, both in the source tree and when installed
+VIEW = Path(__file__).parents[1] / "config" / "swarm.rviz"
 
 
 def generate_launch_description() -> LaunchDescription:
     return LaunchDescription(
         [
-            DeclareLaunchArgument("use_sim_time", default_value="false", description="by the clock of a world, /clock"),
+            DeclareLaunchArgument("use_sim_time", default_value="false", description="use simulated time from /clock"),
             Node(
                 package="rviz2",
                 executable="rviz2",

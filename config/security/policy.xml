@@ -1,10 +1,9 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!--
-What each of our nodes may say and hear over DDS, for `ros2 security`: a second wall in front of signed frames (docs/trust.md).
-Two enclaves for each robot: copy the first two, and put the robot's name for `scout`. Names of topics are those of hardware, where `tx` and
-`rx` are both remapped to /swarm/air. Nobody but the robot's driver may publish
-its odometry, and nobody but the robot itself its commands.
--->
+<!-- Access control policy for `ros2 security`: the topics that each node may publish and subscribe to. It is a
+     second line of defence in front of signed frames (docs/trust.md).
+     Each robot needs two enclaves: copy the first two and replace `scout` with the robot's name. Topic names are
+     those used on hardware, where `tx` and `rx` are both remapped to /swarm/air. Only a robot's driver may publish
+     its odometry, and only the robot node its commands. -->
 <policy version="0.2.0">
   <enclaves>
     <enclave path="/swarm/scout">

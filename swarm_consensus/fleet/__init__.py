@@ -1,1 +1,1 @@
-"""A folder for each robot of a world: made on one computer, copied to the robots, and looked over in both places."""
+"""Fleet deployment: one folder per robot, generated on one computer, copied to the robots and checked on both."""

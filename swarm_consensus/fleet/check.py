@@ -1,4 +1,4 @@
-"""What is missing in the folders of a fleet, each with its repair; on the computer that made them, or on a robot."""
+"""Validation of fleet folders, on the computer that generated them or on a robot. Each problem names its repair."""
 
 from __future__ import annotations
 
@@ -24,33 +24,18 @@ MAKE = "'swarm fleet make' writes it"
 
 
 def check(where: Path, now: int) -> dict[str, list[str]]:
-    """Look into the folder of one robot, or into all of a fleet.
+    """Check one robot's folder, or all folders of a fleet, and return the problems by folder name.
 
-    Parameters
-    ----------
-    where
-        The folder.
-    now
-        s since 1970, for keys that expire.
-
-    Returns
-    -------
-    dict
-        By folder, what is missing or wrong in it, a sentence each.
-
-    Raises
-    ------
-    InputError
-        If it is no such folder.
+    `now` is the Unix time in s, for key expiry. Raises `InputError` if `where` is neither kind of folder.
     """
     if (where / WORLD).exists():
-        return {where.name or str(where): [*_look(where, now)]}
+        return {where.name or str(where): [*_check_folder(where, now)]}
     folders = sorted(path.parent for path in where.glob(f"*/{WORLD}")) if where.is_dir() else []
     if not folders:
         raise InputError([f"{where}: has no {WORLD}, nor folders that do; 'swarm fleet make WORLD' makes them"])
-    found = {folder.name: [*_look(folder, now)] for folder in folders}
-    for folder, words in _unlike(folders):
-        found[folder.name].append(words)
+    found = {folder.name: [*_check_folder(folder, now)] for folder in folders}
+    for folder, problem in _mismatches(folders):
+        found[folder.name].append(problem)
     for name in _absent(folders):
         found[name] = [f"has no folder: {MAKE}"]
     return found
@@ -58,28 +43,22 @@ def check(where: Path, now: int) -> dict[str, list[str]]:
 
 @lru_cache(maxsize=8)
 def _members(text: str) -> tuple[list[str], tuple[str, ...], list[str]]:
-    """Return the robots, operators and devices of a world; the folders of a fleet have the same one.
-
-    Raises
-    ------
-    InputError
-        For everything that is wrong in it.
-    """
+    """Return the robots, operators and devices of a world file, or raise `InputError`."""
     scenario = parse(text, WORLD)
     robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
     return robots, people_of(scenario), devices_of(scenario)
 
 
-def _look(folder: Path, now: int) -> Iterator[str]:
-    """Say what is wrong in one folder by itself."""
+def _check_folder(folder: Path, now: int) -> Iterator[str]:
+    """Yield the problems of one folder, without comparing it to the others."""
     try:
-        robots, people, devices = _members(read_text(folder / WORLD))
+        robots, operators, devices = _members(read_text(folder / WORLD))
     except InputError as error:
         yield from error.problems
         return
     start, keys = folder / "start", folder / KEYS
     name = robot_of(start.read_text(encoding="utf-8", errors="replace")) if start.exists() else folder.name
-    owners = [name] if name in (*robots, *devices) else [*people] if folder.name == GROUND else []
+    owners = [name] if name in (*robots, *devices) else [*operators] if folder.name == GROUND else []
     if not owners and folder.name != GROUND:
         yield f"{name} is no robot of {WORLD}{nearest(name, robots)}; remove the folder, or add the robot"
         return
@@ -87,12 +66,12 @@ def _look(folder: Path, now: int) -> Iterator[str]:
         yield f"start is missing: {MAKE}"
     for owner in owners:
         yield from _private(keys, owner)
-    for each in (*robots, *people, *devices):
+    for each in (*robots, *operators, *devices):
         yield from _public(keys, each, now)
 
 
 def _private(keys: Path, name: str) -> Iterator[str]:
-    """Say what is wrong with a private key, and with what tells its starts apart."""
+    """Yield the problems of a private key and its epoch file."""
     file = f"{KEYS}/{name}{PRIVATE}"
     if not (keys / (name + PRIVATE)).exists():
         yield f"{file} is missing, without which nobody speaks for {name}: copy it from where it was made"
@@ -121,10 +100,10 @@ def _public(keys: Path, name: str, now: int) -> Iterator[str]:
         yield f"{file} has expired: make a new key"
 
 
-def _unlike(folders: Sequence[Path]) -> Iterator[tuple[Path, str]]:
-    """Yield the folders whose world or public keys are not those of the others."""
+def _mismatches(folders: Sequence[Path]) -> Iterator[tuple[Path, str]]:
+    """Yield the folders whose world file or public keys differ from those of the others."""
     worlds = {folder: (folder / WORLD).read_bytes() for folder in folders}
-    usual = _usual(worlds)
+    usual = _most_common(worlds)
     for folder, text in worlds.items():
         if text != usual:
             yield folder, f"{WORLD} is not that of the others: copy theirs, or 'swarm fleet make' with the right one"
@@ -133,12 +112,12 @@ def _unlike(folders: Sequence[Path]) -> Iterator[tuple[Path, str]]:
         known = {folder: key for folder in folders if (key := _key(folder, name)) is not None}
         true = next((key for folder, key in known.items() if (folder / KEYS / (name + PRIVATE)).exists()), None)
         for folder, key in known.items():
-            if key != (true or _usual(known)):
+            if key != (true or _most_common(known)):
                 yield folder, f"{KEYS}/{name}{PUBLIC} is of another key than {name} has: copy it from there"
 
 
-def _usual(values: Mapping[Path, object]) -> object:
-    """Return what most folders have."""
+def _most_common(values: Mapping[Path, object]) -> object:
+    """Return the most common value."""
     each = list(values.values())
     return max(each, key=each.count)
 
@@ -151,7 +130,7 @@ def _key(folder: Path, name: str) -> PublicKey | None:
 
 
 def _absent(folders: Sequence[Path]) -> list[str]:
-    """Return who is in the world and has no folder."""
+    """Return the members of the world that have no folder."""
     there = {folder.name for folder in folders}
     for folder in folders:
         with suppress(InputError):

@@ -1,4 +1,4 @@
-"""Making the folders of a fleet: the placed world, the same for all, and for each its own key."""
+"""Generation of fleet folders: all get the same world file with placed robots, and each gets its own private key."""
 
 from __future__ import annotations
 
@@ -20,50 +20,50 @@ from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.text_file import read_text
 
-GROUND = "ground-station"  # the folder of those who command and look; no robot can have a name with '-'
+GROUND = "ground-station"  # the operators' folder; cannot clash with a robot, whose name has no '-'
 WORLD, KEYS = "world.yaml", "keys"
 
 
 @dataclass(frozen=True, slots=True)
 class Made:
-    """A fleet's folders."""
+    """The result of `make`."""
 
     folder: Path
     robots: tuple[PlacedRobot, ...]
-    people: tuple[str, ...]  # operators, whose private keys are in the folder of the ground station
+    people: tuple[str, ...]  # operators; their private keys are in the ground station's folder
     devices: tuple[str, ...]
-    elsewhere: tuple[str, ...]  # whose private keys were made elsewhere and stay there
-    strays: tuple[str, ...]  # folders of who is no part of the world
-    warnings: tuple[str, ...] = ()  # about the world file, each beginning with its name
+    elsewhere: tuple[str, ...]  # members whose private keys were generated elsewhere and stay there
+    strays: tuple[str, ...]  # folders that belong to no member of the world
+    warnings: tuple[str, ...] = ()  # about the world file; each starts with the file name
 
 
 def people_of(scenario: Scenario) -> tuple[str, ...]:
-    """Return who may give orders, and so has a key."""
+    """Return the operators that have a role, and therefore a key."""
     return tuple(each.name for each in scenario.operators if each.role is not None)
 
 
 def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: int = 0) -> Made:
-    """Make a folder for each robot of a world, for each device that answers robots, and for the ground station.
+    """Create a folder for each robot of a world, for each device that answers robots, and for the ground station.
 
-    What is there already is brought up to date; keys stay as they are.
+    Existing folders are updated, and existing keys are kept.
 
     Parameters
     ----------
     world
-        A scenario file, or the name of a world.
+        A world file, or the name of a shipped world.
     out
-        In which the folders are made.
+        Parent directory of the folders.
     how
-        How robots' nodes start.
+        How the robot nodes are started.
     known
-        Folder of public keys that were made elsewhere; their private halves are neither needed nor copied.
+        Directory of public keys that were generated elsewhere. Their private keys are neither needed nor copied.
     seed
-        Of the starts of groups, as in ``swarm run``.
+        Seed for the start poses of groups, as in ``swarm run``.
 
     Raises
     ------
     InputError, KeyFault
-        If the world is bad, or a key can't be used.
+        If the world file is invalid, or a key is unusable.
     """
     path = find_world(world)
     scenario = load(path)
@@ -72,7 +72,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     text = read_text(path) if whole else dump(as_placed(scenario, robots))
     names, people, devices = [robot.name for robot in robots], people_of(scenario), tuple(devices_of(scenario))
     _writable(out)
-    own = dict.fromkeys(people, GROUND) | {name: name for name in (*names, *devices)}  # in whose folder each key is
+    own = dict.fromkeys(people, GROUND) | {name: name for name in (*names, *devices)}  # key owner -> folder
     public = {name: _public(out / folder / KEYS, name, known) for name, folder in own.items()}
     for folder in (*names, *devices, GROUND):
         _write(out / folder / WORLD, text)
@@ -89,12 +89,12 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
         devices=devices,
         elsewhere=tuple(name for name, folder in own.items() if not (out / folder / KEYS / (name + PRIVATE)).exists()),
         strays=tuple(sorted(folders - {*names, *devices, GROUND})),
-        warnings=tuple(f"{world}: {words}" for words in takeoff_warnings(scenario, deployed=True)),
+        warnings=tuple(f"{world}: {warning}" for warning in takeoff_warnings(scenario, deployed=True)),
     )
 
 
 def _writable(out: Path) -> None:
-    """Make the folder in which private keys will be, for its owner only."""
+    """Create the output directory, accessible to its owner only because it holds private keys."""
     if out.exists() and not out.is_dir():
         raise InputError([f"--out {out}: a file, must be a folder"])
     strangers = [] if not out.exists() else [each.name for each in out.iterdir() if not (each / WORLD).exists()]
@@ -104,10 +104,10 @@ def _writable(out: Path) -> None:
 
 
 def _public(keys: Path, name: str, known: Path | None) -> Path:
-    """Return the file with the public half of somebody's key, which is made if there is none."""
+    """Return the path of a member's public key, generating a key pair if there is none."""
     own = keys / (name + PUBLIC)
     if (keys / (name + PRIVATE)).exists():
-        key_files.identity(keys, name)  # a damaged one is said, not spread
+        key_files.identity(keys, name)  # raises for a damaged key, so that it is not distributed
         return own
     if known is not None and (known / (name + PUBLIC)).exists():
         key_files.identity(known, name)

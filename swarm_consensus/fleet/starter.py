@@ -1,4 +1,4 @@
-"""What starts a robot from its folder: a shell script, and the systemd unit that calls it."""
+"""The start script in a robot's folder, and the systemd unit that runs it."""
 
 from __future__ import annotations
 
@@ -9,23 +9,23 @@ from dataclasses import dataclass
 
 from swarm_consensus.errors import InputError
 
-HOME = "mission"  # the folder's name on a robot, in the home of its user
-SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # of the workspace that docs/ros.md builds
+HOME = "mission"  # name of the folder in the user's home directory on the robot
+SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace that docs/ros.md builds
 START, UNIT = "start", "swarm.service"
-OURS = ("robot", "scenario", "keys", "rejoin")  # arguments of the launch that the script gives itself
+OURS = ("robot", "scenario", "keys", "rejoin")  # launch arguments that the script sets itself
 _ROBOT = re.compile(r" robot:=(\w+) ")
 _ARGUMENT = re.compile(r"([a-z_]+):=(.*)")
 
 _SCRIPT = """\
 #!/bin/sh
-# Starts {robot}. 'swarm fleet make' writes this file anew; what is this computer's own goes into a file `local` beside
-# it, which is read before the launch: exported variables, and   set -- odom:=/its/odometry
+# Starts {robot}. 'swarm fleet make' overwrites this file. Put settings for this computer in a file `local` next to it,
+# which is sourced before the launch: exported variables, and launch arguments as   set -- odom:=/its/odometry
 cd "$(dirname "$0")" || exit 2
 for file in {setups}; do
     [ ! -r "$file" ] || . "$file"
 done
 {variables}[ ! -r ./local ] || . ./local
-rejoin=false  # true where systemd starts it again while the others go on
+rejoin=false  # true if systemd restarts this robot while the others keep running
 if [ -n "$RUNTIME_DIRECTORY" ]; then
     [ ! -e "$RUNTIME_DIRECTORY/begun" ] || rejoin=true
     touch "$RUNTIME_DIRECTORY/begun"
@@ -36,7 +36,7 @@ exec ros2 launch swarm_consensus robot.launch.py robot:={robot} scenario:="$PWD/
 _SERVICE = """\
 # sudo cp ~/{home}/{unit} /etc/systemd/system/ && sudo systemctl enable --now {unit}
 [Unit]
-Description={robot}, one of a swarm
+Description=swarm_consensus robot {robot}
 Wants=network-online.target time-sync.target
 After=network-online.target time-sync.target
 
@@ -44,10 +44,10 @@ After=network-online.target time-sync.target
 User={user}
 WorkingDirectory=~
 ExecStart=/bin/sh {home}/{start}
-# kept by 'systemctl restart', and gone after 'stop': by it the script knows that the others go on
+# survives 'systemctl restart' but not 'stop', which is how the script detects a restart
 RuntimeDirectory=%N
 RuntimeDirectoryPreserve=restart
-# as Ctrl-C does in a terminal: at SIGTERM a launch leaves its nodes behind
+# like Ctrl-C: on SIGTERM, ros2 launch exits and leaves its nodes running
 KillSignal=SIGINT
 # only the launch is signalled, and it signals each node once: a second signal would cut the node's clean-up short
 KillMode=mixed
@@ -61,28 +61,18 @@ WantedBy=multi-user.target
 
 @dataclass(frozen=True, slots=True)
 class Starting:
-    """How robots start, the same for all of a fleet."""
+    """Start settings shared by all robots of a fleet."""
 
-    arguments: Sequence[str] = ()  # of robot.launch.py: ``name:=value``
-    setups: Sequence[str] = SETUPS  # shell files by which a robot enters ROS and this package, where they are there
-    domain: int | None = None  # ROS_DOMAIN_ID; None: as the robot has it
-    user: str = "robot"  # on the robots' computers
+    arguments: Sequence[str] = ()  # for robot.launch.py: ``name:=value``
+    setups: Sequence[str] = SETUPS  # shell files that set up ROS and this package; sourced if they exist
+    domain: int | None = None  # ROS_DOMAIN_ID; None: keep the robot's setting
+    user: str = "robot"  # account on the robots' computers
 
 
 def files(robot: str, how: Starting) -> dict[str, str]:
-    """Return the script and the unit of a robot, by file name.
+    """Return a robot's start script and systemd unit, by file name.
 
-    Parameters
-    ----------
-    robot
-        Its name.
-    how
-        What is the same for all.
-
-    Raises
-    ------
-    InputError
-        If an argument is none, or one that the script gives itself.
+    Raises `InputError` if a launch argument is malformed or is one that the script sets itself.
     """
     problems = []
     for argument in how.arguments:
@@ -103,11 +93,11 @@ def files(robot: str, how: Starting) -> dict[str, str]:
 
 
 def robot_of(script: str) -> str:
-    """Return the name of the robot that a script starts; '' if it starts none."""
+    """Return the name of the robot that a script starts, or ''."""
     found = _ROBOT.search(script)
     return found[1] if found else ""
 
 
 def _path(path: str) -> str:
-    """Quote a path for the shell, which is to put the home of its own user in place of a ``~``."""
+    """Quote a path for the shell, leaving a leading ``~`` to be expanded on the robot."""
     return f"~/{shlex.quote(path[2:])}" if path.startswith("~/") else shlex.quote(path)

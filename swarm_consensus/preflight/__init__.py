@@ -1,1 +1,1 @@
-"""What a launch needs, measured on each robot and judged before it moves: by the robot, and for all on one page."""
+"""Preflight checks: each robot measures and checks itself before it moves, and `swarm preflight` reports on all."""

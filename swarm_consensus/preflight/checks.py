@@ -1,4 +1,4 @@
-"""The checks: what one robot measured, against what the world file promises of it, gives problems with their repair."""
+"""Per-robot preflight checks: compare measurements with the world file, and report each problem with its repair."""
 
 from __future__ import annotations
 
@@ -14,58 +14,49 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED, astray
 from swarm_consensus.robot.state import Odometry
 
-SLOWEST_HZ = 2.0 / DEADMAN_S  # of odometry: with one message lost it is not stale
-LOW, EMPTY = 0.3, 0.15  # shares of a battery
-ROOM_BYTES = 50e6  # on the disk
-SLOW_DISK_S = 0.1  # two ticks, which wait for the disk
+SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
+LOW, EMPTY = 0.3, 0.15  # state of charge
+ROOM_BYTES = 50e6  # required free disk space
+SLOW_DISK_S = 0.1  # two ticks; a tick blocks on disk writes
 
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """What is not as it must be."""
+    """A failed check."""
 
-    check: str  # which one found it
-    words: str  # a sentence with the repair
-    red: bool = True  # False: it can fly, and somebody should know
+    check: str  # name of the check
+    words: str  # message, including the repair
+    red: bool = True  # False: a warning that does not prevent flight
 
 
 def problems(measured: Readiness, config: AgentConfig) -> list[Problem]:
-    """Return all that is wrong with one robot by what it measured itself.
-
-    Parameters
-    ----------
-    measured
-        By the robot.
-    config
-        Its orders.
-    """
+    """Return all problems that one robot's own measurements show."""
     return [problem for check in CHECKS.values() for problem in check(measured, config)]
 
 
 def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
-    """Say why a robot must not set out so far, or ''.
+    """Return why a robot must not start moving yet, or ''.
 
-    Only what nobody else on board looks at: a robot without keys, news or a place does not set out anyway, and one
-    that is low on charge goes to its dock.
+    This covers only what no other on-board check does. A robot without keys, neighbour data or a position does not move
+    anyway, and one with a low battery goes to its dock.
     """
     found = (problem for name in BINDING for problem in CHECKS[name](measured, config) if problem.red)
     return next((problem.words for problem in found), "")
 
 
 def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    told, vehicle = measured.odometer, config.vehicle
+    odometry, vehicle = measured.odometer, config.vehicle
     if measured.blind.startswith(UNUSED):
         yield Problem("odometry", measured.blind)
         return
-    if told is None:
+    if odometry is None:
         yield Problem("odometry", "tells no odometry: start the vehicle's driver, or name its topic (odom:=...)")
         return
-    oldest = max(told.age or 0.0, 0.0) + 1.0 / max(told.rate, 1e-3)
+    oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
     bound = vehicle.reach / config.roster[config.index].speed  # s
-    if told.rate < SLOWEST_HZ:
-        words = (
-            f"odometry comes {told.rate:.1f} times a second, must be at least {SLOWEST_HZ:g}: raise the driver's rate"
-        )
+    if odometry.rate < SLOWEST_HZ:
+        words = f"odometry comes {odometry.rate:.1f} times a second, must be at least {SLOWEST_HZ:g}: "
+"raise the driver's rate"
         yield Problem("odometry", words)
     elif measured.blind:
         yield Problem("odometry", "its driver says the same again and again: look whether it hears its vehicle")
@@ -74,8 +65,10 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
             f"odometry gets {oldest:.2f} s old; below {bound:.2f} it moves no farther meanwhile than its body may stray"
         )
         yield Problem("odometry", words, red=False)
-    if told.jump > vehicle.reach:
-        words = f"odometry jumps by {told.jump:.2f} m, must stay below {vehicle.reach:.2f}: let the localisation settle"
+    if odometry.jump > vehicle.reach:
+        words = (
+            f"odometry jumps by {odometry.jump:.2f} m, must stay below {vehicle.reach:.2f}: let the localisation settle"
+        )
         yield Problem("odometry", words)
     if measured.place is not None and not measured.set_out:
         turn = np.array([0.0, 0.0, math.sin(measured.heading / 2.0), math.cos(measured.heading / 2.0)])
@@ -115,11 +108,11 @@ def _vehicle(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 
 
 def _keys(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    """Who is heard and not believed, though its clock is right."""
+    """Report robots whose frames arrive on time and are rejected."""
     causes = {cause: count for cause, count in measured.refused.items() if cause in _KEYS}
     most = max(causes, key=causes.__getitem__, default="")
-    for name, ear in measured.air.items():
-        if ear.believed or ear.frames < 2 or not most or not _timely(ear, config):
+    for name, link in measured.air.items():
+        if link.believed or link.frames < 2 or not most or not _timely(link, config):
             continue
         yield Problem("keys", f"hears {name} and refuses its frames ({most}): {_KEYS[most].format(name=name)}")
 
@@ -134,17 +127,17 @@ _KEYS = {
 }
 
 
-def _timely(ear: Ear, config: AgentConfig) -> bool:
-    """Tell whether frames come at a time at which they could be believed."""
-    return -config.period <= ear.late < config.lost_after * config.period
+def _timely(link: Ear, config: AgentConfig) -> bool:
+    """Return whether frames arrive within the time window in which they can be accepted."""
+    return -config.period <= link.late < config.lost_after * config.period
 
 
 def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    """Frames that come before they were sent: one of two clocks is wrong."""
-    for name, ear in measured.air.items():
-        if -ear.late > allowed_offset(config):
+    """Report frames that arrive before they were sent, which proves a clock offset."""
+    for name, link in measured.air.items():
+        if -link.late > allowed_offset(config):
             words = (
-                f"its clock is at least {-ear.late:.2f} s behind that of {name}, may be {allowed_offset(config):.2f}"
+                f"its clock is at least {-link.late:.2f} s behind that of {name}, may be {allowed_offset(config):.2f}"
             )
             yield Problem("clock", f"{words}: set all by NTP, PTP or GPS")
     if measured.synchronised is False:
@@ -154,22 +147,22 @@ def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 
 
 def allowed_offset(config: AgentConfig) -> float:
-    """Return by how much two clocks may differ, s: `control.margin_m` covers that, and a tick at most is believed."""
+    """Return the allowed offset between two clocks in s: what `control.margin_m` covers, and at most one tick."""
     fastest = max(peer.speed for peer in config.roster)
     return min(config.margin / fastest, config.period)
 
 
 def _radio(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
-    """Robots whose link it holds from the start."""
+    """Check reception from the robots to which a link is maintained from the start."""
     most = config.max_age * config.period
     for robot in sorted(config.start_links):
         name = config.roster[robot].name
-        ear = measured.air.get(name)
-        if ear is None:
+        link = measured.air.get(name)
+        if link is None:
             yield Problem("radio", f"does not hear {name}: that needs its node and odometry, and one network for both")
-        elif ear.oldest > most and _timely(ear, config):
-            share = ear.lost / (ear.lost + ear.frames)
-            words = f"news of {name} gets {ear.oldest:.2f} s old, must stay below control.max_age_s, {most:g}"
+        elif link.oldest > most and _timely(link, config):
+            share = link.lost / (link.lost + link.frames)
+            words = f"news of {name} gets {link.oldest:.2f} s old, must stay below control.max_age_s, {most:g}"
             yield Problem("radio", f"{words}; {share:.0%} of its frames are lost: bring them nearer, or ease the radio")
 
 
@@ -194,18 +187,19 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
     "radio": _radio,
     "disk": _disk,
 }
-BINDING = ("odometry", "commands", "clock", "disk")  # without which a robot does not set out
+BINDING = ("odometry", "commands", "clock", "disk")  # checks that must pass before the robot moves
 
 
 def agreed(config: AgentConfig) -> str:
-    """Return a digest of what robots must agree on to keep their distance, whoever of them it is told."""
+    """Return a digest of the settings that separation depends on. It is the same for all robots of a world."""
     roster = [(peer.name, peer.radius, peer.reach, peer.speed, peer.home) for peer in config.roster]
     walls = [(prism.polygon.tolist(), prism.height) for prism in config.obstacles]
     numbers = config.rate, config.radio_range, config.margin, config.max_age, config.lost_after, config.altitude
-    errors = [peer.localisation for peer in config.roster if any(peer.localisation)]  # none: the digest of 0.2.0
+    # if empty, the digest matches 0.2.0
+    errors = [peer.localisation for peer in config.roster if any(peer.localisation)]
     return digest(repr((roster, walls, numbers, config.fence.tolist(), *errors)).encode())
 
 
 def digest(data: bytes) -> str:
-    """Return by what two robots tell whether they have the same."""
+    """Return a short hash by which robots compare data."""
     return blake2b(data, digest_size=8).hexdigest()

@@ -1,4 +1,4 @@
-"""What the robot's own computer can say: its disk, and whether its clock is kept by a server."""
+"""Measurements of the on-board computer: disk space, write latency and clock synchronisation."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ import shutil
 import time
 from pathlib import Path
 
-_ERROR = 5  # of adjtimex(2): the clock is not synchronised
+_ERROR = 5  # TIME_ERROR of adjtimex(2): the clock is not synchronised
 _TIMEX = 512  # bytes; struct timex has about 200
 
 
 def store_time(folder: Path) -> float | None:
-    """Return how long it takes until something is surely in a folder, s; None if nothing can be stored there."""
-    path, began = _there(folder) / f".preflight.{os.getpid()}", time.monotonic()
+    """Return the time in s to write and fsync a small file in a folder, or None if that fails."""
+    path, began = _existing(folder) / f".preflight.{os.getpid()}", time.monotonic()
     try:
         with path.open("wb") as file:
             file.write(bytes(4096))
@@ -27,20 +27,20 @@ def store_time(folder: Path) -> float | None:
 
 
 def free_bytes(folder: Path) -> float:
-    """Return how much fits onto the disk of a folder; 0 if that can't be told."""
+    """Return the free space on a folder's disk, or 0 if it is unknown."""
     try:
-        return float(shutil.disk_usage(_there(folder)).free)
+        return float(shutil.disk_usage(_existing(folder)).free)
     except OSError:
         return 0.0
 
 
-def _there(folder: Path) -> Path:
-    """Return a folder, or that in which it would be made."""
+def _existing(folder: Path) -> Path:
+    """Return the folder if it exists, otherwise its nearest existing ancestor."""
     return next((each for each in (folder, *folder.absolute().parents) if each.exists()), folder)
 
 
 def synchronised() -> bool | None:
-    """Tell whether the kernel's clock is kept by a time server; None if it does not say."""
+    """Return whether the kernel's clock is synchronised to a time server, or None if that is unknown."""
     try:
         state = ctypes.CDLL(None).adjtimex(ctypes.create_string_buffer(_TIMEX))
     except (OSError, AttributeError):

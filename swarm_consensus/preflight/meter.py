@@ -1,4 +1,4 @@
-"""Measuring odometry and air over the last few seconds; whoever feeds it has the clocks."""
+"""Odometry and radio statistics over a sliding window. The caller supplies all times."""
 
 from __future__ import annotations
 
@@ -14,35 +14,29 @@ from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.seal import inside
 from swarm_consensus.preflight.readiness import Ear, Odometer
 
-WINDOW_S = 3.0  # over which is measured
+WINDOW_S = 3.0  # length of the sliding window
 
 
 class _Fix(msgspec.Struct, frozen=True, gc=False):
     arrived: float  # s
-    stamp: float  # s; 0: none
+    stamp: float  # s; 0: not stamped
     place: tuple[float, float, float]
 
 
 class OdometryMeter:
-    """Measures odometry.
-
-    Parameters
-    ----------
-    speed
-        The most that the vehicle moves, m/s.
-    """
+    """Measures the rate, age and jumps of odometry, for a vehicle with a maximum `speed` in m/s."""
 
     def __init__(self, speed: float) -> None:
         self._speed = speed
         self._fixes: deque[_Fix] = deque()
 
     def take(self, arrived: float, stamp: float, place: Sequence[float]) -> None:
-        """Take a message: times in s of the same clock, and a place in m, in the driver's frame."""
+        """Add a message. Both times are in s on the same clock, and the position is in m in the driver's frame."""
         x, y, z = place
         self._fixes.append(_Fix(arrived, stamp, (x, y, z)))
 
     def measured(self, now: float) -> Odometer | None:
-        """Return what the last seconds showed; None: less than two messages came."""
+        """Return the statistics of the window, or None if it holds fewer than two messages."""
         while self._fixes and self._fixes[0].arrived < now - WINDOW_S:
             self._fixes.popleft()
         fixes = list(self._fixes)
@@ -67,55 +61,43 @@ def _between(before: _Fix, fix: _Fix) -> float:
 
 
 class AirMeter:
-    """Measures how others are heard, by the numbers and ticks of their frames.
+    """Measures packet loss and latency per sender, from the sequence numbers and ticks of its frames.
 
-    Parameters
-    ----------
-    own
-        Place of this robot in the roster.
-    names
-        Of all robots.
-    rate
-        Ticks a second.
+    `own` is this robot's index, `names` the roster and `rate` the tick rate in Hz.
     """
 
     def __init__(self, own: int, names: Sequence[str], rate: int) -> None:
         self._own, self._names, self._rate = own, names, rate
-        self._heard: list[deque[tuple[float, int, float]]] = [deque() for _ in names]  # arrival, number, sent
+        self._received: list[deque[tuple[float, int, float]]] = [deque() for _ in names]  # arrival, sequence, sent
 
     def take(self, data: bytes, arrived: float) -> None:
-        """Take what came from the radio, whatever it is, at a time in s since 1970."""
+        """Add a received packet with its Unix arrival time in s. Anything that is not a frame is ignored."""
         try:
             frame = decode(inside(data))
         except FrameError:
             return
         if frame.sender != self._own and frame.sender < len(self._names):
-            sent = (frame.tick - 1) / self._rate  # it tells where its sender will be at the end of the period
-            self._heard[frame.sender].append((arrived, frame.sequence, sent))
+            sent = (frame.tick - 1) / self._rate  # a frame holds the sender's state at the end of the period
+            self._received[frame.sender].append((arrived, frame.sequence, sent))
 
     def measured(self, now: float, believed: Collection[int]) -> dict[str, Ear]:
-        """Return what the last seconds showed of each robot that was heard.
+        """Return the statistics of each robot received within the window that ends at Unix time `now`, in s.
 
-        Parameters
-        ----------
-        now
-            s since 1970.
-        believed
-            Places in the roster of those of whom news was taken in.
+        `believed` holds the indices of the robots whose state updates were accepted.
         """
         found = {}
-        for robot, heard in enumerate(self._heard):
-            while heard and heard[0][0] < now - WINDOW_S:
-                heard.popleft()
-            if not heard:
+        for robot, received in enumerate(self._received):
+            while received and received[0][0] < now - WINDOW_S:
+                received.popleft()
+            if not received:
                 continue
-            arrivals, numbers, sent = zip(*heard, strict=True)
-            ages = [later - told for later, told in zip((*arrivals[1:], now), sent, strict=True)]
-            kinds = len(set(numbers))
+            arrivals, numbers, sent = zip(*received, strict=True)
+            ages = [later - sent_at for later, sent_at in zip((*arrivals[1:], now), sent, strict=True)]
+            distinct = len(set(numbers))
             found[self._names[robot]] = Ear(
-                frames=kinds,
-                lost=max(max(numbers) - min(numbers) + 1 - kinds, 0),
-                late=round(min(arrived - told for arrived, told in zip(arrivals, sent, strict=True)), 4),
+                frames=distinct,
+                lost=max(max(numbers) - min(numbers) + 1 - distinct, 0),
+                late=round(min(arrived - sent_at for arrived, sent_at in zip(arrivals, sent, strict=True)), 4),
                 oldest=round(max(ages), 3),
                 believed=robot in believed,
             )

@@ -1,4 +1,4 @@
-"""One page for all robots: what each measured, green or red, and below it each problem with its repair."""
+"""The preflight report: a table of all robots' measurements, followed by each problem and its repair."""
 
 from __future__ import annotations
 
@@ -11,30 +11,23 @@ from swarm_consensus.preflight.checks import CHECKS, Problem
 from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.preflight.together import clock_offsets
 
-_MARKS = {True: ("✗", "red"), False: ("!", "yellow")}  # of a problem that is red, and of another
+_MARKS = {True: ("✗", "red"), False: ("!", "yellow")}  # for errors and for warnings
 
 
 def page(
-    told: Mapping[str, Readiness], found: Mapping[str, Sequence[Problem]], modes: Mapping[str, str]
+    reports: Mapping[str, Readiness], found: Mapping[str, Sequence[Problem]], modes: Mapping[str, str]
 ) -> tuple[Table, list[Text]]:
-    """Return the table, a line for each robot, and below it a sentence for each problem.
+    """Return a table with one row per robot, and the lines to print below it.
 
-    Parameters
-    ----------
-    told
-        What robots measured.
-    found
-        Their problems, of all that there are.
-    modes
-        What their status says.
+    The arguments map robot names to their measurements, their problems (for every robot) and their status modes.
     """
     table = Table("robot", *CHECKS, box=None, padding=(0, 1, 0, 0))
-    offsets = clock_offsets(told)
+    offsets = clock_offsets(reports)
     for name, wrong in found.items():
-        values = _values(told[name], offsets.get(name)) if name in told else {}
+        values = _values(reports[name], offsets.get(name)) if name in reports else {}
         cells = [_cell(values.get(check, "-"), [each for each in wrong if each.check == check]) for check in CHECKS]
         table.add_row(_cell(name, wrong), *cells)
-    return table, [*_sentences(found), *_air(told), *_said(modes)]
+    return table, [*_sentences(found), *_links(reports), *_modes(modes)]
 
 
 def _cell(value: str, wrong: Sequence[Problem]) -> Text:
@@ -45,53 +38,55 @@ def _cell(value: str, wrong: Sequence[Problem]) -> Text:
 
 
 def _sentences(found: Mapping[str, Sequence[Problem]]) -> Iterator[Text]:
-    """Yield each problem once, with all robots that have it, what is red first."""
-    who: dict[tuple[bool, str], list[str]] = {}
+    """Yield each distinct problem with the robots that have it, errors first."""
+    affected: dict[tuple[bool, str], list[str]] = {}
     for name, wrong in found.items():
         for each in wrong:
-            who.setdefault((each.red, each.words), []).append(name)
-    for (red, words), names in sorted(who.items(), key=lambda item: not item[0][0]):
+            affected.setdefault((each.red, each.words), []).append(name)
+    for (red, words), names in sorted(affected.items(), key=lambda item: not item[0][0]):
         mark, style = _MARKS[red]
         yield Text(f"{mark} {', '.join(names)}: {words}", style=style)
 
 
-def _air(told: Mapping[str, Readiness]) -> Iterator[Text]:
-    """Yield how many hear each other, and where news get oldest."""
-    links = [(name, other, ear) for name, mine in told.items() for other, ear in mine.air.items()]
+def _links(reports: Mapping[str, Readiness]) -> Iterator[Text]:
+    """Yield the number of working links, and the link with the oldest data."""
+    links = [(name, other, stats) for name, mine in reports.items() for other, stats in mine.air.items()]
     if not links:
         return
-    name, other, ear = max(links, key=lambda link: link[2].oldest)
-    words = f"news of {other} get {ear.oldest:.2f} s old at {name}, {ear.lost / (ear.lost + ear.frames):.0%} lost"
-    back = told[other].air.get(name) if other in told else None
-    if back is not None:  # clocks that differ add to one way what they take from the other
-        words += f", {500.0 * (ear.late + back.late):.0f} ms on the way"
-    yield Text(f"{len(links)} of {len(told) * (len(told) - 1)} ways are heard; the worst: {words}")
+    name, other, stats = max(links, key=lambda link: link[2].oldest)
+    words = (
+        f"news of {other} get {stats.oldest:.2f} s old at {name}, {stats.lost / (stats.lost + stats.frames):.0%} lost"
+    )
+    back = reports[other].air.get(name) if other in reports else None
+    if back is not None:  # a clock offset cancels in the sum of both directions
+        words += f", {500.0 * (stats.late + back.late):.0f} ms on the way"
+    yield Text(f"{len(links)} of {len(reports) * (len(reports) - 1)} ways are heard; the worst: {words}")
 
 
-def _said(modes: Mapping[str, str]) -> Iterator[Text]:
-    """Yield what robots say of themselves, each once."""
+def _modes(modes: Mapping[str, str]) -> Iterator[Text]:
+    """Yield each distinct status mode with the robots that report it."""
     for mode in dict.fromkeys(modes.values()):
         names = [name for name, each in modes.items() if each == mode]
         yield Text(f"{', '.join(names)} {'says' if len(names) == 1 else 'say'}: {mode}")
 
 
-def _values(told: Readiness, offset: float | None) -> dict[str, str]:
-    """Return what to show of each check."""
-    ears = told.air.values()
-    heard, lost = sum(ear.frames for ear in ears), sum(ear.lost for ear in ears)
-    values = {"disk": f"{told.free / 1e9:.0f} GB"}
-    if any(ear.believed for ear in ears):
+def _values(reports: Readiness, offset: float | None) -> dict[str, str]:
+    """Return the table cell of each check."""
+    receptions = reports.air.values()
+    received, lost = sum(stats.frames for stats in receptions), sum(stats.lost for stats in receptions)
+    values = {"disk": f"{reports.free / 1e9:.0f} GB"}
+    if any(stats.believed for stats in receptions):
         values["keys"] = "ok"
     if offset is not None:
         values["clock"] = f"{round(1e3 * offset):+d} ms"
-    if told.odometer is not None:
-        values["odometry"] = f"{told.odometer.rate:.0f} Hz"
-    if told.takers:
+    if reports.odometer is not None:
+        values["odometry"] = f"{reports.odometer.rate:.0f} Hz"
+    if reports.takers:
         values["commands"] = "ok"
-    if told.driver and not told.vehicle:
+    if reports.driver and not reports.vehicle:
         values["vehicle"] = "ok"
-    if told.charge is not None:
-        values["battery"] = f"{told.charge:.0%}"
-    if heard:
-        values["radio"] = f"{lost / (lost + heard):.0%} lost"
+    if reports.charge is not None:
+        values["battery"] = f"{reports.charge:.0%}"
+    if received:
+        values["radio"] = f"{lost / (lost + received):.0%} lost"
     return values

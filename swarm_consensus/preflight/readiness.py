@@ -1,4 +1,4 @@
-"""What one robot measures before it moves, as it tells it to who asks: nothing here is judged."""
+"""The raw preflight measurements that a robot publishes. `checks` evaluates them."""
 
 from __future__ import annotations
 
@@ -6,47 +6,47 @@ import msgspec
 
 
 class Odometer(msgspec.Struct, frozen=True):
-    """Its odometry, over the last seconds."""
+    """Odometry statistics over the last few seconds."""
 
-    rate: float  # messages a second
-    age: float | None = None  # s, from stamp to arrival, in the middle; below 0: stamped ahead; None: never stamped
-    jump: float = 0.0  # m, the longest way between two messages beyond what its speed explains
+    rate: float  # Hz
+    age: float | None = None  # s, median from stamp to arrival; negative: stamped in the future; None: unstamped
+    jump: float = 0.0  # m, largest step between two messages beyond what the maximum speed explains
 
 
 class Ear(msgspec.Struct, frozen=True):
-    """What it heard of one other robot, over the last seconds; whether that is true is not asked here."""
+    """Reception statistics for one other robot over the last few seconds, taken before authentication."""
 
     frames: int
-    lost: int  # numbers that are missing between the first and the last frame
-    late: float  # s, the least from the tick of a frame, by the sender's clock, to its arrival, by this one's
-    oldest: float  # s, the greatest age that the newest news came to
-    believed: bool  # it has taken in news of that robot
+    lost: int  # sequence numbers missing between the first and the last frame
+    late: float  # s, minimum from a frame's tick (sender's clock) to its arrival (receiver's clock)
+    oldest: float  # s, maximum age that the latest state update reached
+    believed: bool  # a state update from that robot was accepted
 
 
 class Readiness(msgspec.Struct, frozen=True):
-    """All of it."""
+    """All preflight measurements of one robot."""
 
     robot: str
-    version: str  # of this package
-    text: str  # digest of its world file
-    world: str  # digest of what robots must agree on to keep their distance
-    set_out: bool = False  # it was ready once, or came back while the others went on: it may be anywhere
-    odometer: Odometer | None = None  # None: no messages came
-    blind: str = ""  # why it does not know where it is
+    version: str  # package version
+    text: str  # digest of the world file
+    world: str  # digest of the settings that separation depends on
+    set_out: bool = False  # it has been ready before, or has rejoined a running swarm, so it may be anywhere
+    odometer: Odometer | None = None  # None: no messages received
+    blind: str = ""  # why the robot has no valid position
     place: tuple[float, float, float] | None = None  # m, world frame
     heading: float = 0.0  # rad, counter-clockwise from east
-    commands: str = ""  # the type of its commands
-    takers: tuple[str, ...] = ()  # the types that who listens for them takes
-    rivals: tuple[str, ...] = ()  # nodes that command its vehicle, too
-    charge: float | None = None  # share of its battery
-    driver: bool = False  # its driver tells whether the vehicle obeys
-    vehicle: str = ""  # why the vehicle does not obey, by its driver
-    parameters: tuple[str, ...] = ()  # of its autopilot, that are wrong
-    air: dict[str, Ear] = {}  # by robot
-    refused: dict[str, int] = {}  # frames since the start, by cause
-    free: float = 0.0  # bytes on its disk
-    store: float | None = None  # s, that storing something took; None: it can't be stored
-    synchronised: bool | None = None  # its clock, as its kernel knows it; None: not known
+    commands: str = ""  # message type of its velocity commands
+    takers: tuple[str, ...] = ()  # message types of the command topic's subscribers
+    rivals: tuple[str, ...] = ()  # other nodes that publish on the command topic
+    charge: float | None = None  # state of charge, 0 to 1
+    driver: bool = False  # a driver reports whether the vehicle follows commands
+    vehicle: str = ""  # the driver's reason why the vehicle does not follow commands
+    parameters: tuple[str, ...] = ()  # wrong autopilot parameters
+    air: dict[str, Ear] = {}  # by sender
+    refused: dict[str, int] = {}  # frames rejected since start-up, by cause
+    free: float = 0.0  # free disk space, bytes
+    store: float | None = None  # s, duration of a synchronous write; None: the write failed
+    synchronised: bool | None = None  # clock state according to the kernel; None: unknown
     battery_pending: bool = False  # `battery` has a publisher, whose first message is not overdue yet
 
 
@@ -55,7 +55,7 @@ _decoder = msgspec.json.Decoder(Readiness)
 
 
 def decode(data: str | bytes) -> Readiness | None:
-    """Read what a robot told; None if it is nothing of the kind."""
+    """Decode a robot's measurements, or return None if the data is invalid."""
     try:
         return _decoder.decode(data)
     except (msgspec.MsgspecError, ValueError, RecursionError):

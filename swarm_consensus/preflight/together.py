@@ -1,4 +1,4 @@
-"""What shows only beside the others: clocks, worlds and versions; and who tells nothing at all."""
+"""Preflight checks across robots: clock offsets, differing world files and versions, and missing reports."""
 
 from __future__ import annotations
 
@@ -14,18 +14,10 @@ from swarm_consensus.robot.config import AgentConfig
 def judged(
     told: Mapping[str, Readiness], configs: Sequence[AgentConfig], text: str, silent: str
 ) -> dict[str, list[Problem]]:
-    """Return the problems of all robots.
+    """Return the problems of every robot.
 
-    Parameters
-    ----------
-    told
-        What each robot measured that told it.
-    configs
-        Their orders, by the world file that is here.
-    text
-        Digest of that file.
-    silent
-        What to say of a robot that told nothing.
+    `told` holds the measurements received. `configs` comes from the local world file, and `text` is that file's digest.
+    `silent` is the message for a robot that did not report.
     """
     found: dict[str, list[Problem]] = {}
     offsets, versions = clock_offsets(told), Counter(each.version for each in told.values())
@@ -69,15 +61,15 @@ def _offset(offset: float, allowed: float) -> Iterator[Problem]:
 
 
 def clock_offsets(told: Mapping[str, Readiness]) -> dict[str, float]:
-    """Return by how much each clock is ahead of the others, in the middle, s.
+    """Return each robot's median clock offset from the other robots in s, positive if its clock is ahead.
 
-    i hears j after d + o_i - o_j, and j hears i after d + o_j - o_i, with d the delay of the radio: half of the
-    difference is o_i - o_j, as NTP has it. Robots that nobody hears, or that hear nobody, have none.
+    Robot i receives from j after d + o_i - o_j, and j from i after d + o_j - o_i, where d is the radio latency. As in
+    NTP, half the difference is o_i - o_j. A robot without a bidirectional link has no entry.
     """
     found: dict[str, list[float]] = {}
     for name, mine in told.items():
-        for other, ear in mine.air.items():
+        for other, reception in mine.air.items():
             back = told[other].air.get(name) if other in told else None
             if back is not None:
-                found.setdefault(name, []).append((ear.late - back.late) / 2.0)
+                found.setdefault(name, []).append((reception.late - back.late) / 2.0)
     return {name: median(each) for name, each in found.items()}

@@ -9,14 +9,14 @@ from importlib import import_module
 
 from swarm_consensus.installed import end_if_lacking
 
-if sys.argv[:1] == ["-m"]:  # Python looks for a node of this room, to run it; its first lines import all of that
+if sys.argv[:1] == ["-m"]:  # `python -m` is importing this package to run one of its nodes
     end_if_lacking(ros=True)
 
-# Messages ask rosidl_generator_py for one function, and it would load a parser and a template engine beside that, which
-# only builds of messages need.
+# Messages need one function of rosidl_generator_py. Importing it would also load a parser and a template engine, which
+# only message builds need.
 _UNUSED = "rosidl_generator_py.generate_py_impl"
 if _UNUSED not in sys.modules:
-    sys.modules[_UNUSED] = None  # type: ignore[assignment]  # so that it can't be imported
+    sys.modules[_UNUSED] = None  # type: ignore[assignment]  # blocks the import
     with suppress(ImportError):  # without ROS
         import_module("rosidl_generator_py")
     del sys.modules[_UNUSED]

@@ -1,11 +1,11 @@
 <?xml version="1.0" encoding="UTF-8" ?>
-<!-- Fast DDS for a swarm on one machine. UDP over the loopback interface and nothing else: no multicast, no packet leaves
-     the machine, no shared memory that a killed process would leave behind or leave locked. A participant announces
-     itself to the first 32 participants of the domain, some times at once and then every 0.5 s, since those that it
-     announces itself to do not answer: so nodes meet within half a second, however late one starts.
-     Readers only say what they miss, not what they got: a third fewer packets in lockstep. For 1 s after a message a
-     writer takes no complaint that it is missing, which comes with the heartbeat, every 3 s, anyway; with Fast DDS's own
-     0 s each message wakes a thread at once that has nothing to do. -->
+<!-- Fast DDS profile for a swarm on one machine. It uses only UDP over loopback: no multicast, no packet leaves the
+     machine, and no shared memory that a killed process could leak or leave locked. A participant announces itself
+     to the first 32 participants of the domain, in an initial burst and then every 0.5 s, because they do not
+     reply. Nodes therefore discover each other within 0.5 s, however late one starts.
+     Readers send only negative acknowledgements, which saves a third of the packets in lockstep. A writer ignores
+     NACKs for 1 s after a message; they come with the heartbeat, every 3 s, anyway. With Fast DDS's default of 0 s,
+     each message wakes a thread that has nothing to do. -->
 <profiles xmlns="http://www.eprosima.com/XMLSchemas/fastRTPS_Profiles">
   <transport_descriptors>
     <transport_descriptor>
@@ -47,5 +47,5 @@
       <disablePositiveAcks><enabled>true</enabled></disablePositiveAcks>
     </qos>
   </data_reader>
-  <data_reader profile_name="service"/>  <!-- anybody may call one: `halt` from a terminal -->
+  <data_reader profile_name="service"/>  <!-- defaults, so that any client can call `halt` -->
 </profiles>

@@ -1,4 +1,4 @@
-"""The environment in which DDS starts: which domain, which interfaces, how quickly robots find each other."""
+"""Environment variables for DDS: domain ID, network interfaces and discovery settings."""
 
 from __future__ import annotations
 
@@ -15,43 +15,35 @@ from swarm_consensus.errors import SwarmError
 VISITOR, LOCAL_VISITOR = (Path(__file__).with_name(name) for name in ("visitor.xml", "visitor_local.xml"))
 AIR = Path(__file__).with_name("air.xml")
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
-_PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # until Jazzy, from Kilted on
+_PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
 _UNICAST = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
-_LIBRARY, _MENDED = "libfastdds.so.", (3, 2, 3)
-_KILTED = 9  # major version of its rclpy
-_LAST_DOMAIN = 101  # the ports of higher ones may be taken as ephemeral ports on Linux
-_HIGHEST_DOMAIN = 231  # the next one has the last ports that there are, too few for a swarm
+_LIBRARY, _FIXED_IN = "libfastdds.so.", (3, 2, 3)
+_KILTED = 9  # rclpy's major version in Kilted
+_LAST_DOMAIN = 101  # higher domains overlap Linux's ephemeral port range
+_HIGHEST_DOMAIN = 231  # domain 232 has too few ports left for a swarm
 
 
 def _is_new() -> bool:
-    """Tell whether the installed ROS is Kilted or later."""
+    """Return whether the installed ROS is Kilted or later."""
     try:
         return int(version("rclpy").partition(".")[0]) >= _KILTED
     except (PackageNotFoundError, ValueError):
         return False
 
 
-# the same but for the name of one setting: Fast DDS refuses the whole file for a name that it doesn't know
+# The two files differ in the name of one setting. Fast DDS rejects a whole file that has an unknown name.
 PROFILE = Path(__file__).with_name("discovery.xml" if _is_new() else "discovery_jazzy.xml")
 
 
 @contextmanager
 def local_domain(environ: MutableMapping[str, str] = os.environ) -> Iterator[int]:
-    """Prepare the environment for a swarm on this machine, and give the domain back at the end.
+    """Set up the environment for a swarm on this machine within a ``with`` block, and yield the domain ID.
 
-    What the user has set stays; an empty variable is not set, as for ROS itself. Otherwise: a domain in which nobody
-    is, so that two runs side by side never meet, and the transport that discovery.xml describes, from which nothing
-    leaves this machine.
+    Variables that the user has set are kept; as in ROS, an empty one counts as unset. The defaults are an unused
+    domain, so that concurrent runs are isolated, and the transport in discovery.xml, which sends nothing off this
+    machine.
 
-    Parameters
-    ----------
-    environ
-        To be changed while the ``with`` block lasts.
-
-    Raises
-    ------
-    SwarmError
-        If all domains are taken, or the user's is none.
+    Raises `SwarmError` if all domains are in use or the user's domain ID is invalid.
     """
     defaults = _transport(environ)
     claim = None
@@ -71,17 +63,9 @@ def local_domain(environ: MutableMapping[str, str] = os.environ) -> Iterator[int
 
 @contextmanager
 def visiting(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
-    """Prepare the environment for who joins a swarm for a moment: in the user's domain, understood by simulated robots.
+    """Set up the environment for a short-lived client, in the user's domain and compatible with simulated robots.
 
-    Parameters
-    ----------
-    environ
-        To be changed while the ``with`` block lasts; what the user has set stays.
-
-    Raises
-    ------
-    SwarmError
-        If the user's domain is none.
+    Variables that the user has set are kept. Raises `SwarmError` if the user's domain ID is invalid.
     """
     if environ.get("ROS_DOMAIN_ID"):
         _domain(environ["ROS_DOMAIN_ID"])
@@ -94,15 +78,10 @@ def visiting(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
 
 @contextmanager
 def on_air(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
-    """Prepare the environment for a robot's node: one datagram for all who hear a frame.
+    """Set up the environment for a robot node, so that each frame is sent as one multicast datagram.
 
-    Not where the user has a profile, nor where he names peers or a discovery server, since multicast does not get
-    through there; nor with a Fast DDS that would send as many copies, and each to all.
-
-    Parameters
-    ----------
-    environ
-        To be changed while the ``with`` block lasts.
+    Nothing changes if the user has a profile, or has set static peers or a discovery server, which implies a network
+    without multicast. Nor does it with a Fast DDS version that would multicast one copy per subscriber.
     """
     shared = _reads_profiles(environ) and not any(map(environ.get, _UNICAST)) and sends_once(environ)
     with _defaults(environ, {profile_variable(): str(AIR)} if shared else {}):
@@ -110,21 +89,21 @@ def on_air(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
 
 
 def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
-    """Tell whether the installed Fast DDS sends one datagram to a multicast address that many listen at.
+    """Return whether the installed Fast DDS sends one datagram to a multicast address with many subscribers.
 
-    Version 3 does so from 3.2.3 on. Before that it takes such an address for one of each listener's own.
+    Version 3 does so from 3.2.3. Earlier 3.x releases treat the address as each subscriber's own.
     """
     if not _is_new():
         return True
     prefixes = [*filter(None, environ.get("AMENT_PREFIX_PATH", "").split(os.pathsep)), sys.prefix]
     names = [path.name for prefix in prefixes for path in Path(prefix, "lib").glob(f"{_LIBRARY}*.*.*")]
     found = [tuple(map(int, name.removeprefix(_LIBRARY).split("."))) for name in names]
-    return bool(found) and min(found) >= _MENDED
+    return bool(found) and min(found) >= _FIXED_IN
 
 
 @contextmanager
 def _defaults(environ: MutableMapping[str, str], values: Mapping[str, str]) -> Iterator[None]:
-    """Set what is not set, for a while; an empty variable is not set."""
+    """Set unset or empty variables within a ``with`` block."""
     added = {name: value for name, value in values.items() if not environ.get(name)}
     before = {name: environ[name] for name in added if name in environ}
     environ.update(added)
@@ -137,39 +116,39 @@ def _defaults(environ: MutableMapping[str, str], values: Mapping[str, str]) -> I
 
 
 def _transport(environ: Mapping[str, str]) -> dict[str, str]:
-    """Return our profile if it will be read, and a discovery range that keeps to this machine either way."""
+    """Return our profile, if it will be read, and a discovery range that stays on this machine in either case."""
     if not _reads_profiles(environ):
         return {_RANGE: "LOCALHOST"}
-    # By itself LOCALHOST would replace the profile's transport; SYSTEM_DEFAULT leaves all to the profile.
+    # LOCALHOST would replace the profile's transport; SYSTEM_DEFAULT leaves it to the profile.
     return {_RANGE: "SYSTEM_DEFAULT", profile_variable(): str(PROFILE)}
 
 
 def _reads_profiles(environ: Mapping[str, str]) -> bool:
-    """Tell whether a profile of ours will be read: by Fast DDS, and in no other's place."""
+    """Return whether our profile will be read: the middleware is Fast DDS, and the user has set no profile."""
     fast_dds = "fastrtps" in (environ.get("RMW_IMPLEMENTATION") or "rmw_fastrtps_cpp")
     return fast_dds and not any(environ.get(name) for name in _PROFILES)
 
 
 def profile_variable() -> str:
-    """Return the name by which the installed ROS is told a profile; a newer one warns of the old name."""
+    """Return the variable that names a profile in the installed ROS. Newer versions warn about the old name."""
     return _PROFILES[_is_new()]
 
 
 def _domain(text: str) -> int:
-    """Read a domain that the user chose."""
+    """Parse a domain ID set by the user."""
     if not (text.isascii() and text.isdigit() and int(text) <= _HIGHEST_DOMAIN):
         raise SwarmError(f"ROS_DOMAIN_ID is '{text}', must be a whole number from 0 to {_HIGHEST_DOMAIN}")
     return int(text)
 
 
 def _claim_domain() -> tuple[int, socket.socket]:
-    """Find a domain without participants; it is ours as long as the returned socket is open."""
+    """Find a domain without participants, and reserve it for as long as the returned socket is open."""
     first = os.getpid() % _LAST_DOMAIN
     for offset in range(_LAST_DOMAIN):
         domain = 1 + (first + offset) % _LAST_DOMAIN
         claim = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         try:
-            claim.bind(f"\0swarm_consensus.domain.{domain}")  # abstract: ends with the process, leaves no file
+            claim.bind(f"\0swarm_consensus.domain.{domain}")  # abstract socket: released at exit, leaves no file
             if not _inhabited(domain):
                 return domain, claim
         except OSError:
@@ -181,7 +160,7 @@ def _claim_domain() -> tuple[int, socket.socket]:
 
 
 def _inhabited(domain: int) -> bool:
-    """Return whether a participant listens at the domain's first unicast port (RTPS 2.5, section 9.6.2.4)."""
+    """Return whether a participant listens on the domain's first unicast port (RTPS 2.5, section 9.6.2.4)."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         try:
             probe.bind(("", 7400 + 250 * domain + 10))

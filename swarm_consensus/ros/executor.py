@@ -1,7 +1,7 @@
-"""The one way in which this package opens ROS and spins: an EventsExecutor that ends on SIGINT, SIGTERM and SIGHUP.
+"""ROS initialisation and spinning for all nodes: an EventsExecutor that stops on SIGINT, SIGTERM and SIGHUP.
 
-The executor's own `spin` and untimed `spin_once` hang at full load and ignore signals on the wheels of Jazzy and
-Kilted; `spin_until_future_complete` with a timeout does not. It handles a message in a third of the default's time.
+It handles a message in a third of the default executor's time. With the Jazzy and Kilted wheels its `spin` and untimed
+`spin_once` hang at full CPU load and ignore signals; `spin_until_future_complete` with a timeout does not.
 """
 
 from __future__ import annotations
@@ -25,29 +25,29 @@ from swarm_consensus.ros.environment import visiting
 
 Visitor = TypeVar("Visitor", bound=Node)
 INTERRUPTED = 130  # exit status
-ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # the last: the terminal is gone, or ssh was cut off
-SLICE_S = 0.25  # s, longest time for which a waiting executor leaves a signal unanswered
+ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the terminal or the ssh connection was closed
+SLICE_S = 0.25  # s, maximum delay before an idle executor handles a signal
 
 
 @contextmanager
 def session(arguments: Sequence[str] | None = None) -> Iterator[None]:
-    """Open ROS for the duration of a ``with`` block, and leave all signals to `EventLoop`.
+    """Initialise ROS for the duration of a ``with`` block, and leave all signal handling to `EventLoop`.
 
-    rclpy's own handler closes the context at once, after which a robot could no longer tell its vehicle to stop.
+    rclpy's own handler shuts the context down immediately, after which a robot cannot send its vehicle a stop command.
 
     Parameters
     ----------
     arguments
-        Command line, program name first; None: none at all.
+        Command line, program name first; None for no arguments.
 
     Raises
     ------
     SwarmError
-        If what follows ``--ros-args`` can't be read.
+        If the arguments after ``--ros-args`` are invalid.
     """
     try:
         rclpy.init(args=list(arguments or []), signal_handler_options=SignalHandlerOptions.NO)
-    except RuntimeError as error:  # the one type that rclpy gives all its reasons
+    except RuntimeError as error:  # rclpy raises this type for every cause
         raise SwarmError(f"ROS does not start: {str(error).splitlines()[0]}") from error
     try:
         yield
@@ -56,7 +56,7 @@ def session(arguments: Sequence[str] | None = None) -> Iterator[None]:
 
 
 class EventLoop:
-    """Serves the callbacks of its nodes until somebody says `end`, or a signal does."""
+    """Runs the callbacks of its nodes until `end` is called or a signal arrives."""
 
     def __init__(self) -> None:
         self._executor: Any = EventsExecutor()
@@ -65,39 +65,33 @@ class EventLoop:
         self.signal: int | None = None  # the signal that ended the loop
 
     def add(self, node: Node) -> None:
-        """Serve this node's callbacks, too."""
+        """Start running a node's callbacks."""
         self._executor.add_node(node)
 
     def remove(self, node: Node) -> None:
-        """Serve this node's callbacks no longer."""
+        """Stop running a node's callbacks."""
         self._executor.remove_node(node)
 
     @property
     def ended(self) -> bool:
-        """Whether `end` was called or a signal came."""
+        """Whether `end` was called or a signal arrived."""
         return self._ended
 
     def end(self) -> None:
-        """Return from `run` after the present callback. Safe from callbacks, signal handlers and other threads."""
+        """Make `run` return after the current callback. Safe from callbacks, signal handlers and other threads."""
         self._ended = True
         self._pause.set_result(None)
 
     def run(self) -> None:
-        """Serve callbacks until `end` or one of `ENDINGS`.
-
-        Raises
-        ------
-        Exception
-            Whatever a callback raises.
-        """
+        """Run callbacks until `end` is called or one of `ENDINGS` arrives. Exceptions from callbacks propagate."""
         with self._signals():
             while not self._ended and rclpy.ok():
-                # A new future each time: the executor leaves a callback in each future that it is given.
+                # Use a new future each time: the executor adds a callback to every future that it is given.
                 self._pause = Future()
                 self._executor.spin_until_future_complete(self._pause, timeout_sec=SLICE_S)
 
     def close(self) -> None:
-        """Let go of all nodes."""
+        """Shut the executor down and release all nodes."""
         self._executor.shutdown()
 
     @contextmanager
@@ -110,9 +104,9 @@ class EventLoop:
             self.signal = number
             self.end()
 
-        detached = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # by nohup: it is to go on
-        heeded = ENDINGS[:-1] if detached else ENDINGS
-        before = {number: signal.signal(number, note) for number in heeded}
+        detached = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # started with nohup
+        handled = ENDINGS[:-1] if detached else ENDINGS
+        before = {number: signal.signal(number, note) for number in handled}
         try:
             yield
         finally:
@@ -121,22 +115,9 @@ class EventLoop:
 
 
 def visit(make: Callable[[Callable[[], None]], Visitor]) -> Visitor:
-    """Join a swarm with one node for a moment.
+    """Run a short-lived client node in a swarm's domain, and return it after it has been destroyed.
 
-    Parameters
-    ----------
-    make
-        Makes the node, given what ends the visit.
-
-    Returns
-    -------
-    Node
-        The node, which is no longer in the swarm.
-
-    Raises
-    ------
-    KeyboardInterrupt
-        On SIGINT or SIGTERM.
+    `make` creates the node from the function that ends the loop. Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
     with visiting(), session([]):
         loop = EventLoop()
@@ -153,21 +134,14 @@ def visit(make: Callable[[Callable[[], None]], Visitor]) -> Visitor:
 
 
 def run_main(run: Callable[[list[str]], int | None], arguments: list[str]) -> int:
-    """Run a node's body as a program: what the user can mend is a sentence on stderr and exit status 2.
+    """Call `run` with the command line and return its exit status, where None means 0.
 
-    An interrupt before the node serves anything is exit status 130, without a traceback.
-
-    Parameters
-    ----------
-    run
-        Takes the command line, program name first; returns an exit status, or None for 0.
-    arguments
-        Command line.
+    A `SwarmError` is printed to stderr and gives status 2. An interrupt during start-up gives 130, without a traceback.
     """
     try:
         return run(arguments) or 0
     except SwarmError as error:
         sys.stderr.write(f"{error}\n")
         return 2
-    except KeyboardInterrupt:  # SIGINT before `EventLoop.run` took it over
+    except KeyboardInterrupt:  # SIGINT before `EventLoop.run` installed its handler
         return INTERRUPTED

@@ -1,4 +1,4 @@
-"""What a robot and the ground show in RViz and Foxglove; recordings have the same shapes."""
+"""RViz and Foxglove markers for robots and the map. Recordings use the same shapes."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from swarm_consensus.robot.state import Status
 from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME
 
-_ARROW = 1.0  # s, how far ahead an arrow shows the motion
-_HEAD = 4 * LINE  # m, length and width of an arrow's
-_FADES_S = 2  # s, after which what a robot showed is gone if it shows nothing new: it is dead, or out of reach
+_ARROW = 1.0  # s, an arrow shows the displacement over this time
+_HEAD = 4 * LINE  # m, length and width of an arrowhead
+_FADES_S = 2  # s, marker lifetime: a failed or unreachable robot disappears after it
 _KINDS = {
     "cube": Marker.CUBE,
     "sphere": Marker.SPHERE,
@@ -31,23 +31,9 @@ _KINDS = {
 
 
 def motion_markers(name: str, status: Status, tick: int, rate: int) -> MarkerArray:
-    """Show the reference (white), the desired velocity (yellow) and the permitted one (green).
+    """Return markers for the setpoint (white), the preferred velocity (yellow) and the filtered velocity (green).
 
-    Parameters
-    ----------
-    name
-        The robot.
-    status
-        The robot's status.
-    tick
-        Tick that it was the status of.
-    rate
-        Ticks a second.
-
-    Returns
-    -------
-    MarkerArray
-        What was shown before is deleted if the robot does not know where it is.
+    If the robot has no valid position, they delete the previous markers. `rate` is the tick rate in Hz.
     """
     at = status.reference
     if not _known(at):
@@ -55,43 +41,33 @@ def motion_markers(name: str, status: Status, tick: int, rate: int) -> MarkerArr
         return MarkerArray(markers=[Marker(action=Marker.DELETE, ns=space) for space in spaces])
     sphere = _marker(Marker.SPHERE, f"{name}/reference", 4 * LINE, (1.0, 1.0, 1.0), tick, rate)
     sphere.pose.position = _point(at)
-    wish = _marker(Marker.ARROW, f"{name}/desired", _HEAD, (1.0, 0.8, 0.0), tick, rate)
-    wish.points = [_point(at), _point(at + _ARROW * status.desired)]
-    may = _marker(Marker.ARROW, f"{name}/permitted", _HEAD, (0.0, 0.8, 0.2), tick, rate)
-    may.points = [_point(at), _point(at + _ARROW * status.velocity)]
-    wish.scale.x = may.scale.x = LINE  # of the shaft
-    return MarkerArray(markers=[sphere, wish, may])
+    preferred = _marker(Marker.ARROW, f"{name}/desired", _HEAD, (1.0, 0.8, 0.0), tick, rate)
+    preferred.points = [_point(at), _point(at + _ARROW * status.desired)]
+    filtered = _marker(Marker.ARROW, f"{name}/permitted", _HEAD, (0.0, 0.8, 0.2), tick, rate)
+    filtered.points = [_point(at), _point(at + _ARROW * status.velocity)]
+    preferred.scale.x = filtered.scale.x = LINE  # shaft diameter
+    return MarkerArray(markers=[sphere, preferred, filtered])
 
 
 def link_markers(name: str, reference: Array, held: Array, tick: int, rate: int) -> MarkerArray:
-    """Show each held link as a line (blue).
+    """Return a blue line for each maintained link.
 
-    Parameters
-    ----------
-    name
-        The robot.
-    reference
-        The robot's own reference, shape (3,), m.
-    held
-        Last known references of the robots at the other ends, shape (k, 3), m.
-    tick
-        Tick of this knowledge.
-    rate
-        Ticks a second.
+    `reference` is the robot's setpoint, shape (3,), and `held` the last known setpoints of its linked neighbours, shape
+    (k, 3), both in m.
     """
     ends = [(reference.tolist(), other) for other in held.tolist()] if _known(reference) else []
     return shape_markers([links(name, ends)], tick, rate, _FADES_S)
 
 
 def body_markers(peer: Peer, status: Status, tick: int, rate: int) -> MarkerArray:
-    """Show a robot's body with its name, if it knows where that is."""
+    """Return markers for a robot's body and name, if its position is known."""
     at = status.reference if status.tail is None else status.tail
     shapes = body(peer.name, peer.radius, flies=peer.flies, at=at.tolist()) if _known(at) else ()
     return shape_markers(shapes, tick, rate, _FADES_S)
 
 
 def shape_markers(shapes: Iterable[DrawnShape], tick: int, rate: int, fades: int = 0) -> MarkerArray:
-    """Return shapes as markers, which fade after so many seconds; 0: never."""
+    """Convert shapes to markers with a lifetime of `fades` s, where 0 means forever."""
     return MarkerArray(markers=[_shape(shape, tick, rate, fades) for shape in shapes])
 
 
@@ -103,10 +79,10 @@ def _shape(shape: DrawnShape, tick: int, rate: int, fades: int) -> Marker:
     marker.pose.position = Point(x=float(shape.at[0]), y=float(shape.at[1]), z=float(shape.at[2]))
     marker.points = [Point(x=float(x), y=float(y), z=float(z)) for x, y, z in shape.points]
     marker.text, marker.lifetime = shape.text, Duration(sec=fades)
-    if shape.kind == "triangles":  # without, RViz makes walls black
+    if shape.kind == "triangles":  # RViz draws walls black without vertex colours
         marker.colors = [marker.color] * len(marker.points)
     if shape.kind in ("lines", "strip", "triangles") and not shape.points:
-        marker.action = Marker.DELETE  # RViz refuses lines without points, and would go on showing the old ones
+        marker.action = Marker.DELETE  # RViz rejects lines without points and would keep showing the old ones
     return marker
 
 

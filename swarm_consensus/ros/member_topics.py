@@ -1,9 +1,9 @@
-"""Members (`swarm_consensus.member`) that reach each other over ROS topics, and a member's locks as services of a node.
+"""A ROS topic transport for `swarm_consensus.member`, and a member's locks as ROS services.
 
 ================================  ==========================  ====================================================
-in, out ``/members/<name>``       std_msgs/UInt8MultiArray    what is for a member, as MessagePack
-service ``<node>/lock/<lock>``    std_srvs/SetBool            true: ask for a lock, and whether it is held; false:
-                                                              give it back
+in, out ``/members/<name>``       std_msgs/UInt8MultiArray    messages for that member, as MessagePack
+service ``<node>/lock/<lock>``    std_srvs/SetBool            true: request the lock and report whether it is
+                                                              held; false: release it
 ================================  ==========================  ====================================================
 """
 
@@ -22,49 +22,51 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 
-WAITING = 1000  # messages that are kept until the member looks
+WAITING = 1000  # messages buffered until the member polls
 
 
 class TopicTransport:
-    """One member's topics on a node of yours, which somebody spins.
+    """The topics of one member.
 
     Parameters
     ----------
     node
-        Yours.
+        Your node, which you must spin.
     own, peers
-        Names, as the member has them; they must be such that a topic can have.
+        Member names. They must be valid in a topic name.
     """
 
     def __init__(self, node: Node, own: str, peers: Iterable[str]) -> None:
-        self._heard: deque[bytes] = deque(maxlen=WAITING)
+        self._inbox: deque[bytes] = deque(maxlen=WAITING)
         self._node = node
-        self._ear = node.create_subscription(UInt8MultiArray, f"/members/{own}", self._hear, CLOCK.air, raw=True)
-        self._voices = {
+        self._subscription = node.create_subscription(
+            UInt8MultiArray, f"/members/{own}", self._on_message, CLOCK.air, raw=True
+        )
+        self._publishers = {
             name: node.create_publisher(UInt8MultiArray, f"/members/{name}", CLOCK.air) for name in peers if name != own
         }
 
-    def _hear(self, message: bytes) -> None:
-        self._heard.append(frame_from_ros(message))
+    def _on_message(self, message: bytes) -> None:
+        self._inbox.append(frame_from_ros(message))
 
     def send(self, to: str, data: bytes) -> None:
-        """Publish a message."""
-        self._voices[to].publish(frame_to_ros(data))
+        """Publish a message to a peer."""
+        self._publishers[to].publish(frame_to_ros(data))
 
     def receive(self) -> Iterator[bytes]:
-        """Yield what has come."""
-        while self._heard:
-            yield self._heard.popleft()
+        """Yield the messages received since the last call."""
+        while self._inbox:
+            yield self._inbox.popleft()
 
     def close(self) -> None:
-        """Take the topics off the node."""
-        self._node.destroy_subscription(self._ear)
-        for voice in self._voices.values():
-            self._node.destroy_publisher(voice)
+        """Destroy the subscription and the publishers."""
+        self._node.destroy_subscription(self._subscription)
+        for publisher in self._publishers.values():
+            self._node.destroy_publisher(publisher)
 
 
 def offer_locks(node: Node, member: Member, locks: Iterable[str]) -> None:
-    """Offer locks as services, for programs in any language: who asks does so until it holds, and while it does."""
+    """Offer locks as services for clients in any language. A client repeats its call to acquire and to keep a lock."""
 
     def switch(lock: str, on: bool) -> tuple[bool, str]:
         if on:

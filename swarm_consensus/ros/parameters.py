@@ -1,4 +1,4 @@
-"""ROS parameters read strictly: an unknown name or a wrong type is a sentence, never a silent default."""
+"""Strict parsing of ROS parameters: an unknown name or a wrong type is an error, never a silent default."""
 
 from __future__ import annotations
 
@@ -15,26 +15,12 @@ _OF_ROS = {"use_sim_time": bool, "start_type_description_service": bool}  # para
 
 
 def read_parameters(arguments: list[str], node: str, types: Mapping[str, type]) -> tuple[dict[str, Any], str]:
-    """Read a node's parameters before the node is made, for what it is made of.
+    """Read a node's parameters before the node is constructed, and return them with its namespace.
 
-    Parameters
-    ----------
-    arguments
-        Command line, program name first, as it was given to `session`.
-    node
-        Name of the node.
-    types
-        Known parameters.
+    `arguments` is the command line given to `session`, and `types` maps each known parameter to its type. Parameters
+    that were not given are absent from the result.
 
-    Returns
-    -------
-    dict, str
-        Values by name, without those that were not given; and the node's namespace.
-
-    Raises
-    ------
-    SwarmError
-        If an argument or a parameter is unknown, a parameter has the wrong type, or ROS makes no node.
+    Raises `SwarmError` for an unknown argument or parameter, a wrong type, or if ROS cannot create the node.
     """
     left = remove_ros_args(arguments)[1:]
     if left:
@@ -46,7 +32,7 @@ def read_parameters(arguments: list[str], node: str, types: Mapping[str, type]) 
             start_parameter_services=False,
             automatically_declare_parameters_from_overrides=True,
         )
-    except RuntimeError as error:  # the one type that rclpy gives all its reasons
+    except RuntimeError as error:  # rclpy raises this type for every cause
         raise SwarmError(f"ROS does not start: {str(error).splitlines()[0]}") from error
     try:
         given = {name: parameter.value for name, parameter in probe.get_parameters_by_prefix("").items()}
@@ -58,13 +44,7 @@ def read_parameters(arguments: list[str], node: str, types: Mapping[str, type]) 
 
 
 def check_types(given: dict[str, Any], types: Mapping[str, type]) -> dict[str, Any]:
-    """Return the parameters as they are if all are known and of their type.
-
-    Raises
-    ------
-    SwarmError
-        Otherwise.
-    """
+    """Return the parameters unchanged, or raise `SwarmError` if one is unknown or has the wrong type."""
     for name, value in given.items():
         if name not in types:
             raise SwarmError(f"parameter {name} is unknown{nearest(name, types)}; known are {', '.join(types)}")

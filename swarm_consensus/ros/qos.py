@@ -1,4 +1,4 @@
-"""How much each kind of topic trusts the network."""
+"""QoS profiles for each kind of topic."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from rclpy.qos import DurabilityPolicy, HistoryPolicy, QoSProfile, ReliabilityPo
 
 @dataclass(frozen=True, slots=True)
 class Qualities:
-    """Quality of service of each kind of topic."""
+    """A QoS profile for each kind of topic."""
 
-    control: QoSProfile  # what is sensed, and commands as a world takes them
-    command: QoSProfile  # commands as a robot gives them
+    control: QoSProfile  # sensor data, and the simulator's subscription to commands
+    command: QoSProfile  # a robot's publisher of commands
     air: QoSProfile  # frames
     report: QoSProfile  # status and markers
 
 
-# Exactly one sample is under way on each topic, and whoever joins late still gets it. So a run needs no wait for
-# discovery, and a robot that was restarted misses no tick.
+# Exactly one sample is in flight per topic, and a late joiner still receives it. A run therefore need not wait for
+# discovery, and a restarted robot misses no tick.
 _EXACT = QoSProfile(
     history=HistoryPolicy.KEEP_LAST,
     depth=1,
@@ -26,17 +26,17 @@ _EXACT = QoSProfile(
     durability=DurabilityPolicy.TRANSIENT_LOCAL,
 )
 _NEWEST = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=1, reliability=ReliabilityPolicy.BEST_EFFORT)
-# Deep enough for a burst of all neighbours within one period; a lost frame is not sent again.
+# Deep enough for a burst from all neighbours within one period. A lost frame is not retransmitted.
 _BURST = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=256, reliability=ReliabilityPolicy.BEST_EFFORT)
-# Reliable, since many drivers take nothing else; those that ask for less are served as well.
+# Reliable, because many drivers accept nothing else. Best-effort subscribers are compatible too.
 _COMMAND = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=1, reliability=ReliabilityPolicy.RELIABLE)
 _REPORT = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=10, reliability=ReliabilityPolicy.RELIABLE)
 
-# a simulation that waits for every answer
+# lockstep simulation
 LOCKSTEP = Qualities(control=_EXACT, command=_EXACT, air=_EXACT, report=_EXACT)
-# real robots, and simulations that don't wait
+# real robots and real-time simulation
 CLOCK = Qualities(control=_NEWEST, command=_COMMAND, air=_BURST, report=_REPORT)
-# What is said once, for whoever comes
+# published once, and delivered to late joiners
 LATCHED = _EXACT
-# What a person asks of a robot, and what it tells: who gets no answer asks again.
+# Operator queries and their replies. A client that gets no reply retries.
 QUESTIONS = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=8, reliability=ReliabilityPolicy.BEST_EFFORT)

@@ -1,9 +1,9 @@
-"""What viewers see beside the robots' own topics: the ground, and of a simulated world where bodies are.
+"""Visualisation topics that no robot publishes: the map and, in simulation, the ground-truth poses.
 
 ==================  ==============================  ========================================================
-out ``/swarm/map``  visualization_msgs/MarkerArray  fence, walls and docks; whoever comes late gets them, too
-out ``/tf``         tf2_msgs/TFMessage              ``map`` to ``<robot>/base_link``, in a simulated world; where
-                                                    that package is installed, which has no wheel
+out ``/swarm/map``  visualization_msgs/MarkerArray  geofence, walls and docks, m; latched
+out ``/tf``         tf2_msgs/TFMessage              ``map`` to ``<robot>/base_link``, m; in simulation, and
+                                                    only if tf2_msgs (which has no wheel) is installed
 ==================  ==============================  ========================================================
 """
 
@@ -25,27 +25,19 @@ from swarm_consensus.ros.ticks import write_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 
-if TYPE_CHECKING:  # a ground station shows the ground without a simulator
+if TYPE_CHECKING:  # a ground station shows the map without importing the simulator
     from swarm_consensus.simulation.engine import Simulation
     from swarm_consensus.simulation.physics.world import Truth
     from swarm_consensus.simulation.record import TickRecord
 
 
 def show_ground(node: Node, scenario: Scenario) -> None:
-    """Publish the ground of a scenario for as long as a node lives."""
+    """Publish a world's map, latched for the lifetime of the node."""
     node.create_publisher(MarkerArray, "/swarm/map", LATCHED).publish(shape_markers(ground_of(scenario), 0, 1))
 
 
 class WorldView:
-    """Shows a simulated world; an `Observer` of the engine.
-
-    Parameters
-    ----------
-    node
-        The world's.
-    simulation
-        What is shown.
-    """
+    """Publishes the map and the ground truth of a simulation, as an `Observer` of the engine."""
 
     def __init__(self, node: Node, simulation: Simulation) -> None:
         show_ground(node, simulation.scenario)
@@ -58,13 +50,13 @@ class WorldView:
         """Physics steps are not shown."""
 
     def record(self, record: TickRecord) -> None:
-        """Tell where bodies are at a tick."""
+        """Publish the ground-truth poses of a tick."""
         if self._tf is not None and self._tf.get_subscription_count():
             self._tf.publish(self._kind(transforms=transforms(self._names, record.truth, record.tick, self._rate)))
 
 
 def transforms(names: list[str], truth: Truth, tick: int, rate: int) -> list[TransformStamped]:
-    """Return where bodies are in the world's frame."""
+    """Return the bodies' poses in the world frame."""
     found = []
     for name, place, turn in zip(names, truth.position.tolist(), truth.orientation.tolist(), strict=True):
         one = TransformStamped(child_frame_id=f"{name}/base_link")

@@ -1,4 +1,4 @@
-"""Ticks and time stamps: tick k begins k / rate seconds after the clock's zero, rounded down to a nanosecond."""
+"""Ticks and time stamps: tick k starts k / rate seconds after the clock's epoch, rounded down to a nanosecond."""
 
 from __future__ import annotations
 
@@ -8,29 +8,15 @@ _SECOND = 1_000_000_000  # ns
 
 
 def tick_nanoseconds(tick: int, rate: int) -> int:
-    """Return when a tick begins, ns since the clock's zero.
-
-    Parameters
-    ----------
-    tick
-        Number of the tick, 0 or more.
-    rate
-        Ticks a second.
-    """
+    """Return the start of a tick in ns since the clock's epoch, for a tick rate in Hz."""
     return tick * _SECOND // rate
 
 
 def tick_at(nanoseconds: int, rate: int) -> int:
-    """Return the tick during which a moment falls; the exact inverse of `tick_nanoseconds`.
+    """Return the tick that contains a time in ns. This is the exact inverse of `tick_nanoseconds`.
 
-    Tick k has begun at ns once floor(k 10^9 / rate) <= ns, that is k 10^9 < (ns + 1) rate.
-
-    Parameters
-    ----------
-    nanoseconds
-        Time since the clock's zero, ns.
-    rate
-        Ticks a second, far below 10^9.
+    Tick k has started at ns once floor(k 10^9 / rate) <= ns, that is k 10^9 < (ns + 1) rate. The rate, in Hz, must be
+    far below 10^9.
 
     Examples
     --------
@@ -48,5 +34,5 @@ def write_stamp(stamp: Time, tick: int, rate: int) -> None:
 
 
 def read_stamp(stamp: Time, rate: int) -> int:
-    """Return the tick during which a message's stamp falls."""
+    """Return the tick that contains a message's stamp."""
     return tick_at(stamp.sec * _SECOND + stamp.nanosec, rate)

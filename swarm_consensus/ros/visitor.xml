@@ -1,8 +1,9 @@
 <?xml version="1.0" encoding="UTF-8" ?>
-<!-- Fast DDS for who joins a swarm for a moment, on this machine or elsewhere. A simulated robot's readers, by
-     discovery.xml, only say what they miss, and take no writer that wants to be told what they got. Readers of robots
-     without that profile take either kind. Simulated robots hear no multicast, and announce themselves to the first 32
-     participants only; so who joins announces itself to all that there may be, and to other machines as usual. -->
+<!-- Fast DDS profile for a short-lived client, on this machine or another. The readers of a simulated robot
+     (discovery.xml) send only negative acknowledgements, and do not match a writer that expects positive ones.
+     Readers without that profile match either kind. Simulated robots receive no multicast and announce themselves
+     only to the first 32 participants, so the client announces itself to every possible local participant, and to
+     other machines as usual. -->
 <profiles xmlns="http://www.eprosima.com/XMLSchemas/fastRTPS_Profiles">
   <transport_descriptors>
     <transport_descriptor>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8" ?>
-<!-- visitor.xml for who has told ROS to stay on this machine: the same, and nothing leaves it. Fast DDS can't leave out a
-     part of a profile, and one with a transport of its own does not mind what ROS was told. -->
+<!-- visitor.xml restricted to loopback, for users who have limited ROS to this machine. Fast DDS cannot disable
+     part of a profile, and a profile with its own transport ignores ROS's discovery range. -->
 <profiles xmlns="http://www.eprosima.com/XMLSchemas/fastRTPS_Profiles">
   <transport_descriptors>
     <transport_descriptor>

@@ -1,7 +1,7 @@
-"""What is said in every tick, written and read as the bytes of ROS messages (CDR), without the messages.
+"""Direct CDR serialisation of the messages that are sent on every tick.
 
-rclpy makes an object of every part of a message, and of most parts two. For an odometry that took a robot a third as
-long as its whole tick. So such topics are subscribed to with ``raw=True``, and publishers are given bytes.
+rclpy creates one or two Python objects per message field. For an odometry message that takes a third as long as a
+robot's whole tick. These topics are therefore subscribed with ``raw=True``, and their publishers are given bytes.
 """
 
 from __future__ import annotations
@@ -19,28 +19,28 @@ from std_msgs.msg import UInt8MultiArray
 WORLD_FRAME = "map"  # ENU, common to all robots
 WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
 _SECOND = 1_000_000_000  # ns
-_OWN = b"\0\1\0\0" if sys.byteorder == "little" else b"\0\0\0\0"  # how rclpy writes on this machine, before all else
-_HEAD = len(_OWN)  # numbers are aligned from there on
+_OWN = b"\0\1\0\0" if sys.byteorder == "little" else b"\0\0\0\0"  # CDR header that rclpy writes on this machine
+_HEAD = len(_OWN)  # alignment is relative to the end of the header
 _STAMP, _SIZE = Struct("=iI"), Struct("=I")
-_ARRAY = Struct("=4sIII")  # head; dimensions and padding of an array, both none; bytes that follow
+_ARRAY = Struct("=4sIII")  # header; dimension count and data offset, both 0; data length
 
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """A message that is a time stamp, some texts, and then nothing but float64 numbers."""
+    """The layout of a message that has a time stamp, some strings, and then only float64 numbers."""
 
     kind: type
     texts: int
     numbers: Struct
 
 
-_COVARIANCE = f"{36 * 8}x"  # zeros, which mean: unknown; not read
-ODOMETRY = Layout(Odometry, 2, Struct(f"=7d{_COVARIANCE}6d{_COVARIANCE}"))  # position, quaternion; velocity, spin
+_COVARIANCE = f"{36 * 8}x"  # written as zeros, which mean unknown; skipped when reading
+ODOMETRY = Layout(Odometry, 2, Struct(f"=7d{_COVARIANCE}6d{_COVARIANCE}"))  # position, quaternion; twist
 TWIST = Layout(TwistStamped, 1, Struct("=6d"))  # linear, angular
 
 
 def pack_texts(*texts: str) -> bytes:
-    """Return the texts of a message that is written again and again."""
+    """Serialise the strings of a message, for reuse in every message of a topic."""
     packed = b""
     for text in texts:
         data = text.encode() + b"\0"
@@ -49,19 +49,19 @@ def pack_texts(*texts: str) -> bytes:
 
 
 def pack_stamp(stamp: int) -> bytes:
-    """Return a time stamp, given in ns."""
+    """Serialise a time stamp given in ns."""
     return _STAMP.pack(*divmod(stamp, _SECOND))
 
 
 def write_numbers(head: bytes, numbers: Iterable[float], layout: Layout) -> bytes:
-    """Return a message of that layout; `head` is its stamp with its texts, or nothing where the type has neither."""
+    """Serialise a message. `head` is its packed stamp and strings, or empty if the type has neither."""
     return _OWN + head + layout.numbers.pack(*numbers)
 
 
 def read_numbers(data: bytes, layout: Layout) -> tuple[int, tuple[float, ...]]:
-    """Return the stamp of a message, ns, and its numbers; of bytes that are no such message, -1 and only nan."""
+    """Return a message's stamp in ns and its numbers. Invalid data gives -1 and NaNs."""
     try:
-        if data[:_HEAD] != _OWN:  # another byte order or version of CDR
+        if data[:_HEAD] != _OWN:  # another byte order or CDR version
             data = serialize_message(deserialize_message(data, layout.kind))
         seconds, nanoseconds = _STAMP.unpack_from(data, _HEAD)
         end = _HEAD + _STAMP.size
@@ -69,12 +69,12 @@ def read_numbers(data: bytes, layout: Layout) -> tuple[int, tuple[float, ...]]:
             start = end + -end % 4
             end = start + _SIZE.size + _SIZE.unpack_from(data, start)[0]
         return seconds * _SECOND + nanoseconds, layout.numbers.unpack_from(data, end + (_HEAD - end) % 8)
-    except (error, RuntimeError):  # too short; or rclpy can't read it either
+    except (error, RuntimeError):  # too short, or rclpy cannot read it either
         return -1, layout.numbers.unpack(b"\xff" * layout.numbers.size)  # all bits set: nan
 
 
 def first_text(data: bytes) -> str:
-    """Return the first text of a message after its stamp, its `frame_id`; nothing of bytes that have none."""
+    """Return the first string after a message's stamp, which is its `frame_id`, or '' if there is none."""
     if data[:_HEAD] != _OWN:
         return ""
     start = _HEAD + _STAMP.size + _SIZE.size
@@ -83,12 +83,12 @@ def first_text(data: bytes) -> str:
 
 
 def frame_to_ros(frame: bytes) -> bytes:
-    """Return std_msgs/UInt8MultiArray with a frame, or a bundle of frames, and an empty layout."""
+    """Serialise a frame or bundle as a std_msgs/UInt8MultiArray with an empty layout."""
     return _ARRAY.pack(_OWN, 0, 0, len(frame)) + frame
 
 
 def frame_from_ros(data: bytes) -> bytes:
-    """Take a frame, or a bundle of frames, out of std_msgs/UInt8MultiArray; nothing if these bytes are none."""
+    """Return the payload of a serialised std_msgs/UInt8MultiArray, or b'' if the data is invalid."""
     try:
         own, dimensions, _, size = _ARRAY.unpack_from(data)
         if own == _OWN and not dimensions:

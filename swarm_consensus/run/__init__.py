@@ -1,1 +1,1 @@
-"""Running a scenario and judging it: runners, monitor, verdict, recording, report."""
+"""Running scenarios: runners, run folders, progress display, seed sweeps and benchmarks."""

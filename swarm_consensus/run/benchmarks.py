@@ -1,4 +1,4 @@
-"""Running the benchmarks of a source checkout: each file of ``bench/`` prints a table when it is run."""
+"""Runs the benchmarks of a source checkout. Each script in ``bench/`` prints a table."""
 
 from __future__ import annotations
 
@@ -11,26 +11,14 @@ from pathlib import Path
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.run.terminal import terminal
 
-MADE = {"picture", "reference"}  # write files that are committed, and only when asked for by name
+MADE = {"picture", "reference"}  # these rewrite committed files, so they run only when named
 
 
 def run_benchmarks(names: Sequence[str]) -> int:
-    """Run benchmarks one after the other, each in its own process.
+    """Run the named scripts of ``bench/``, each in its own process. With no names, run all that measure.
 
-    Parameters
-    ----------
-    names
-        Of files in ``bench/``, without the ending; none: all that measure.
-
-    Returns
-    -------
-    int
-        0, or the exit status of the first that failed; those after it are run all the same.
-
-    Raises
-    ------
-    InputError
-        If there is no checkout, or no benchmark of a name.
+    Returns 0 or the exit status of the first failure; later benchmarks still run. Raises `InputError` if there is no
+    source checkout or a name is unknown.
     """
     folder = Path(__file__).resolve().parents[2] / "bench"
     if not folder.is_dir() and Path("resource", "swarm_consensus").is_file():  # installed, and called in a checkout
@@ -49,10 +37,10 @@ def run_benchmarks(names: Sequence[str]) -> int:
 
 
 def _purpose(path: Path) -> str:
-    """Return the first sentence of what a benchmark says of itself."""
+    """Return the first line of a benchmark's docstring."""
     return (ast.get_docstring(ast.parse(path.read_text(encoding="utf-8"))) or "").partition("\n")[0]
 
 
 def _is_benchmark(path: Path) -> bool:
-    """Tell benchmarks from what they share: only they have a main()."""
+    """Return whether a file is a benchmark. Shared helper modules have no main()."""
     return "\ndef main() -> None:" in path.read_text(encoding="utf-8")

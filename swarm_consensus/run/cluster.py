@@ -1,7 +1,7 @@
-"""Where a sweep's runs go if not to this machine: the workers of a dask scheduler.
+"""Runs a sweep on the workers of a dask scheduler.
 
-A run whose worker dies is done again by another one. joblib has a backend for dask, too; it waits for ever for a run
-that no worker survives.
+If a worker dies, another one repeats its run. joblib's dask backend is not used because it waits forever for a run that
+kills every worker.
 """
 
 from __future__ import annotations
@@ -14,29 +14,23 @@ from typing import Any, TypeVar
 from swarm_consensus import __version__
 from swarm_consensus.errors import InputError, SwarmError
 
-WAIT_S = 5  # s, for the scheduler, and then for its first worker
-_AT_ONCE = 1000  # runs that the scheduler is told of: enough for as many workers, and no more than it can hold
+WAIT_S = 5  # s, timeout for the scheduler, and again for its first worker
+_AT_ONCE = 1000  # runs submitted at a time: enough for as many workers, without overloading the scheduler
 _Found = TypeVar("_Found")
 
 
 def on_cluster(address: str, run: Callable[[int], _Found], seeds: Iterable[int]) -> Iterator[_Found]:
-    """Yield what each seed gives, in the order in which workers are done; what was yielded is kept nowhere.
+    """Yield ``run(seed)`` for each seed in order of completion, without keeping the results.
 
-    Parameters
-    ----------
-    address
-        Of the scheduler, such as ``tcp://10.0.0.5:8786`` or ``10.0.0.5:8786``.
-    run
-        Called by a worker with a seed.
-    seeds
-        All of them.
+    `address` is the scheduler's, such as ``tcp://10.0.0.5:8786`` or ``10.0.0.5:8786``.
 
     Raises
     ------
     InputError
-        If dask is not installed, nobody answers, there are no workers, or one has another version of this package.
+        If dask is not installed, the scheduler is unreachable or has no workers, or a worker has another version of
+        this package.
     SwarmError
-        If the scheduler ends on the way, or a run ends one worker after the other.
+        If the scheduler exits during the sweep, or a run kills one worker after another.
     """
     with _client(address) as client:
         from distributed import KilledWorker, as_completed  # noqa: PLC0415 - an extra
@@ -65,14 +59,14 @@ def on_cluster(address: str, run: Callable[[int], _Found], seeds: Iterable[int])
 
 
 def _client(address: str) -> Any:
-    """Return the connection to a scheduler whose workers are fit for work."""
+    """Connect to a scheduler and check its workers."""
     try:
         from distributed import Client  # noqa: PLC0415 - an extra
     except ImportError:
-        raise InputError(["--cluster needs dask: pip install 'swarm_consensus[cluster]'"]) from None
+        raise InputError(["--cluster needs dask: pip install '.[cluster]' in the source checkout"]) from None
     try:
         client = Client(address, timeout=WAIT_S, set_as_default=False)
-    except (OSError, ValueError, TypeError) as error:  # what is no address, too
+    except (OSError, ValueError, TypeError) as error:  # also for a malformed address
         start = "start one with 'dask scheduler', and give the address that it prints"
         reason = f"no dask scheduler answers ({str(error).splitlines()[0]})"
         raise InputError([f"--cluster {address}: {reason}; {start}"]) from None
@@ -98,5 +92,5 @@ def _check_workers(client: Any, address: str) -> None:
 
 
 def _version() -> str:
-    """Return which version a worker has."""
+    """Return the package version. This runs on a worker."""
     return __version__

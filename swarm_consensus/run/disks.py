@@ -1,4 +1,4 @@
-"""The disks of robots that run in this process: what they hold outlives a robot's crash, and goes to the run folder."""
+"""In-memory storage for robots that run in this process. It survives a robot's crash and is saved with the run."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from swarm_consensus.scenario.identities import simulated_secrets
 
 
 class Disks:
-    """One disk for each robot: its part of the log, its epoch and its replay marks."""
+    """One simulated disk per robot, with its copy of the replicated log, its epoch and its replay marks."""
 
     def __init__(self) -> None:
         self._disks: dict[int, MemoryStorage] = {}
-        self.files: dict[int, MemoryDisk] = {}  # of each robot, beside its log
+        self.files: dict[int, MemoryDisk] = {}  # each robot's files other than the log
         self._shelves: dict[int, MemoryMarks] = {}
         self._epochs: Counter[int] = Counter()
 
     def making(self, make_agent: Callable[..., Agent]) -> Callable[[AgentConfig], Agent]:
-        """Return what turns orders into a robot with its disk, the same one after a crash."""
+        """Return an agent factory that gives each robot its own disk, and the same one after a crash."""
 
         def make(config: AgentConfig) -> Agent:
             robot = config.index
@@ -51,7 +51,7 @@ class Disks:
         return simulated_secrets(trust, name, self._epochs[robot], self._shelves.setdefault(robot, MemoryMarks()))
 
     def keep(self, folder: Path, names: Sequence[str]) -> None:
-        """Write what the disks hold into files, as robots that have a process of their own do."""
+        """Write the disks to files, in the layout that robots in their own process use."""
         for robot, disk in self._disks.items():
             saved = disk.load()
             file = open_disk(folder, names[robot], saved.snapshot.config, saved.disk)

@@ -1,4 +1,4 @@
-"""The run folder: where everything about one run lies."""
+"""The run folder, which holds all output of one run."""
 
 from __future__ import annotations
 
@@ -16,19 +16,9 @@ logger = logging.getLogger("swarm_consensus")
 
 
 def create_folder(out: str | Path | None, name: str, seed: int) -> Path:
-    """Make an empty run folder.
+    """Create an empty run folder, or raise `InputError` if it is not empty or not writable.
 
-    Parameters
-    ----------
-    out
-        Where; None: ``runs/<name>-seed<seed>``, with a number behind it if that is taken.
-    name, seed
-        Of the scenario and the run.
-
-    Raises
-    ------
-    InputError
-        If the place is occupied or can't be written.
+    If `out` is None, the folder is ``runs/<name>-seed<seed>``, with a numeric suffix if that exists.
     """
     try:
         if out is None:
@@ -46,24 +36,18 @@ def create_folder(out: str | Path | None, name: str, seed: int) -> Path:
 
 
 def _claim(parent: Path, name: str) -> Path:
-    """Make the first free of name, name-2, name-3, ...; of two runs that start at once, each gets its own."""
+    """Create the first unused folder of name, name-2, name-3, ... Concurrent runs get different ones."""
     parent.mkdir(parents=True, exist_ok=True)
     for path in chain([parent / name], (parent / f"{name}-{number}" for number in count(2))):
         with suppress(FileExistsError):
             path.mkdir()
             return path
-    raise AssertionError  # counting has no end
+    raise AssertionError  # unreachable
 
 
 @contextmanager
 def while_there_is_room(folder: Path) -> Iterator[None]:
-    """Say in a sentence that the disk of a run folder is full.
-
-    Raises
-    ------
-    SwarmError
-        Then; what was written before stays.
-    """
+    """Turn a disk-full error into a `SwarmError` that names the run folder. Files already written are kept."""
     try:
         yield
     except OSError as error:
@@ -75,7 +59,7 @@ def while_there_is_room(folder: Path) -> Iterator[None]:
 
 @contextmanager
 def logging_to(path: Path) -> Iterator[None]:
-    """Write the package's log into a file while a run lasts."""
+    """Write the package's log to a file for the duration of a ``with`` block."""
     handler = logging.FileHandler(path, encoding="utf-8")
     handler.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(message)s"))
     level = logger.level

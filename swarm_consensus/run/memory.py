@@ -1,4 +1,4 @@
-"""The runner without a network: every robot's agent in this process, called in turn."""
+"""The in-memory runner: all agents run in this process and are called in turn."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ def run_in_memory(
     Parameters
     ----------
     simulation
-        At its first tick.
+        A simulation at its first tick.
     realtime
-        Keep pace with the wall clock where the machine is fast enough.
+        Keep pace with the wall clock if the machine is fast enough.
     make_agent
-        What turns orders, and a disk if there is a log, into a robot; tests put baselines and mutants here.
+        Creates an agent from its configuration and, if there is a log, its storage. Tests pass baselines and mutants.
     disks
-        Of the robots; None: of this run alone.
+        The robots' storage; None for storage that lasts only for this run.
     """
     bare = (disks or Disks()).making(make_agent)
 
@@ -43,17 +43,17 @@ def run_in_memory(
         agent.share_reading()
         return agent
 
-    orders = agent_configs(simulation.scenario, simulation.robots)
-    orders_again = agent_configs(simulation.scenario, simulation.robots, rejoin=True)
-    agents = [make(config) for config in orders]
+    configs = agent_configs(simulation.scenario, simulation.robots)
+    rejoin_configs = agent_configs(simulation.scenario, simulation.robots, rejoin=True)
+    agents = [make(config) for config in configs]
     start = time.monotonic()
     with _interrupts() as noted, _seldom_collecting():
         while not simulation.done:
-            stimuli = simulation.begin()
+            inputs = simulation.begin()
             for event in simulation.events:
                 if event.on:
-                    agents[event.robot] = make((orders if event.first else orders_again)[event.robot])
-            simulation.finish([agent.tick(s) if s else None for agent, s in zip(agents, stimuli, strict=True)])
+                    agents[event.robot] = make((configs if event.first else rejoin_configs)[event.robot])
+            simulation.finish([agent.tick(s) if s else None for agent, s in zip(agents, inputs, strict=True)])
             if noted:
                 raise KeyboardInterrupt
             if realtime:
@@ -62,7 +62,7 @@ def run_in_memory(
 
 @contextmanager
 def _seldom_collecting() -> Iterator[None]:
-    """Look for cycles of garbage less often, and only among new objects: a tick makes many, and hardly any cycle."""
+    """Collect garbage less often, and only among new objects: a tick allocates many objects but few cycles."""
     before = gc.get_threshold()
     gc.set_threshold(max(before[0], 50_000) if before[0] else 0, *before[1:])
     gc.freeze()
@@ -75,12 +75,12 @@ def _seldom_collecting() -> Iterator[None]:
 
 @contextmanager
 def _interrupts() -> Iterator[list[int]]:
-    """Note Ctrl-C instead of raising it, so that no observer is left with half a tick; a second one is raised.
+    """Defer the first Ctrl-C to the end of the tick, so that no observer sees half a tick. A second one raises.
 
-    Only where Python would raise it: who runs in the background ignores it, and others have a handler of their own.
+    This applies only with Python's default handler: a background job ignores SIGINT, and callers may have their own.
     """
     noted: list[int] = []
-    in_main = threading.current_thread() is threading.main_thread()  # Python delivers signals there only
+    in_main = threading.current_thread() is threading.main_thread()  # only that thread receives signals
     if not in_main or signal.getsignal(signal.SIGINT) is not signal.default_int_handler:
         yield noted
         return

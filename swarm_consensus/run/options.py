@@ -1,4 +1,4 @@
-"""What a person asks of a run."""
+"""The options of a run."""
 
 from __future__ import annotations
 
@@ -17,21 +17,21 @@ Physics = Literal["pybullet", "mujoco", "kinematic"]
 class Options:
     """The arguments of ``swarm run``."""
 
-    world: str | Path  # a scenario file, or the name of one that ships with the package
-    robots: int | None = None  # how many instead of the scenario's number
+    world: str | Path  # a world file, or the name of a shipped world
+    robots: int | None = None  # overrides the world's number of robots
     seed: int = 0
     transport: Transport = "memory"
     processes: Processes = "one"
     pace: Pace = "fast"
     physics: Physics = "kinematic"
-    duration: float | None = None  # s, instead of the scenario's
+    duration: float | None = None  # s; overrides the world's duration
     out: str | Path | None = None  # run folder; None: runs/<world>-seed<seed>
     gui: bool = False
     video: bool = False
-    vehicle: str | None = None  # that all robots of its kind are, in a world as large as it needs
+    vehicle: str | None = None  # replaces the vehicle of all robots of its kind; the world is scaled to fit
 
 
 def usual_physics() -> Physics:
-    """Return the physics of a run for which none is asked: rigid bodies, if an engine for them is installed."""
+    """Return the default physics: a rigid-body engine if one is installed, otherwise kinematic."""
     engines: tuple[Physics, ...] = ("pybullet", "mujoco")
     return next((engine for engine in engines if find_spec(engine) is not None), "kinematic")

@@ -1,4 +1,4 @@
-"""What a person sees while a run lasts: simulated time, speed, lambda2 and the smallest separation; and of a sweep."""
+"""Progress display for runs (simulated time, speed, lambda2, smallest separation) and for sweeps."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.simulation.record import TickRecord
 
-_REFRESH_S = 0.2  # s of wall time between two updates: a run must not wait for its display
-_BAR = 8  # letters
-_QUIET_S = 10.0  # s of simulated time between two lines where there is no terminal
-_MANY = 100  # runs of a sweep, from which on there is a line for each tenth of them where there is no terminal
+_REFRESH_S = 0.2  # s of wall time between updates, so that the display does not slow the run
+_BAR = 8  # characters
+_QUIET_S = 10.0  # s of simulated time between lines when the output is not a terminal
+_MANY = 100  # without a terminal, a sweep of at least this many runs prints a line every 10 %
 _Run = TypeVar("_Run")
 
 
 def as_they_come(runs: Iterable[_Run], count: int, console: Console) -> Iterator[_Run]:
-    """Pass on the runs of a sweep, and show how many have come."""
+    """Yield the runs of a sweep while showing progress."""
     if console.is_terminal:
         yield from track(runs, "runs", count, console=console, transient=True)
         return
@@ -34,23 +34,15 @@ def as_they_come(runs: Iterable[_Run], count: int, console: Console) -> Iterator
 
 
 class ProgressLine:
-    """A progress bar on a terminal, a line now and then elsewhere; an `Observer` of the engine.
-
-    Parameters
-    ----------
-    monitor
-        Whose numbers are shown.
-    console
-        Where to.
-    """
+    """An `Observer` of the engine that shows a progress bar on a terminal, and periodic lines otherwise."""
 
     def __init__(self, monitor: Monitor, console: Console) -> None:
         self._monitor = monitor
         self._console = console
         self._duration = monitor.scenario.duration_s
-        self._start: float | None = None  # s of wall time at the first tick: what comes before is not the run's speed
+        self._start: float | None = None  # wall time of the first tick in s; start-up is excluded from the speed
         self._shown = 0.0  # s of wall time at the last update
-        self._said = 0.0  # s of simulated time at the last line
+        self._printed = 0.0  # s of simulated time at the last line
         self._bar = Progress(
             BarColumn(_BAR),
             TextColumn("{task.fields[text]}"),
@@ -61,7 +53,7 @@ class ProgressLine:
         self._task = self._bar.add_task(monitor.scenario.name, total=self._duration, text="")
 
     def __enter__(self) -> ProgressLine:
-        """Begin to show."""
+        """Start the progress bar."""
         if self._console.is_terminal:
             self._bar.start()
         return self
@@ -69,7 +61,7 @@ class ProgressLine:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """Leave a clean terminal."""
+        """Remove the progress bar."""
         if self._console.is_terminal:
             self._bar.stop()
 
@@ -77,7 +69,7 @@ class ProgressLine:
         """Physics steps are not shown."""
 
     def record(self, record: TickRecord) -> None:
-        """Show the state at this tick, if it is time."""
+        """Update the display if an update is due."""
         if self._start is None:
             self._start = time.monotonic()
         if self._console.is_terminal:
@@ -85,8 +77,8 @@ class ProgressLine:
             if now - self._shown > _REFRESH_S:
                 self._shown = now
                 self._bar.update(self._task, completed=record.time, text=self._short(record), refresh=True)
-        elif record.time >= self._said + _QUIET_S:
-            self._said = record.time
+        elif record.time >= self._printed + _QUIET_S:
+            self._printed = record.time
             self._console.print(self._text(record), highlight=False, soft_wrap=True)
 
     @property
@@ -95,18 +87,18 @@ class ProgressLine:
         return 0.0 if self._start is None else time.monotonic() - self._start
 
     def _short(self, record: TickRecord) -> str:
-        """Return what has room beside the bar on 80 columns, also of an hour with 100 robots."""
+        """Return a summary that fits next to the bar in 80 columns, even for one hour with 100 robots."""
         self._monitor.settle()
         speed, apart = record.time / max(self.elapsed, 1e-9), self._monitor.separation.worst.value
         lambda2 = self._monitor.series.lambda2[-1] if self._monitor.series.lambda2 else 0.0
-        told = [
+        parts = [
             f"{record.time:.0f} of {self._duration:g} s",
             f"{speed:.1f}x speed",
             f"lambda2 {lambda2:.2f}",
-            *([f"apart {apart:.2f} m"] if math.isfinite(apart) else []),  # not before the first step, nor of one robot
+            *([f"apart {apart:.2f} m"] if math.isfinite(apart) else []),  # infinite at the start, or with one robot
             f"{int(record.alive.sum())} alive",
         ]
-        return ", ".join(told)
+        return ", ".join(parts)
 
     def _text(self, record: TickRecord) -> str:
         self._monitor.settle()

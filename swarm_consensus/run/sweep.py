@@ -1,4 +1,4 @@
-"""A sweep: one world with many seeds, several at a time, each run judged like any other."""
+"""Seed sweeps: run one world with many seeds in parallel, and evaluate each run."""
 
 from __future__ import annotations
 
@@ -42,31 +42,31 @@ def sweep(
     Parameters
     ----------
     world
-        A scenario file, or the name of a world.
+        A world file, or the name of a shipped world.
     seeds
-        One run for each.
+        One run is made for each.
     robots
-        How many instead of the scenario's number.
+        Overrides the world's number of robots.
     vehicle
-        That all robots of its kind are.
+        Replaces the vehicle of all robots of its kind.
     physics
-        Which world.
+        The physics engine.
     jobs
-        Runs at a time, each in its own process.
+        Number of parallel processes.
     tell
-        Takes the line that says how large the world became for another vehicle.
+        Receives the message about how the world was scaled for `vehicle`.
     cluster
-        Address of a dask scheduler whose workers run them, instead of this machine.
+        Address of a dask scheduler to run on, instead of this machine.
 
     Returns
     -------
     list of Verdict
-        In the order of the seeds. The same seed gives the same run as ``swarm run --seed``.
+        In the order of `seeds`. A seed gives the same run as ``swarm run --seed``.
 
     Raises
     ------
     InputError
-        If the world is not valid, or nobody answers at the address.
+        If the world is invalid, or the scheduler is unreachable.
     """
     scenario = resolve(Options(world=world, robots=robots, physics=physics, vehicle=vehicle), tell)
     found = {verdict.seed: verdict for verdict in judged_runs(scenario, seeds, physics, jobs, cluster)}
@@ -76,19 +76,10 @@ def sweep(
 def judged_runs(
     scenario: Scenario, seeds: Sequence[int], physics: Physics = "kinematic", jobs: int = 2, cluster: str | None = None
 ) -> Iterator[Verdict]:
-    """Return the verdict of each seed as soon as it is there; none is kept.
+    """Yield the verdict of each seed in order of completion, without keeping any.
 
-    Parameters
-    ----------
-    scenario
-        Checked.
-    seeds, physics, jobs, cluster
-        As of `sweep`.
-
-    Raises
-    ------
-    SwarmError
-        As `on_cluster`, if that is where they run.
+    `scenario` must be validated. The other arguments are those of `sweep`. On a cluster, errors are those of
+    `on_cluster`.
     """
     if cluster is None:
         parallel = Parallel(n_jobs=jobs, return_as="generator_unordered")
@@ -102,18 +93,18 @@ def judged_run(
     physics: Physics = "kinematic",
     make_agent: Callable[[AgentConfig], Agent] = Agent,
 ) -> Verdict:
-    """Run one seed in memory, without a run folder.
+    """Run and evaluate one seed in memory, without a run folder.
 
     Parameters
     ----------
     scenario
-        Checked.
+        A validated scenario.
     seed
-        Of starts, radio and noise.
+        Seed of start poses, radio and noise.
     physics
-        Which world.
+        The physics engine.
     make_agent
-        What turns orders into a robot: baselines stand in here.
+        Creates an agent from its configuration. Pass a baseline here.
     """
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)

@@ -1,4 +1,4 @@
-"""What a sweep has found so far: how often each expectation held, and which seeds to look at."""
+"""Sweep statistics: how often each expectation passed, and which seeds to inspect."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from rich.table import Table
 
 from swarm_consensus.evaluation.verdict import Verdict
 
-# what to name the worst seed of: metric, whether the smallest (1) or the largest (-1) is worst, and unit
+# Metrics whose worst seed is reported: label, key, whether the smallest (1) or the largest (-1) is worst, and unit.
 _EXTREMES = (
     ("smallest separation", "min_separation_m", 1, " m"),
     ("longest held link", "longest_held_link_m", -1, " m"),
     ("smallest lambda2, radio graph", "lambda2_min", 1, ""),
     ("smallest lambda2, held links", "lambda2_held_min", 1, ""),
 )
-_MOST_NAMED = 8  # failed seeds of an expectation
+_MOST_NAMED = 8  # failed seeds listed per expectation
 
 
 class Tally:
-    """Counts verdicts in whatever order they come, and keeps no more than it shows."""
+    """Accumulates verdicts in any order, and keeps only what it displays."""
 
     def __init__(self) -> None:
         self.count = 0
         self.failed = 0  # runs in which an expectation failed
         self._scenario = ""
-        self._failures: dict[str, int] = {}  # by expectation, in their order
-        self._named: dict[str, list[int]] = {}  # the first seeds of them
-        self._extremes: dict[str, tuple[float, int]] = {}  # by metric: value, smaller is worse, and seed
+        self._failures: dict[str, int] = {}  # by expectation, in the verdict's order
+        self._named: dict[str, list[int]] = {}  # the lowest failed seeds of each
+        self._extremes: dict[str, tuple[float, int]] = {}  # by metric: signed value (smaller is worse), seed
         self._worst: tuple[tuple[float, ...], Verdict] | None = None
 
     def add(self, verdict: Verdict) -> None:
@@ -55,13 +55,13 @@ class Tally:
 
     @property
     def worst(self) -> Verdict:
-        """The run to look at first, as `worst`; there must be one."""
+        """The run to inspect first, ranked as in `worst`. At least one run must have been added."""
         if self._worst is None:
             raise ValueError("no run was counted")
         return self._worst[1]
 
     def table(self) -> Table:
-        """Return for each expectation how many runs held it, and the first seeds that did not; then the worst."""
+        """Return a table of passes and failed seeds per expectation, followed by the worst values."""
         shown = Table("expectation", "held", "failed seeds", title=f"{self._scenario}, {self.count} seeds")
         for name, failures in self._failures.items():
             listed = ", ".join(map(str, self._named[name])) + (" ..." if failures > _MOST_NAMED else "")
@@ -77,15 +77,14 @@ class Tally:
 
 
 def table(verdicts: Iterable[Verdict]) -> Table:
-    """Return the table of a `Tally` of some runs."""
+    """Return the `Tally` table of the given runs."""
     return _tally(verdicts).table()
 
 
 def worst(verdicts: Iterable[Verdict]) -> Verdict:
-    """Return the run to look at first.
+    """Return the run to inspect first.
 
-    That in which most expectations failed; of several the one with most contacts, then the one whose robots were the
-    nearest to each other, then that with the lowest seed.
+    Runs are ranked by most failed expectations, then most contacts, then smallest separation, then lowest seed.
     """
     return _tally(verdicts).worst
 

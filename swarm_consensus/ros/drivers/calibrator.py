@@ -1,11 +1,11 @@
-"""Calibrating a vehicle over the topics of its driver, for `swarm calibrate`; no robot's node may run beside it.
+"""The node of `swarm calibrate`, which uses the topics of the vehicle's driver. The robot node must not be running.
 
 ==================  =================================  ====================================================
-in ``odom``         nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body's
+in ``odom``         nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body frame
 out ``cmd_vel``     geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
 ==================  =================================  ====================================================
 
-Names are relative to the robot's namespace. What it flies is in `swarm_consensus.vehicles.calibration`.
+Names are relative to the robot's namespace. The manoeuvres are in `swarm_consensus.vehicles.calibration`.
 """
 
 from __future__ import annotations
@@ -33,25 +33,15 @@ from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.plan import Plan
 from swarm_consensus.vehicles.calibration.track import STALE_S, Reading
 
-RATE = 20  # commands a second, as robots give them
-WATCH_S = 0.5  # s, between two looks at whether anything happens at all
+RATE = 20  # Hz, the command rate of a robot
+WATCH_S = 0.5  # s, watchdog period
 
 
 class Calibrator(Node):
-    """Brings odometry to a flight, and its commands to the vehicle.
+    """Passes odometry to a calibration flight, and the flight's commands to the vehicle.
 
-    Parameters
-    ----------
-    plan
-        What to calibrate, and where.
-    end
-        Called once, when it is over.
-    tell
-        Called with what the vehicle does, each time that changes.
-    wait
-        s, for its driver.
-    node
-        Further arguments of rclpy's Node.
+    `end` is called once at the end, and `tell` with a description of each new manoeuvre. `wait` is the timeout for the
+    driver in s. Other keyword arguments go to rclpy's Node.
     """
 
     def __init__(
@@ -62,13 +52,13 @@ class Calibrator(Node):
             "calibrator", namespace=plan.robot, start_parameter_services=False, parameter_overrides=overrides, **node
         )
         self.ended: Ended | None = None
-        self.fault = ""  # why it did not begin, or could not go on
+        self.fault = ""  # why the calibration could not start or continue
         self._plan, self._end, self._tell, self._wait = plan, end, tell, wait
         self._flight = Flight(plan.kind, plan.speed, plan.room, plan.radius, 1.0 / RATE)
         self._doing = ""
-        self._reading: Reading | None = None  # since the last step
-        self._last = b""  # the last message of it
-        self.begun = False  # whether its driver was there
+        self._reading: Reading | None = None  # received since the last step
+        self._last = b""  # the last odometry message
+        self.begun = False  # the driver has been found
         self._born = self._stepped = time.monotonic()
         self._coordinates = pack_texts(f"{plan.robot}/base_link")
         self._cmd_vel = self.create_publisher(TwistStamped if plan.stamped else Twist, plan.cmd_vel, CLOCK.command)
@@ -77,17 +67,17 @@ class Calibrator(Node):
         self.create_timer(WATCH_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def interrupt(self, end: Callable[[], None]) -> None:
-        """Stop the vehicle; `end` is called once it rests."""
+        """Stop the vehicle, and call `end` once it is at rest."""
         self._end = end
         self._flight.abort("interrupted")
         self._send(STOP)
 
     def stop(self) -> None:
-        """Tell the vehicle to stop, as the last thing before this node ends."""
+        """Send a stop command. Call this last, before the node is destroyed."""
         self._send(STOP)
 
     def _now(self) -> float:
-        """Return the time, s: simulated, or of a clock that never jumps."""
+        """Return simulated or monotonic time in s."""
         return float(self.get_clock().now().nanoseconds) * 1e-9 if self._plan.sim_time else time.monotonic()
 
     def _on_odometry(self, data: bytes) -> None:
@@ -95,7 +85,7 @@ class Calibrator(Node):
         late = tick_at(self.get_clock().now().nanoseconds, RATE) - tick
         if odometry is None or (tick and late >= STALE_S * RATE):
             return
-        if data != self._last or not tick:  # a driver that repeats its last word measures nothing; some never stamp
+        if data != self._last or not tick:  # a repeated message is not a new measurement, unless it is unstamped
             self._reading = Reading(self._now(), odometry)
         self._last = data
 
@@ -115,12 +105,12 @@ class Calibrator(Node):
             self._send(answer)
 
     def _ready(self) -> bool:
-        """Tell whether the driver is there; it need be so once only."""
+        """Return whether the driver has been found at least once."""
         self.begun = self.begun or (self._reading is not None and self._cmd_vel.get_subscription_count() > 0)
         return self.begun
 
     def _watch(self) -> None:
-        """End it if nothing happens: no driver, simulated time that stands still, or another commander."""
+        """End the calibration if there is no driver, simulated time is paused, or another node sends commands."""
         now, topic = time.monotonic(), self._cmd_vel.topic_name
         if self.begun and now - self._stepped > self._wait:
             self.fault = "simulated time (/clock) stands still: let the simulation run on"
@@ -131,12 +121,12 @@ class Calibrator(Node):
         elif not self.fault and self.count_publishers(topic) > 1:
             self.fault = f"something else commands {self._plan.robot} on {topic}: end its robot_node or joystick first"
             if self.begun:
-                self._flight.abort(self.fault)  # it is told to stop until it rests
+                self._flight.abort(self.fault)  # sends stop commands until the vehicle is at rest
             else:
                 self._end()
 
     def _missing(self, topic: str) -> str:
-        """Say what of the driver is not there."""
+        """Describe which of the driver's topics is missing."""
         if self._plan.sim_time and not self.get_clock().now().nanoseconds:
             return f"no simulated time on /clock within {self._wait:g} s: start the simulation, or leave out --sim-time"
         if self._reading is None:
@@ -154,14 +144,14 @@ class Calibrator(Node):
 
 
 def calibrate(plan: Plan, tell: Callable[[str], None], wait: float) -> Ended:
-    """Calibrate a vehicle and return what became of it; it was told to stop in any case.
+    """Calibrate a vehicle and return the outcome. A stop command is sent in every case.
 
     Raises
     ------
     SwarmError
-        If its driver is not there, or something else commands it.
+        If the driver is missing, or another node commands the vehicle.
     KeyboardInterrupt
-        On SIGINT or SIGTERM, once the vehicle rests; a second one does not wait for that.
+        On SIGINT or SIGTERM, once the vehicle is at rest. A second signal does not wait for that.
     """
     with visiting(), session([]), only_one(plan.robot):
         loop = EventLoop()

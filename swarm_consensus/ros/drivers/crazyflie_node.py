@@ -1,6 +1,12 @@
-"""The driver of a Crazyflie as a ROS 2 node: the topics of `driver_node`, and those of Crazyswarm2.
+"""The Crazyflie driver node. It has the topics of `driver_node`, and uses the topics and services in `crazyswarm`.
 
-The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicles.crazyflie.pilot`.
+==========================  ======  ======================================================================
+parameter ``scenario``      string  world file with placed robots, the same as for the robot node
+parameter ``robot``         string  the robot's name in it; default: the last part of the namespace
+parameter ``connection``    string  the Crazyflie's name in crazyflies.yaml
+==========================  ======  ======================================================================
+
+The state machine is `swarm_consensus.vehicles.crazyflie.pilot`.
 """
 
 from __future__ import annotations
@@ -29,8 +35,8 @@ from swarm_consensus.vehicles.crazyflie.pilot import OBEYS_S, CrazyfliePilot, Cr
 from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState
 from swarm_consensus.vehicles.crazyflie.requests import CrazyflieRequest
 
-LEAVES_S = 0.1  # between what it is told last
-STAGES = {  # the value `stage` of the topic `vehicle`
+LEAVES_S = 0.1  # between the requests sent at shutdown
+STAGES = {  # values of the key `stage` on the topic `vehicle`
     LifeState.READY: "ground",
     LifeState.TAKING_OFF: "rising",
     LifeState.IN_SWARM: "flying",
@@ -38,29 +44,17 @@ STAGES = {  # the value `stage` of the topic `vehicle`
     LifeState.PILOT: "away",
 }
 TYPES = {
-    "scenario": str,  # the placed scenario, the same that the robot's node has
-    "robot": str,  # its name there; default: the last part of the namespace
-    "connection": str,  # the Crazyflie's name in crazyflies.yaml
+    "scenario": str,
+    "robot": str,
+    "connection": str,
 }
 
 
 class CrazyflieNode(DriverNode):
-    """Carries messages between a Crazyflie, its pilot and the robot's node.
+    """Passes messages between a Crazyflie, its pilot state machine and the robot node.
 
-    Parameters
-    ----------
-    pilot
-        Decides.
-    crazyflie
-        Its name in crazyflies.yaml.
-    robot
-        Name of the robot, for frames.
-    kinds
-        Messages and services of Crazyswarm2, as `interfaces` returns them.
-    steady
-        Clock that never jumps, s.
-    node
-        Further arguments of rclpy's Node.
+    `crazyflie` is the name in crazyflies.yaml, `robot` the prefix of frame IDs, `kinds` the result of `interfaces`, and
+    `steady` a monotonic clock in s.
     """
 
     def __init__(
@@ -77,18 +71,18 @@ class CrazyflieNode(DriverNode):
         self._link = Crazyswarm(self, crazyflie, kinds, self._take_state, self._take_motion, pilot.take_controller)
 
     def send(self, request: CrazyflieRequest) -> None:
-        """Ask something of the Crazyflie."""
+        """Send a request to the Crazyflie."""
         self._link.send(request)
 
     def leave(self) -> None:
-        """Let it land by itself, as the last thing before this node ends."""
+        """Start an autonomous landing. Call this last, before the node is destroyed."""
         for requests in self._flight.leave():
             for request in requests:
                 self.send(request)
             time.sleep(LEAVES_S)
 
     def state(self, report: CrazyflieReport) -> DiagnosticStatus:
-        """Return how the vehicle stands, as it is published."""
+        """Return the message for the topic ``vehicle``."""
         values = {"armed": str(report.armed).lower(), "stage": STAGES[report.stage]}
         values |= vehicle_state_to_ros(report.vehicle)
         return vehicle_to_ros(self._robot, report.why, f"Crazyflie {self._crazyflie}", values)
@@ -109,12 +103,9 @@ class CrazyflieNode(DriverNode):
 
 
 def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, CrazyflieTask]:
-    """Return the robot's name, and what its pilot is told.
+    """Return the robot's name and its pilot's configuration.
 
-    Raises
-    ------
-    SwarmError
-        If a parameter is missing, the scenario is bad, or what it says of the robot does not hold for a Crazyflie.
+    Raises `SwarmError` if a parameter is missing, or the world file is invalid or does not fit a Crazyflie.
     """
     scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, as cf231")
     crazyflie = given["connection"].strip("/")
@@ -133,7 +124,7 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
 
 
 def run(arguments: list[str]) -> None:
-    """Drive one Crazyflie until a signal ends it; it lands by itself then."""
+    """Drive one Crazyflie until a signal arrives, then let it land."""
     with session(arguments):
         given, namespace = read_parameters(arguments, "crazyflie_node", TYPES)
         robot, task = load_flight(given, namespace)
@@ -145,7 +136,7 @@ def run(arguments: list[str]) -> None:
             try:
                 loop.run()
             finally:
-                for number in ENDINGS:  # a second one would drop it
+                for number in ENDINGS:  # a second signal would abort the landing, and the Crazyflie would fall
                     signal.signal(number, signal.SIG_IGN)
                 node.leave()
                 loop.close()

@@ -1,13 +1,13 @@
-"""One Crazyflie's topics and services, as Crazyswarm2 has them in the namespace that is the Crazyflie's name.
+"""Client for the Crazyswarm2 topics and services of one Crazyflie, in the namespace of its name.
 
 =============================  =========================================  ========================================
-in ``status``                  crazyflie_interfaces/Status                whether it flies, is armed, fell; battery
-in ``odom``                    nav_msgs/Odometry                          where it is
+in ``status``                  crazyflie_interfaces/Status                flying, armed, tumbled; battery, V
+in ``odom``                    nav_msgs/Odometry                          m, m/s
 out ``cmd_velocity_world``     crazyflie_interfaces/VelocityWorld         m/s east, north, up
-service ``takeoff``, ``land``  crazyflie_interfaces/Takeoff, Land         by itself
-``notify_setpoints_stop``      crazyflie_interfaces/NotifySetpointsStop   heed those again after velocities
+service ``takeoff``, ``land``  crazyflie_interfaces/Takeoff, Land         high-level commands; m, s
+``notify_setpoints_stop``      crazyflie_interfaces/NotifySetpointsStop   re-enables high-level commands
 ``arm``                        crazyflie_interfaces/Arm
-``set_parameters``             rcl_interfaces/SetParameters               of its server: obey velocities
+``set_parameters``             rcl_interfaces/SetParameters               on the server: selects the controller
 =============================  =========================================  ========================================
 """
 
@@ -49,18 +49,12 @@ SERVICES = {
 }
 SERVER = "/crazyflie_server"
 CONTROLLER = "stabilizer.controller"
-PID = 1  # of those the only one that obeys velocities
+PID = 1  # the only firmware controller that follows velocity commands
 _KNOWN = sum(Supervisor)
 
 
 def interfaces() -> tuple[Any, Any]:
-    """Return the messages and the services of Crazyswarm2.
-
-    Raises
-    ------
-    SwarmError
-        If they are not installed.
-    """
+    """Return Crazyswarm2's message and service modules, or raise `SwarmError` if they are not installed."""
     try:
         return import_module(f"{INTERFACES}.msg"), import_module(f"{INTERFACES}.srv")
     except ImportError as error:
@@ -81,22 +75,20 @@ def _pitch_inverted(orientation: Array) -> Array:
 
 
 class Crazyswarm:
-    """Carries messages to and from one Crazyflie.
+    """Exchanges messages with one Crazyflie.
 
     Parameters
     ----------
-    node
-        Has the topics and services.
     name
-        Of the Crazyflie, in crazyflies.yaml.
+        The Crazyflie's name in crazyflies.yaml.
     kinds
-        Messages and services, as `interfaces` returns them.
+        The result of `interfaces`.
     take_state
-        Called with how it is.
+        Called with each status.
     take_motion
-        Called with where it is, the time of that, ns, and the name of its world's frame.
+        Called with each odometry, its stamp in ns and the name of its world frame.
     take_controller
-        Called when it flies by the controller that obeys velocities.
+        Called once the controller that follows velocity commands is selected.
     """
 
     def __init__(
@@ -119,12 +111,12 @@ class Crazyswarm:
         self._take_controller = take_controller
         value = ParameterValue(type=ParameterType.PARAMETER_INTEGER, integer_value=PID)
         self._controller = Parameter(name=f"{name}.params.{CONTROLLER}", value=value)
-        self._asked: dict[type, Any] = {}  # the last call of each
+        self._asked: dict[type, Any] = {}  # the last call of each service
         node.create_subscription(messages.Status, f"/{name}/status", self._on_status, CLOCK.report)
         node.create_subscription(Odometry, f"/{name}/odom", self._on_odometry, CLOCK.control)
 
     def send(self, request: CrazyflieRequest) -> None:
-        """Ask something of it."""
+        """Publish a velocity, or call the service for any other request."""
         if isinstance(request, WorldVelocity):
             message = self._kind()
             message.vel.x, message.vel.y, message.vel.z = request.east, request.north, request.up
@@ -132,14 +124,14 @@ class Crazyswarm:
             return
         kind = type(request)
         client = self._clients[kind]
-        if kind in self._asked:  # a server that was not there does not answer
+        if kind in self._asked:  # a call made while the server was absent is never answered
             client.remove_pending_request(self._asked[kind])
         self._asked[kind] = client.call_async(self._call(request))
         if kind is HeedVelocities:
             self._asked[kind].add_done_callback(self._on_parameter)
 
     def _call(self, request: CrazyflieRequest) -> Any:
-        """Return a request as its service takes it."""
+        """Convert a request to its service request type."""
         if isinstance(request, HeedVelocities):
             return SetParameters.Request(parameters=[self._controller])
         call = getattr(self._services, SERVICES[type(request)][0]).Request()

@@ -1,12 +1,12 @@
-"""Stops a base that has no time-out of its own when its robot's node falls silent: the node ``deadman``.
+"""The node ``deadman``: stops a base that has no command timeout when the robot node stops publishing.
 
-It stands beside the commands, not in their way. So whenever it ends, they still reach the base.
+It monitors the command topic and does not relay it, so commands still reach the base if the deadman exits.
 
-====================  =================================  ===================================================
-in, out ``cmd_vel``   geometry_msgs/TwistStamped, Twist  commands of the robot's node; zeros when none come
-====================  =================================  ===================================================
-
-The parameters are those of `TYPES`.
+=====================  =================================  ==================================================
+in, out ``cmd_vel``    geometry_msgs/TwistStamped, Twist  m/s, rad/s; publishes zeros after the timeout
+parameter ``timeout``  double                             s, at most ``silence_s`` - 0.1; default 0.4
+parameter ``stamped``  bool                               true (default): TwistStamped; false: Twist
+=====================  =================================  ==================================================
 """
 
 from __future__ import annotations
@@ -27,36 +27,24 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 
-NAME = "deadman"  # of the node: by it the robot's node tells it from a base, and from a competing controller
+NAME = "deadman"  # lets the robot node distinguish this node from a base and from a competing controller
 LOOK_S = 0.05
 TIMEOUT_S = 0.4
 TYPES = {
-    "timeout": float,  # s, at most the vehicle's `silence_s` less 0.1; default 0.4
-    "stamped": bool,  # default true: the base takes a TwistStamped; false: a Twist
+    "timeout": float,
+    "stamped": bool,
 }
 
 
 class DeadmanNode(Node):
-    """Watches what a base is told.
-
-    Parameters
-    ----------
-    timeout
-        So long a base may go on as told last, s.
-    stamped
-        Whether it takes a TwistStamped.
-    steady
-        Clock that never jumps, s.
-    node
-        Further arguments of rclpy's Node.
-    """
+    """Publishes a stop if the last non-zero command is older than `timeout` s on the monotonic clock `steady`."""
 
     def __init__(
         self, timeout: float, stamped: bool = True, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
         self._timeout, self._stamped, self._steady = timeout, stamped, steady
-        self._moves = -math.inf  # when it was told last to move; -inf: it was told to stand, by us or by its robot
+        self._moves = -math.inf  # time of the last non-zero command; -inf after a stop from any publisher
         kind = TwistStamped if stamped else Twist
         self._stop = kind()
         self._commands = self.create_publisher(kind, "cmd_vel", CLOCK.command)
@@ -77,7 +65,7 @@ class DeadmanNode(Node):
 
 
 def run(arguments: list[str]) -> None:
-    """Watch until a signal ends it."""
+    """Run the node until a signal arrives."""
     with session(arguments):
         given, namespace = read_parameters(arguments, NAME, TYPES)
         timeout = given.get("timeout", TIMEOUT_S)

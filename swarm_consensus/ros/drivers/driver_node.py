@@ -1,11 +1,11 @@
-"""What the drivers of flying vehicles have in common as ROS 2 nodes, beside the robot's node and in its namespace.
+"""Base class of the multirotor driver nodes, which run next to the robot node and in its namespace.
 
 ==================  =================================  =====================================================
 in ``cmd_vel``      geometry_msgs/TwistStamped         m/s forward, left, up; rad/s
-in ``status``       diagnostic_msgs/DiagnosticArray    of the robot's node: its ``armed`` starts and lands
-out ``odom``        nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body's
-out ``battery``     sensor_msgs/BatteryState           its ``percentage``, 0 to 1, nan if that is not known
-out ``vehicle``     diagnostic_msgs/DiagnosticStatus   OK while the vehicle obeys ``cmd_vel``, else why not
+in ``status``       diagnostic_msgs/DiagnosticArray    from the robot node; ``armed`` triggers take-off and landing
+out ``odom``        nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body frame
+out ``battery``     sensor_msgs/BatteryState           ``percentage`` from 0 to 1, NaN if unknown
+out ``vehicle``     diagnostic_msgs/DiagnosticStatus   OK while the vehicle follows ``cmd_vel``, otherwise the reason
 ==================  =================================  =====================================================
 """
 
@@ -32,53 +32,42 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import PlacedRobot, place
 
-TICK_S = 0.05  # between two turns of the pilot
-TELL_S = 0.2  # between two messages of how the vehicle is, unless something changes
+TICK_S = 0.05  # period of the pilot state machine
+TELL_S = 0.2  # period of the topic `vehicle`; changes are published at once
 
 
 class VehicleReport(Protocol):
-    """How a vehicle stands."""
+    """The state of a vehicle."""
 
     @property
     def why(self) -> str:
-        """Why it does not obey the robot's node; '' exactly while it does."""
+        """Why the vehicle does not follow the robot node's commands; '' if and only if it does."""
 
     @property
     def wrong(self) -> tuple[str, ...]:
-        """What is wrong with its settings."""
+        """Problems with the vehicle's settings."""
 
 
 class VehiclePilot(Protocol):
-    """Decides what to ask of a vehicle, without ROS and without a clock."""
+    """A driver's state machine, independent of ROS and of any clock."""
 
     def told(self, order: str, now: float) -> None:
-        """Take in what the robot's node says of its motors."""
+        """Process the ``armed`` value from the robot node's status."""
 
     def steer(self, command: VelocityCommand, now: float, age: float) -> Sequence[Any]:
-        """Return requests that pass a velocity on."""
+        """Return the requests that forward a velocity command."""
 
     def tick(self, now: float) -> Sequence[Any]:
-        """Return requests that are due."""
+        """Return the requests that are due."""
 
     def report(self, now: float) -> VehicleReport:
-        """Return how the vehicle stands."""
+        """Return the state of the vehicle."""
 
 
 class DriverNode(Node):
-    """Carries messages between a robot's node and the pilot of its vehicle.
+    """Passes messages between a robot node and its vehicle's pilot state machine.
 
-    Parameters
-    ----------
-    name
-        Of the node.
-    pilot
-        Decides.
-    steady
-        Clock that never jumps, s.
-    every
-        Between two looks at the vehicle, s.
-    node
-        Further arguments of rclpy's Node.
+    `name` is the node name, `steady` a monotonic clock in s, and `every` the polling period in s.
     """
 
     def __init__(
@@ -91,8 +80,8 @@ class DriverNode(Node):
     ) -> None:
         super().__init__(name, start_parameter_services=False, **node)
         self._pilot, self._steady = pilot, steady
-        self._turn = self._tell = -math.inf  # when the pilot has its next turn, and the vehicle's state is due
-        self._told: VehicleReport | None = None
+        self._next_tick = self._next_report = -math.inf  # when the next pilot tick and the next report are due
+        self._last_report: VehicleReport | None = None
         self._odometry = self.create_publisher(Odometry, "odom", CLOCK.control)
         self._battery = self.create_publisher(BatteryState, "battery", CLOCK.control)
         self._vehicle = self.create_publisher(DiagnosticStatus, "vehicle", CLOCK.report)
@@ -101,14 +90,14 @@ class DriverNode(Node):
         self.create_timer(every, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def send(self, request: Any) -> None:
-        """Ask something of the vehicle."""
+        """Send a request to the vehicle."""
         raise NotImplementedError
 
     def listen(self, now: float) -> None:
-        """Take in what the vehicle says, where that does not come by itself."""
+        """Poll the vehicle, for drivers that do not receive its messages by callback."""
 
     def state(self, report: Any) -> DiagnosticStatus:
-        """Return how the vehicle stands, as it is published."""
+        """Return the message for the topic ``vehicle``."""
         raise NotImplementedError
 
     def _on_command(self, data: bytes) -> None:
@@ -128,19 +117,19 @@ class DriverNode(Node):
     def _look(self) -> None:
         now = self._steady()
         self.listen(now)
-        if now >= self._turn:
-            self._turn = _next(self._turn, TICK_S, now)
+        if now >= self._next_tick:
+            self._next_tick = _next(self._next_tick, TICK_S, now)
             for request in self._pilot.tick(now):
                 self.send(request)
-        self._say(self._pilot.report(now), now)
+        self._publish_report(self._pilot.report(now), now)
 
-    def _say(self, report: VehicleReport, now: float) -> None:
-        """Publish how it stands if it is time or something changed, and log what changed."""
-        before, self._told = self._told, report
-        if report == before and now < self._tell:
+    def _publish_report(self, report: VehicleReport, now: float) -> None:
+        """Publish the report if it is due or has changed, and log the changes."""
+        before, self._last_report = self._last_report, report
+        if report == before and now < self._next_report:
             return
-        if now >= self._tell:
-            self._tell = _next(self._tell, TELL_S, now)
+        if now >= self._next_report:
+            self._next_report = _next(self._next_report, TELL_S, now)
         self._vehicle.publish(self.state(report))
         logger = self.get_logger()
         for fault in report.wrong:
@@ -151,12 +140,12 @@ class DriverNode(Node):
 
 
 def _next(due: float, every: float, now: float) -> float:
-    """Return the next time after one that was due, s; a delay does not make them fewer, unless it was long."""
+    """Return the next deadline in s. A delay shorter than one period does not lower the rate."""
     return due + every if due + every > now else now + every
 
 
 def vehicle_to_ros(robot: str, why: str, hardware: str, values: Mapping[str, str]) -> DiagnosticStatus:
-    """Return diagnostic_msgs/DiagnosticStatus: OK and no message exactly while the vehicle obeys."""
+    """Return a DiagnosticStatus that is OK, with no message, if and only if the vehicle follows commands."""
     return DiagnosticStatus(
         level=DiagnosticStatus.WARN if why else DiagnosticStatus.OK,
         name=f"{robot}: vehicle",
@@ -167,21 +156,10 @@ def vehicle_to_ros(robot: str, why: str, hardware: str, values: Mapping[str, str
 
 
 def own_multirotor(given: Mapping[str, Any], namespace: str, connection: str) -> tuple[Scenario, PlacedRobot]:
-    """Return the scenario that a driver is told, and its robot there.
+    """Load the world file named in a driver's parameters, and return it with the driver's robot.
 
-    Parameters
-    ----------
-    given
-        Parameters by name.
-    namespace
-        Of the node; its last part is the default of ``robot``.
-    connection
-        What the parameter of that name is, for who left it out.
-
-    Raises
-    ------
-    SwarmError
-        If a parameter is missing, the scenario is bad or has no such robot, or that is none that flies.
+    `connection` describes that parameter, for the error message. Raises `SwarmError` if a parameter is missing, the
+    world file is invalid, or it has no multirotor of that name.
     """
     robot = given.get("robot") or namespace.rpartition("/")[2]
     if not robot:

@@ -1,6 +1,15 @@
-"""The driver of an ArduPilot or PX4 multirotor as a ROS 2 node: topics as in `swarm_consensus.ros.drivers.driver_node`.
+"""The driver node for ArduPilot and PX4 multirotors, with the topics of `swarm_consensus.ros.drivers.driver_node`.
 
-The parameters are those of `TYPES`. What it does is in `swarm_consensus.vehicles.mavlink.pilot`.
+========================  ======  ==============================================================================
+parameter ``scenario``    string  world file with placed robots, the same as for the robot node
+parameter ``robot``       string  the robot's name in it; default: the last part of the namespace
+parameter ``connection``  string  link to the autopilot, see `swarm_consensus.vehicles.mavlink.transport`
+parameter ``system``      int     MAVLink system ID; default: the first autopilot detected
+parameter ``configure``   bool    correct autopilot parameters that contradict the world file; default false
+parameter ``level``       bool    true (default): altitude above the ground under the vehicle; false: sea level
+========================  ======  ==============================================================================
+
+The state machine is `swarm_consensus.vehicles.mavlink.pilot`.
 """
 
 from __future__ import annotations
@@ -30,32 +39,21 @@ from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
 
-LOOK_S = 0.01  # between two looks at the link
+LOOK_S = 0.01  # polling period of the link
 TYPES = {
-    "scenario": str,  # the placed scenario, the same that the robot's node has
-    "robot": str,  # its name there; default: the last part of the namespace
-    "connection": str,  # to the autopilot, see `swarm_consensus.vehicles.mavlink.transport`
-    "system": int,  # its MAVLink system; default: the first autopilot that is heard
-    "configure": bool,  # correct autopilot parameters that contradict the scenario's vehicle data
-    "level": bool,  # default true: altitude counts from the ground under the vehicle; false: from sea level
+    "scenario": str,
+    "robot": str,
+    "connection": str,
+    "system": int,
+    "configure": bool,
+    "level": bool,
 }
 
 
 class MavlinkNode(DriverNode):
-    """Carries messages between a link, a pilot and topics.
+    """Passes messages between a MAVLink link, the pilot state machine and ROS topics.
 
-    Parameters
-    ----------
-    pilot
-        The driver's state machine.
-    link
-        To the autopilot.
-    robot
-        Name of the robot, for frames.
-    steady
-        Clock that never jumps, s.
-    node
-        Further arguments of rclpy's Node.
+    `robot` is the prefix of frame IDs, and `steady` a monotonic clock in s.
     """
 
     def __init__(
@@ -113,13 +111,7 @@ class MavlinkNode(DriverNode):
 
 
 def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask]:
-    """Return the robot's name, and its pilot's configuration.
-
-    Raises
-    ------
-    SwarmError
-        If a parameter is missing, the scenario is bad or has no such robot, or that is not a multirotor.
-    """
+    """Return the robot's name and its pilot's configuration, or raise `SwarmError` for invalid parameters."""
     scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, as {EXAMPLES}")
     system = given.get("system", 0)
     if not 0 <= system <= 255:
@@ -139,7 +131,7 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
 
 
 def run(arguments: list[str]) -> None:
-    """Drive one vehicle until a signal ends it; its autopilot stops by itself then."""
+    """Drive one vehicle until a signal arrives. The autopilot then stops the vehicle by itself."""
     with session(arguments):
         given, namespace = read_parameters(arguments, "mavlink_node", TYPES)
         dialect()

@@ -1,7 +1,7 @@
-"""Velocity commands in the type and the frame that the vehicle's driver takes.
+"""Velocity commands in the message type and the frame that the vehicle's driver expects.
 
-Older bases take a Twist; those of ROS 2 Jazzy and later, and autopilots, a TwistStamped. A topic has one type, so that
-who listens for the other one hears nothing, and nobody says a word.
+Older bases subscribe to Twist; bases from ROS 2 Jazzy on, and autopilots, to TwistStamped. A subscriber of the wrong
+type receives nothing, and ROS reports no error.
 """
 
 from __future__ import annotations
@@ -30,45 +30,41 @@ def driver_types(node: Node, topic: str) -> list[str]:
 
 
 class CommandPublisher:
-    """Tells one robot's vehicle how to move.
+    """Publishes one robot's velocity commands.
 
     Parameters
     ----------
-    node
-        Publishes.
     stamped
-        Whether as a TwistStamped; None: as whoever listens takes it.
-    quality
-        Of the topic.
+        True for TwistStamped, False for Twist, None to match the subscriber.
     frame
-        Its `frame_id`. In that of the world, "map", velocities are east, north, up; in any other forward, left, up.
+        The `frame_id`. Velocities are east, north, up in the world frame ("map"), and forward, left, up in any other.
     rate
-        Ticks a second.
+        Tick rate, Hz.
     usual
-        Whether stamped, until somebody listens.
+        The value of `stamped` until a subscriber appears.
     """
 
     def __init__(
         self, node: Node, stamped: bool | None, quality: QoSProfile, frame: str, rate: int, usual: bool = True
     ) -> None:
         self._node, self._quality, self._rate = node, quality, rate
-        self._finds_out = stamped is None
+        self._detects_type = stamped is None
         self._stamped = usual if stamped is None else stamped
         self._coordinates = pack_texts(frame)
         self._in_world = frame in WORLDS
         self.topic = node.resolve_topic_name(TOPIC)
-        self.publisher: Any = None  # for as long as a topic is without one while its type changes
+        self.publisher: Any = None  # None while the message type changes
         self._begin()
 
     def _begin(self) -> None:
-        """Publish in the type that is wanted now."""
+        """Create a publisher of the current message type."""
         try:
             self.publisher = self._node.create_publisher(TYPES[self._stamped], TOPIC, self._quality)
-        except RuntimeError:  # the executor lets go of the one before after the present callback only
+        except RuntimeError:  # the executor releases the old publisher only after the current callback
             self.publisher = None
 
     def send(self, command: VelocityCommand, tick: int, heading: float = 0.0) -> None:
-        """Say it, to a vehicle with a heading in rad."""
+        """Publish a command for a vehicle with the given heading in rad."""
         if self.publisher is None:
             self._begin()
         if self.publisher is None:
@@ -79,17 +75,17 @@ class CommandPublisher:
         self.publisher.publish(command_to_ros(command, head))
 
     def look(self) -> str:
-        """Take the type of whoever listens; return what a person should know if nobody hears this, or ''."""
+        """Switch to the subscriber's message type if allowed. Return a warning if no subscriber matches, or ''."""
         node = self._node
-        heard = driver_types(node, self.topic)
+        subscribed = driver_types(node, self.topic)
         own = TYPES[self._stamped].__name__
-        if any(_NAMES.get(kind) == self._stamped for kind in heard):
+        if any(_NAMES.get(kind) == self._stamped for kind in subscribed):
             return ""
-        other = next((_NAMES[kind] for kind in heard if kind in _NAMES), None)
+        other = next((_NAMES[kind] for kind in subscribed if kind in _NAMES), None)
         if other is None:
-            kinds = ", ".join(sorted(set(heard)))
+            kinds = ", ".join(sorted(set(subscribed)))
             return f"nobody takes a {own} on {self.topic}" + (f", but {kinds}" if kinds else "")
-        if not self._finds_out:
+        if not self._detects_type:
             wanted = TYPES[other].__name__
             return (
                 f"whoever listens on {self.topic} takes a {wanted}, and gets a {own}:"
@@ -102,7 +98,7 @@ class CommandPublisher:
 
 
 def _turned(command: VelocityCommand, heading: float) -> VelocityCommand:
-    """Return a command of the heading frame as east, north, up."""
+    """Rotate a command from the heading frame to east, north, up."""
     forward, left, up = command.linear.tolist()
     cosine, sine = math.cos(heading), math.sin(heading)
     linear = command.linear.copy()

@@ -1,4 +1,4 @@
-"""How a robot's node comes by its stimuli: handed out by a simulated world tick by tick, or at its own clock's pace."""
+"""Sources of a robot node's tick inputs: a lockstep simulation, or the node's own clock."""
 
 from __future__ import annotations
 
@@ -34,53 +34,49 @@ from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros
 
-OLD_CHARGE_S = 5.0  # s, likewise of a charge: batteries are slow, and so are their drivers
-LOOKS = 4  # at the clock in each period, so that a tick begins at most a quarter of a period late
-DOUBTS_S = 5.0  # s, between two looks at how sure the driver is of its odometry
-_BACKLOG = 1024  # frames kept for a tick
+OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
+LOOKS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
+DOUBTS_S = 5.0  # s, between two checks of the odometry covariance
+_BACKLOG = 1024  # frames buffered per tick
 _DIGITS = str.maketrans("", "", "0123456789")
 
 
 @dataclass(frozen=True, slots=True)
 class DriverFacts:
-    """What a person knows of a robot's drivers."""
+    """Settings that describe a robot's drivers."""
 
-    world_frame: str = ""  # a further name of the world's frame, in which odometry is told
-    battery_full: float = 0.0  # the percentage of a full battery, 1 or 100; 0: that is found out
-    bound: float = math.inf  # m, how far a body is counted on to be from where its odometry has it
-    simulated: bool = False  # a world in lockstep flies it through a simulated driver
+    world_frame: str = ""  # an additional name of the world frame in odometry messages
+    battery_full: float = 0.0  # `percentage` of a full battery, 1 or 100; 0: detect it
+    bound: float = math.inf  # m, assumed bound on the distance between the body and its odometry
+    simulated: bool = False  # a lockstep simulation provides a simulated driver
 
 
 USUAL = DriverFacts()
 
 
 class Source(Protocol):
-    """Brings stimuli."""
+    """A source of tick inputs."""
 
-    tick: int  # of the last one
+    tick: int  # the last tick delivered
 
 
 class FromWorld:
-    """Lockstep: a stimulus is complete once odometry, bundle, and readings and charge, if any, of one tick are there.
+    """Lockstep source: calls `tick` once every subscribed topic has delivered the same tick, in any order.
 
-    The newest of each is kept, in whatever order they come; what is no bundle is not heard.
+    It subscribes to ``odom`` and ``rx``, and ignores anything on ``rx`` that is not a bundle.
 
     Parameters
     ----------
-    node
-        Subscribes to ``odom`` and ``rx``, to ``readings`` if there are any, and to ``battery`` if there is one.
     rate
-        Ticks a second.
+        Tick rate, Hz.
     qualities
-        Quality of service, the same as the world's.
-    tick
-        Called with each stimulus.
+        The same QoS profiles as the simulator's.
     readings
-        How many the robot is to be told.
+        Number of sensor readings. If non-zero, subscribe to ``readings``.
     battery
-        Whether it is told its charge.
+        Subscribe to ``battery``.
     driver
-        Whether a simulated driver reports on ``vehicle``, and with it on ``battery``.
+        Subscribe to ``vehicle`` and ``battery``, on which a simulated driver reports.
     """
 
     def __init__(
@@ -93,12 +89,12 @@ class FromWorld:
         battery: bool = False,
         driver: bool = False,
     ) -> None:
-        self.tick = -1  # of the last stimulus
+        self.tick = -1  # the last tick delivered
         self._rate = rate
-        self._give = tick
+        self._deliver = tick
         self._sensed: tuple[int, Odometry | None] = (-1, None)
-        self._heard: tuple[int, tuple[bytes, ...]] = (-1, ())
-        self._read: tuple[int, tuple[float, ...]] | None = None  # None: nothing is to be read
+        self._received: tuple[int, tuple[bytes, ...]] = (-1, ())
+        self._read: tuple[int, tuple[float, ...]] | None = None  # None: not subscribed
         if readings:
             self._read = (-1, ())
             node.create_subscription(Float64MultiArray, "readings", self._on_readings, qualities.control)
@@ -124,8 +120,8 @@ class FromWorld:
             tick, frames = unbundle(frame_from_ros(data))
         except FrameError:
             return
-        if tick > self._heard[0]:
-            self._heard = (tick, frames)
+        if tick > self._received[0]:
+            self._received = (tick, frames)
             self._complete()
 
     def _on_readings(self, message: Float64MultiArray) -> None:
@@ -148,39 +144,33 @@ class FromWorld:
 
     def _complete(self) -> None:
         tick, odometry = self._sensed
-        heard_at, frames = self._heard
+        received_at, frames = self._received
         read_at, readings = (tick, ()) if self._read is None else self._read
         charged_at, charge = (tick, None) if self._charged is None else self._charged
         driven_at, away, vehicle = self._driven or (tick, "", None)
-        if tick == heard_at == read_at == charged_at == driven_at and tick > self.tick:
+        if tick == received_at == read_at == charged_at == driven_at and tick > self.tick:
             self.tick = tick
-            self._give(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle))
+            self._deliver(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle))
 
 
 class FromClock:
-    """Real time: one stimulus each period of ROS time, with the newest odometry and all frames since the last.
+    """Real-time source: calls `tick` each period of ROS time, with the latest odometry and all new frames.
 
-    The tick is the number of whole periods since the zero of ROS time, so robots agree on it as well as their clocks
-    agree. Guarantees allow for half a period of difference between any two clocks (chrony or PTP keep far less).
+    The tick is the number of whole periods since the epoch of ROS time, so robots agree on it as closely as their
+    clocks do. The guarantees allow half a period of offset between any two clocks; chrony and PTP achieve far less.
 
     Parameters
     ----------
     node
-        Subscribes to ``odom`` and ``rx``, to ``readings`` and ``battery`` if there are any, and has the clock.
+        Provides the clock, and subscribes to ``odom``, ``rx`` and ``vehicle``.
     rate
-        Ticks a second.
-    qualities
-        Quality of service.
-    tick
-        Called with each stimulus.
+        Tick rate, Hz.
     steady
-        Clock that never jumps, s, for the age of odometry and readings.
+        Monotonic clock in s, for the age of odometry and readings.
     readings
-        How many the robot is to be told.
+        Number of sensor readings. If non-zero, subscribe to ``readings``.
     battery
-        Whether it is told its charge.
-    drivers
-        What a person knows of them.
+        Subscribe to ``battery``.
     """
 
     def __init__(
@@ -196,25 +186,25 @@ class FromClock:
     ) -> None:
         self.tick = 0
         self._rate = rate
-        self._give = tick
+        self._deliver = tick
         self._steady = steady
         self._clock, self._logger = node.get_clock(), node.get_logger()
         self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
         self._batteries = BatteryReader(drivers.battery_full)
         self._odometry: Odometry | None = None
-        self._fault = ""  # what was wrong with the last message that was of no use
-        self._faulty = -DEADMAN_S  # when that came
-        self._doubts = -DOUBTS_S  # when they were looked at last
+        self._fault = ""  # why the last unusable odometry message was rejected
+        self._faulty = -DEADMAN_S  # when it arrived
+        self._doubts = -DOUBTS_S  # when the covariance was last checked
         self._warned: set[str] = set()
-        self._told = b""  # the last message of it
+        self._last_message = b""  # the last odometry message
         self._measured = -DEADMAN_S
         self._frames: deque[bytes] = deque(maxlen=_BACKLOG)
-        self._bundled: deque[bytes] = deque(maxlen=_BACKLOG)  # of a simulated world: no frame gives way to a bundle's
+        self._bundled: deque[bytes] = deque(maxlen=_BACKLOG)  # from a simulator; must not displace single frames
         self._readings: tuple[float, ...] = ()
         self._read = -DEADMAN_S
         self._charge: float | None = None
         self._charged = -DEADMAN_S
-        self._away = ""  # why the vehicle does not do what it is told, as its driver says it; not every driver does
+        self._away = ""  # why the vehicle does not follow commands, if its driver reports that
         self._vehicle: VehicleState | None = None
         if battery:
             node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
@@ -235,19 +225,19 @@ class FromClock:
         self._odometry = None if isinstance(found, str) else found
         if isinstance(found, str):
             self._fault, self._faulty = found, now
-        if data != self._told or not self._reader.stamped:  # who repeats its last word measures nothing
+        if data != self._last_message or not self._reader.stamped:  # a repeated message is not a new measurement
             self._measured = now
-        self._told = data
+        self._last_message = data
         if now - self._doubts >= DOUBTS_S:
             self._doubts = now
             self._warn(self._reader.doubt(data))
 
-    def _warn(self, words: str) -> None:
-        """Say once what a person should know, whatever its numbers."""
-        kind = without_numbers(words)
-        if words and kind not in self._warned:
+    def _warn(self, text: str) -> None:
+        """Log a warning once, treating messages that differ only in their numbers as the same."""
+        kind = without_numbers(text)
+        if text and kind not in self._warned:
             self._warned.add(kind)
-            self._logger.warning(words)
+            self._logger.warning(text)
 
     def _on_readings(self, message: Float64MultiArray) -> None:
         self._readings = readings_from_ros(message)[1]
@@ -271,11 +261,11 @@ class FromClock:
         try:
             self._bundled.extend(unbundle(frame)[1])
         except FrameError:
-            self._frames.append(frame)  # garbage, which the agent counts
+            self._frames.append(frame)  # malformed: the agent counts it
 
     def _look(self) -> None:
         tick = tick_at(self._clock.now().nanoseconds, self._rate)
-        if tick <= self.tick:  # the same period still, or simulated time has not begun
+        if tick <= self.tick:  # still the same period, or simulated time has not started
             return
         self.tick = tick
         now = self._steady()
@@ -286,9 +276,9 @@ class FromClock:
         frames = (*self._frames, *self._bundled)
         self._frames.clear()
         self._bundled.clear()
-        self._give(TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle))
+        self._deliver(TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle))
 
 
-def without_numbers(words: str) -> str:
-    """Return a sentence without its digits, to tell whether it was said before with other ones."""
-    return words.translate(_DIGITS)
+def without_numbers(text: str) -> str:
+    """Remove the digits from a message, to recognise a repetition with other numbers."""
+    return text.translate(_DIGITS)

@@ -1,7 +1,7 @@
-"""What drivers send as odometry, in the world's frame; or in a sentence why it is of no use.
+"""Validation of a driver's odometry, and its transformation into the world frame.
 
-A robot stands where its odometry can't be what its distances from others rest on: told in a frame whose place nobody
-knows, without an orientation, or by a clock that is not the swarm's.
+Separation depends on odometry, so a robot stops if its odometry is in an unknown frame, has no orientation, or is
+stamped by a clock that differs from the swarm's.
 """
 
 from __future__ import annotations
@@ -23,20 +23,20 @@ from swarm_consensus.ros.wire import ODOMETRY, WORLDS, first_text, read_numbers
 
 
 class OdometryReader:
-    """Reads what the driver of one robot sends.
+    """Reads the odometry messages of one robot.
 
     Parameters
     ----------
     rate
-        Ticks a second.
+        Tick rate, Hz.
     steady
-        Clock that never jumps, s.
+        Monotonic clock, s.
     listen
-        Called once it needs to know what tf says, with what learns that, and with that clock.
+        Subscribes to tf. Called with the transform buffer and `steady` when a transform is first needed.
     world
-        A further name of the world's frame; '': none.
+        An additional name of the world frame, or ''.
     bound
-        How far a body is counted on to be from where its odometry has it, m.
+        Assumed bound on the distance between the body and its odometry, m.
     """
 
     def __init__(
@@ -50,12 +50,12 @@ class OdometryReader:
         self._rate, self._steady, self._listen, self._bound = rate, steady, listen, bound
         self._transforms: Transforms | None = None
         self._worlds = {*WORLDS, world.lstrip("/"), ""}
-        self.stamped = False  # whether the last message was
+        self.stamped = False  # whether the last message had a stamp
 
     def untimely(self, data: bytes, now: int) -> str:
-        """Say that a message was long on its way, or that its clock is another, at a time of the robot's in ns; or ''.
+        """Return an error if a message's stamp is too far from the robot's time `now` in ns, otherwise ''.
 
-        It says nothing of the one before, which counts for as long as it would have.
+        Such a message does not invalidate the previous one, which expires as usual.
         """
         tick = tick_at(read_numbers(data, ODOMETRY)[0], self._rate)
         self.stamped = tick > 0  # some drivers never stamp
@@ -66,7 +66,7 @@ class OdometryReader:
         return f"its stamp is {abs(behind):.1f} s {side} this computer's ROS time"
 
     def read(self, data: bytes) -> Odometry | str:
-        """Return the odometry in the bytes of a message; or what is wrong, '' if it is that of a silent sensor."""
+        """Return the odometry in a serialised message, or an error text. The text is '' if the sensor has no data."""
         odometry = odometry_from_ros(data, self._rate)[1]
         if odometry is None:
             return _fault(read_numbers(data, ODOMETRY)[1])
@@ -86,7 +86,7 @@ class OdometryReader:
         return replace(odometry, position=moved.position, orientation=moved.orientation)
 
     def doubt(self, data: bytes) -> str:
-        """Say that the driver itself is less sure of a place than the robots' distances allow for; or ''."""
+        """Return a warning if the reported covariance exceeds the error that the safety margins allow for, or ''."""
         covariance = deserialize_message(data, OdometryMessage).pose.covariance
         widest = max(float(covariance[0]), float(covariance[7]))
         if not math.isfinite(widest) or widest <= self._bound**2:
@@ -98,7 +98,7 @@ class OdometryReader:
 
 
 def _fault(numbers: tuple[float, ...]) -> str:
-    """Say what is wrong with an odometry of which no use can be made; '' of one that is nothing but nan."""
+    """Return why an odometry message is unusable, or '' if all its numbers are NaN."""
     place, turn = numbers[:3], numbers[3:7]
     if all(map(math.isnan, numbers)):
         return ""

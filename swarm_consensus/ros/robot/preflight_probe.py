@@ -1,12 +1,12 @@
-"""What a robot's node measures before it sets out, and tells whoever asks.
+"""The preflight measurements of a robot node.
 
 ====================  =================================  ====================================================
-in ``odom``           nav_msgs/Odometry                  as the robot's node takes it
-in ``rx``             std_msgs/UInt8MultiArray           likewise
-in ``battery``        sensor_msgs/BatteryState           likewise
-in ``vehicle``        diagnostic_msgs/DiagnosticStatus   likewise; with ``parameters`` of the autopilot that are wrong
-out ``preflight``     diagnostic_msgs/DiagnosticArray    each two seconds, if anybody listens: the checks, and
-                                                         what they rest on as JSON (`preflight.readiness`)
+in ``odom``           nav_msgs/Odometry                  as for the robot node
+in ``rx``             std_msgs/UInt8MultiArray           as for the robot node
+in ``battery``        sensor_msgs/BatteryState           as for the robot node
+in ``vehicle``        diagnostic_msgs/DiagnosticStatus   as for the robot node; ``parameters`` lists wrong settings
+out ``preflight``     diagnostic_msgs/DiagnosticArray    every 2 s while subscribed: the check results, and the
+                                                         measurements as JSON (`preflight.readiness`)
 ====================  =================================  ====================================================
 """
 
@@ -41,27 +41,17 @@ from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import frame_from_ros
 
 TOPIC, MEASURED = "preflight", "measured"
-LOOK_S = 0.5  # between two looks
-TELL_S = 2.0  # between two messages: of a hundred robots each has twelve kilobytes
+LOOK_S = 0.5  # period of the checks
+TELL_S = 2.0  # publishing period; with 100 robots a message is 12 kB
 BATTERY_WAIT_S = 12.0  # for the first message of a battery publisher: a TurtleBot 4 reports every 10 s
-FIRST = "looks whether all is ready"  # status until the first of them
+FIRST = "looks whether all is ready"  # status until the first result
 
 
 class PreflightProbe:
-    """Keeps a robot from setting out until all is ready that it alone can see.
+    """Keeps a robot from moving until its on-board preflight checks pass.
 
-    Afterwards it measures only while somebody asks: `swarm preflight`, or ``ros2 topic echo``.
-
-    Parameters
-    ----------
-    node
-        The robot's.
-    agent
-        The robot.
-    orders
-        Its parameters.
-    steady
-        Clock that never jumps, s.
+    After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
+    `steady` is a monotonic clock in s.
     """
 
     def __init__(
@@ -75,22 +65,22 @@ class PreflightProbe:
         self._set_out = agent.config.start is None
         self._batteries = BatteryReader(orders.battery_full)
         self._charge: float | None = None
-        self._battery_due: float | None = None  # s, until when its first message is awaited; None: no publisher seen
+        self._battery_due: float | None = None  # s, deadline for the first message; None: no publisher seen
         self._battery_topic = node.resolve_topic_name("battery")
-        # Subscribed for good, unlike the other topics: a battery may report less often than once in `WINDOW_S`.
+        # Unlike the other subscriptions, this one is permanent: a battery may report less than once per `WINDOW_S`.
         node.create_subscription(BatteryState, "battery", self._on_battery, CLOCK.control)
         self._driver, self._vehicle, self._parameters = False, "", tuple[str, ...]()
         self._subscriptions: list[Any] = []
-        self._since = 0.0  # s, when it began to listen
-        self._next = 0.0  # s, when it may tell something again
+        self._since = 0.0  # s, when measuring started
+        self._next = 0.0  # s, earliest time of the next report
         self._ready = False
         self._commands = node.resolve_topic_name("cmd_vel")
-        self._told = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
+        self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
-        self._listen()
+        self._subscribe()
         node.create_timer(LOOK_S, self.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
-    def _listen(self) -> None:
+    def _subscribe(self) -> None:
         config, node = self._agent.config, self._node
         self._since = self._steady()
         self._odometry = OdometryMeter(config.roster[config.index].speed)
@@ -101,38 +91,40 @@ class PreflightProbe:
             node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, CLOCK.control),
         ]
 
-    def _rest(self) -> None:
+    def _unsubscribe(self) -> None:
         for subscription in self._subscriptions:
             self._node.destroy_subscription(subscription)
         self._subscriptions = []
 
     def look(self) -> None:
-        """Look whether the robot may set out, and tell who listens."""
-        asked = self._told.get_subscription_count() > 0
+        """Update whether the robot may move, and publish a report if there is a subscriber."""
+        subscribed = self._publisher.get_subscription_count() > 0
         if self._battery_due is None and self._node.count_publishers(self._battery_topic):
             self._battery_due = self._steady() + BATTERY_WAIT_S
         if not self._subscriptions:
-            if asked:
-                self._listen()
+            if subscribed:
+                self._subscribe()
             return
         measured, early = self._measured(), self._steady() - self._since < WINDOW_S
         if not self._ready:
             reason = reason_to_wait(measured, self._agent.config)
-            self._agent.unready = FIRST if reason and early else reason  # its driver may not have been found so far
+            self._agent.unready = FIRST if reason and early else reason  # the driver may not be discovered yet
             self._ready = not reason
             self._set_out = self._set_out or self._ready
-        if asked and not early and self._steady() >= self._next:
+        if subscribed and not early and self._steady() >= self._next:
             self._next = self._steady() + TELL_S
-            self._tell(measured)
-        if self._ready and not asked and not early:
-            self._rest()
+            self._publish(measured)
+        if self._ready and not subscribed and not early:
+            self._unsubscribe()
 
     def _measured(self) -> Readiness:
         node, agent = self._node, self._agent
         now, own = self._now(), (node.get_name(), node.get_namespace())
-        givers = [each for each in node.get_publishers_info_by_topic(self._commands) if each.node_name != deadman.NAME]
-        mine = [each.topic_type for each in givers if (each.node_name, each.node_namespace) == own]
-        others = [each for each in givers if (each.node_name, each.node_namespace) != own]
+        publishers = [
+            each for each in node.get_publishers_info_by_topic(self._commands) if each.node_name != deadman.NAME
+        ]
+        mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
+        others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
         sensed, heard = agent.sensed, () if agent.neighbours is None else agent.neighbours.heard
         return Readiness(
             robot=self._name,
@@ -159,7 +151,7 @@ class PreflightProbe:
             synchronised=synchronised(),
         )
 
-    def _tell(self, measured: Readiness) -> None:
+    def _publish(self, measured: Readiness) -> None:
         found = problems(measured, self._agent.config)
         values = {check: "; ".join(each.words for each in found if each.check == check) or "ok" for check in CHECKS}
         values[MEASURED] = encode(measured).decode()
@@ -175,10 +167,10 @@ class PreflightProbe:
                 values=[KeyValue(key=key, value=value) for key, value in values.items()],
             )
         ]
-        self._told.publish(message)
+        self._publisher.publish(message)
 
     def _now(self) -> float:
-        """Return the time of the robot's clock, s since 1970."""
+        """Return the robot's Unix time in s."""
         return float(self._node.get_clock().now().nanoseconds) * 1e-9
 
     def _on_odometry(self, message: Odometry) -> None:

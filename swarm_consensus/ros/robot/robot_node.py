@@ -1,31 +1,32 @@
-"""One robot's ROS 2 node: topics, time and parameters for `swarm_consensus.robot.agent.Agent`, and nothing else.
+"""The robot node: connects `swarm_consensus.robot.agent.Agent` to ROS 2 topics, time and parameters.
 
-Names are relative to the namespace, ``/<robot>``.
+Names are relative to the namespace ``/<robot>``.
 
-===================  =================================  ====================================================
-in ``odom``          nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in the body's
-in ``rx``            std_msgs/UInt8MultiArray           a frame each, or a bundle of frames (docs/frames.md)
-in ``readings``      std_msgs/Float64MultiArray         of the sensors of quantities, in their units, if there are any
-in ``battery``       sensor_msgs/BatteryState           its ``percentage``, 0 to 1, if there is a battery
-in ``vehicle``         diagnostic_msgs/DiagnosticStatus   level OK: it does what it is told; else it says why not
-in ``asked``         std_msgs/UInt8MultiArray           what a person asks of its log, if the swarm shares one
-out ``told``         std_msgs/UInt8MultiArray           a page of it for each question (docs/frames.md)
-out ``cmd_vel``      geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
-out ``tx``           std_msgs/UInt8MultiArray           one frame each tick
-out ``status``       diagnostic_msgs/DiagnosticArray    twice a second
-out ``markers``      visualization_msgs/MarkerArray     reference and velocities, twice a second if anybody looks
-out ``neighbours``   visualization_msgs/MarkerArray     held links, twice a second if anybody looks
-out                  visualization_msgs/MarkerArray     both, and its body, of all robots on one topic: for RViz
-``/swarm/markers``
-out                  diagnostic_msgs/DiagnosticArray    the same as ``status``, of all robots on one topic
-``/diagnostics``
-service ``halt``     std_srvs/Trigger                   stop, and stay so
-service ``resume``   std_srvs/Trigger                   move on after that; where people have roles their order does it
-service ``arm``      std_srvs/Trigger                   likewise ``disarm``, ``land`` and ``home``
-service ``lock/*``   std_srvs/SetBool                   take a lock of ``agreement.locks``, or give it back
-===================  =================================  ====================================================
+======================  =================================  ==========================================================
+in ``odom``             nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in body frame
+in ``/tf``              tf2_msgs/TFMessage                 and ``/tf_static``; only if ``odom`` is in another frame
+in ``rx``               std_msgs/UInt8MultiArray           one frame, or a bundle of frames (docs/frames.md)
+in ``readings``         std_msgs/Float64MultiArray         sensor readings in their own units, if there are sensors
+in ``battery``          sensor_msgs/BatteryState           ``percentage`` from 0 to 1, if there is a battery
+in ``vehicle``          diagnostic_msgs/DiagnosticStatus   OK if the vehicle follows commands, otherwise the reason
+in ``asked``            std_msgs/UInt8MultiArray           an operator's query of the replicated log, if there is one
+out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/frames.md)
+out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
+out ``tx``              std_msgs/UInt8MultiArray           one frame per tick
+out ``status``          diagnostic_msgs/DiagnosticArray    2 Hz
+out ``preflight``       diagnostic_msgs/DiagnosticArray    real robots only, see `preflight_probe`
+out ``markers``         visualization_msgs/MarkerArray     setpoint and velocities, m; 2 Hz while subscribed
+out ``neighbours``      visualization_msgs/MarkerArray     maintained links, m; 2 Hz while subscribed
+out ``/swarm/markers``  visualization_msgs/MarkerArray     both of these and the body, for all robots (RViz)
+out ``/diagnostics``    diagnostic_msgs/DiagnosticArray    ``status`` of all robots
+service ``halt``        std_srvs/Trigger                   stop until resumed
+service ``resume``      std_srvs/Trigger                   refused if operators have roles: use a signed order
+service ``arm``         std_srvs/Trigger                   as ``resume``; also ``disarm``, ``land`` and ``home``
+service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
+======================  =================================  ==========================================================
 
-The parameters are the fields of `swarm_consensus.ros.robot.robot_parameters.RobotParameters`.
+The parameters, with their types and defaults, are the fields of
+`swarm_consensus.ros.robot.robot_parameters.RobotParameters`.
 """
 
 from __future__ import annotations
@@ -76,13 +77,13 @@ from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 
-MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # of all robots
-REPORTS_S = 2  # status and markers a second
-SHOWN_S = 30  # messages a second by which all robots together show themselves, at most
-UNHEARD = 10  # looks, 5 s: so long it takes at most until listeners are known
-DISBELIEVED = {"forged", "stranger", "kind", "expired"}  # causes of refusals for which keys are to blame
-SLOW = 2.0  # periods: a tick that takes longer is told of
-_ANSWERS: dict[LocalOrder, str] = {  # to the orders that only an operator may give where there are operators
+MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
+REPORTS_S = 2  # Hz, of status and markers
+SHOWN_S = 30  # Hz, maximum total rate on /swarm/markers
+UNHEARD = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
+KEY_FAULTS = {"forged", "stranger", "kind", "expired"}  # rejection causes that indicate a key problem
+SLOW = 2.0  # periods; a longer tick is logged
+_ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signature if there are operators
     "resume": "moves on",
     "arm": "arms as soon as its checks pass",
     "disarm": "comes down and disarms",
@@ -92,20 +93,20 @@ _ANSWERS: dict[LocalOrder, str] = {  # to the orders that only an operator may g
 
 
 class RobotNode(Node):
-    """Brings stimuli to an agent and publishes its responses.
+    """Passes tick inputs to an agent and publishes its outputs.
 
     Parameters
     ----------
     agent
-        The robot.
+        The robot's logic.
     pace
-        ``lockstep``: a tick for each stimulus of the world node; ``clock``: a tick for each period of ROS time.
+        ``lockstep``: one tick per input from the world node; ``clock``: one tick per period of ROS time.
     stamped
-        Whether ``cmd_vel`` is a TwistStamped; None: as whoever listens takes it.
+        Whether ``cmd_vel`` is a TwistStamped; None to match the subscriber.
     cmd_vel_frame
-        The ``frame_id`` of that; '': the robot's own.
+        The ``frame_id`` of ``cmd_vel``; '' for the robot's body frame.
     drivers
-        What a person knows of the vehicle's drivers.
+        Settings that describe the vehicle's drivers.
     node
         Further arguments of rclpy's Node.
     """
@@ -127,7 +128,7 @@ class RobotNode(Node):
         qualities = LOCKSTEP if pace == "lockstep" else CLOCK
         frame, usual = cmd_vel_frame or f"{self._name}/base_link", agent.config.vehicle.dims == 3
         self._commands = CommandPublisher(self, stamped, qualities.command, frame, self._rate, usual)
-        self._heading = 0.0  # rad, by the last odometry
+        self._heading = 0.0  # rad, from the last odometry
         self._tx = self.create_publisher(UInt8MultiArray, "tx", qualities.air)
         self._status = self.create_publisher(DiagnosticArray, "status", qualities.report)
         self._markers = self.create_publisher(MarkerArray, "markers", 1)
@@ -143,65 +144,65 @@ class RobotNode(Node):
             self._told = self.create_publisher(UInt8MultiArray, "told", QUESTIONS)
             self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUESTIONS, raw=True)
         self._real, self._drivers = pace == "clock", drivers
-        self._unheard = 0  # looks in a row at which nobody took its commands
-        self._stimuli = self._source(qualities)
-        self._seen = -1  # tick at the last look at the clock
-        self._mode = ""  # as it was reported last
-        self._told_of: set[str] = set()  # why it refused frames, as far as the log has it
+        self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
+        self._inputs = self._source(qualities)
+        self._seen = -1  # tick at the last watchdog call
+        self._mode = ""  # last logged mode
+        self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real:
             self.create_timer(DEADMAN_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _source(self, qualities: Qualities) -> Source:
-        """Return what brings stimuli, and subscribe to them."""
+        """Create the source of tick inputs, with its subscriptions."""
         config = self._agent.config
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
         if not self._real:
             return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
-        needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns before it is empty
+        needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
         return FromClock(self, self._rate, qualities, self._tick, drivers=self._drivers, **needs)
 
     def _wants(self, publisher: Any) -> bool:
-        """Tell whether a topic that others may rest on is to be published."""
+        """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
         return True
 
     def _watch(self) -> None:
-        """Stop the vehicle if no tick came: after a clock was set back none comes until it has caught up."""
-        if self._stimuli.tick == self._seen:
+        """Stop the vehicle if ticks have stopped, as they do after a backward clock jump until the clock catches up."""
+        if self._inputs.tick == self._seen:
             self.stop()
-            if self.get_parameter("use_sim_time").value:  # as it is before a world starts, and once it has ended
+            if self.get_parameter("use_sim_time").value:  # normal before a simulation starts and after it ends
                 self.get_logger().info("waiting: simulated time (/clock) stands still", throttle_duration_sec=5.0)
             else:
                 self.get_logger().warning("stopped: no tick came, the clock was set back", throttle_duration_sec=5.0)
-        self._seen = self._stimuli.tick
+        self._seen = self._inputs.tick
         unheard = self._commands.look()
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == UNHEARD:
             self.get_logger().warning(unheard)
 
     def stop(self) -> None:
-        """Tell the vehicle to stop, as the last thing before this node ends."""
-        self._send_command(STOP, self._stimuli.tick)
+        """Send the vehicle a stop command. Call this last, before the node is destroyed."""
+        self._send_command(STOP, self._inputs.tick)
 
-    def _tick(self, stimulus: TickInput) -> None:
+    def _tick(self, tick_input: TickInput) -> None:
         began = time.monotonic()
-        if stimulus.odometry is not None:
-            self._heading = heading_of(stimulus.odometry.orientation)
+        if tick_input.odometry is not None:
+            self._heading = heading_of(tick_input.odometry.orientation)
         stage = self._agent.stage
-        response = self._agent.tick(stimulus, report=stimulus.tick >= self._due)
+        response = self._agent.tick(tick_input, report=tick_input.tick >= self._due)
         took = time.monotonic() - began
-        if self._real and took * self._rate > SLOW:  # the vehicle goes on as it was told last meanwhile
+        if self._real and took * self._rate > SLOW:  # meanwhile the vehicle follows the previous command
             words = f"a tick took {took:.2f} s, has {1.0 / self._rate:g}: a slow disk or a busy computer"
             self.get_logger().warning(words, throttle_duration_sec=5.0)
         if response.status is not None:
-            self._report(response.status, stimulus.tick)
-        elif self._agent.stage != stage:  # the driver waits for that: the next tick reports
-            self._due = stimulus.tick
-        self._send(response, stimulus.tick)
+            self._report(response.status, tick_input.tick)
+        elif self._agent.stage != stage:  # the driver is waiting for the new stage: report it on the next tick
+            self._due = tick_input.tick
+        self._send(response, tick_input.tick)
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
             self._send_command(response.command, tick)
-        # who has nothing to say yet is silent; in lockstep the world waits for it
+        # An empty frame is published only in lockstep, where the simulator waits for it.
         if (response.frame or not self._real) and self._wants(self._tx):
             self._tx.publish(frame_to_ros(response.frame))
 
@@ -213,28 +214,28 @@ class RobotNode(Node):
         unused = status.mode.startswith(UNUSED)
         mode = without_numbers(status.mode) if unused else status.mode
         if mode != self._mode:
-            if status.faulty or unused:  # two calls: rclpy lets none change its severity
+            if status.faulty or unused:  # two calls: rclpy forbids changing the severity of a call site
                 self.get_logger().warning(status.mode)
             else:
                 self.get_logger().info(status.mode)
             self._mode = mode
-        disbelieved = {cause for cause, _ in status.refused} & DISBELIEVED - self._told_of
-        if self._real and disbelieved:
-            self._told_of |= disbelieved
-            causes = ", ".join(sorted(disbelieved))
+        rejected = {cause for cause, _ in status.refused} & KEY_FAULTS - self._logged_causes
+        if self._real and rejected:
+            self._logged_causes |= rejected
+            causes = ", ".join(sorted(rejected))
             self.get_logger().warning(
                 f"refuses frames of others ({causes}): 'swarm preflight' says whose, and which key to copy from whom"
             )
-        looked_at = self._diagnostics.get_subscription_count() > 0
-        if self._wants(self._status) or looked_at:
+        subscribed = self._diagnostics.get_subscription_count() > 0
+        if self._wants(self._status) or subscribed:
             message = status_to_ros(status, tick, self._rate, self._name)
             self._status.publish(message)
-            if looked_at:
+            if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)
 
     def _show(self, status: Status, tick: int) -> None:
-        """Publish markers, each for who looks at them."""
+        """Publish markers on the topics that have subscribers."""
         rate, table, config = self._rate, self._agent.neighbours, self._agent.config
         turn, fades = turn_of(config.index, len(config.roster), tick // _reports_every(rate))
         all_of_it = turn and self._all_markers.get_subscription_count() > 0
@@ -247,7 +248,7 @@ class RobotNode(Node):
             held = table.positions(table.held)
             self._neighbours.publish(link_markers(self._name, status.reference, held, tick, rate))
         if all_of_it:
-            if table is not None:  # each link once: the other end may know this one elsewhere
+            if table is not None:  # draw each link from one end only: the two ends' data may differ
                 later = table.positions([robot for robot in table.held if robot > config.index])
                 shown += link_markers(self._name, status.reference, later, tick, rate).markers
             shown += body_markers(config.roster[config.index], status, tick, rate).markers
@@ -261,7 +262,7 @@ class RobotNode(Node):
             self._told.publish(frame_to_ros(page))
 
     def _halt(self, _: Any, answer: Any) -> Any:
-        if self._real:  # at once, before the halt is written to the disk
+        if self._real:  # immediately, before the halt is written to disk
             self.stop()
         self._agent.halt()
         answer.success = True
@@ -270,7 +271,7 @@ class RobotNode(Node):
 
     def _order(self, order: LocalOrder, _: Any, answer: Any) -> Any:
         trust = self._agent.config.trust
-        if trust is not None and trust.people:  # who calls a service is not known
+        if trust is not None and trust.people:  # a service call is not authenticated
             answer.success = False
             answer.message = f"an operator has to order it: swarm command {order} --to {self._name}"
             return answer
@@ -280,31 +281,31 @@ class RobotNode(Node):
 
 
 def next_report(tick: int, rate: int) -> int:
-    """Return the tick of the first status after that of `tick`: all robots report at the same ticks."""
+    """Return the tick of the first status report after `tick`. All robots report on the same ticks."""
     every = _reports_every(rate)
     return tick - tick % every + every
 
 
 def _reports_every(rate: int) -> int:
-    """Return the ticks between two reports."""
+    """Return the number of ticks between two reports."""
     return max(1, rate // REPORTS_S)
 
 
 def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
-    """Tell whether a robot shows itself to all viewers with a report, and for how long that is seen, s.
+    """Return whether a robot publishes on ``/swarm/markers`` with this report, and the markers' lifetime in s.
 
-    RViz takes one message a frame. Of what comes faster some is never shown, so robots take turns, and are seen for
-    longer than until the next one.
+    RViz takes one message per rendered frame and drops the excess. Robots therefore take turns, and their markers
+    outlive the interval between two turns.
     """
     turns = math.ceil(count * REPORTS_S / SHOWN_S)
     return (report + robot) % turns == 0, 3 + math.ceil(2 * turns / REPORTS_S)
 
 
 def run(arguments: list[str]) -> None:
-    """Run one robot's node until a signal ends it."""
+    """Run one robot's node until a signal arrives."""
     with on_air(), session(arguments):
         orders = check_orders(*read_parameters(arguments, "robot", TYPES))
-        with only_one(orders.robot):  # before it takes the next epoch
+        with only_one(orders.robot):  # before the epoch is incremented
             _serve(with_start_checks(orders))
 
 
@@ -320,13 +321,13 @@ def _serve(orders: RobotParameters) -> None:
 
 
 def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
-    """Serve a robot's node until a signal ends it, and then let go of the agent."""
+    """Spin a robot node until a signal arrives, then close the agent."""
     node.get_logger().info(f"swarm_consensus {__version__}")
     for words in notes(orders, agent.config):
         node.get_logger().warning(words)
     loop = EventLoop()
     loop.add(node)
-    gc.freeze()  # what was made so far stays for good, and need not be looked at again
+    gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
     try:
         loop.run()
     finally:
@@ -337,7 +338,7 @@ def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
 
 
 def notes(orders: RobotParameters, config: AgentConfig) -> list[str]:
-    """Return what a person should know of a robot that starts: of its seal, and of an even number of voters."""
+    """Return the start-up warnings, about weak authentication and an even number of voters."""
     words = [warning(orders)]
     if config.founders is not None:
         from swarm_consensus.agreement.raft.membership import advice  # noqa: PLC0415 - not all robots share a log

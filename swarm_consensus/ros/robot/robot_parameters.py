@@ -1,4 +1,4 @@
-"""What one robot's node is told at its start: its ROS parameters, checked, and the agent that they describe."""
+"""The robot node's ROS parameters: validation, and construction of the agent that they describe."""
 
 from __future__ import annotations
 
@@ -35,21 +35,21 @@ Seal = Literal["identity", "group", "none", "simulated"]
 
 @dataclass(frozen=True, slots=True)
 class RobotParameters:
-    """Parameters of a robot's node. They are read once; changing them later has no effect."""
+    """Parameters of a robot node. They are read once at start-up, and later changes have no effect."""
 
-    scenario: Path  # string: the placed scenario, the world.yaml of a run folder
-    robot: str  # string: its name in the scenario; default: the last part of the namespace
-    pace: Pace = "clock"  # string: clock (ROS time), or lockstep (a simulation that waits for every answer)
-    stamped: bool | None = None  # bool: cmd_vel is a TwistStamped, or a Twist; default: as whoever listens takes it
-    cmd_vel_frame: str = ""  # string: its frame_id; `map`: east, north, up; default: `<robot>/base_link`, its own axes
-    world_frame: str = ""  # string: frame of `odom`, if that is the world's by another name than map or world
-    battery_full: float = 0.0  # double: `percentage` of a full battery, 1.0 or 100.0; default: that is found out
-    rejoin: bool = False  # bool: it comes back after a crash, so its place says nothing about its links
-    storage: Path | None = None  # string: folder of its log, if there is one; default: `facts` beside the scenario
-    seal: Seal = "identity"  # string: how frames are proven; `simulated`: as the scenario says, with its known keys
-    keys: Path | None = None  # string: folder of the robots' keys; default: $SWARM_KEYS, or ~/.swarm/keys
-    mtu: int = 1500  # int: bytes of a packet of the network that carries frames
-    swarm: str = ""  # string: for which swarm signatures are, and name of the key of a group; default: the scenario's
+    scenario: Path  # string: world file with placed robots, such as world.yaml of a run folder
+    robot: str  # string: the robot's name in the world file; default: the last part of the namespace
+    pace: Pace = "clock"  # string: clock (ROS time), or lockstep (a simulation that waits for every robot)
+    stamped: bool | None = None  # bool: cmd_vel is a TwistStamped, else a Twist; default: match the subscriber
+    cmd_vel_frame: str = ""  # string: frame_id of cmd_vel; `map`: east, north, up; default: `<robot>/base_link`
+    world_frame: str = ""  # string: frame_id of `odom`, if it is the world frame but not named map or world
+    battery_full: float = 0.0  # double: `percentage` of a full battery, 1.0 or 100.0; default: detected
+    rejoin: bool = False  # bool: restart after a crash, so links are not derived from the start position
+    storage: Path | None = None  # string: directory of the replicated log; default: `facts` next to the world file
+    seal: Seal = "identity"  # string: frame authentication; `simulated`: as in the world file, with known keys
+    keys: Path | None = None  # string: key directory; default: $SWARM_KEYS, or ~/.swarm/keys
+    mtu: int = 1500  # int: MTU of the network that carries frames, bytes
+    swarm: str = ""  # string: swarm name for signatures and for the group key; default: the world's name
 
 
 TYPES = {
@@ -70,19 +70,9 @@ TYPES = {
 
 
 def check_orders(given: Mapping[str, Any], namespace: str) -> RobotParameters:
-    """Turn parameters into orders.
+    """Validate the parameters. The last part of `namespace` is the default of ``robot``.
 
-    Parameters
-    ----------
-    given
-        Values by name.
-    namespace
-        Of the node; its last part is the default of ``robot``.
-
-    Raises
-    ------
-    SwarmError
-        If a parameter is missing or has a value it can't have.
+    Raises `SwarmError` if a parameter is missing or has an invalid value.
     """
     robot = given.get("robot") or namespace.rpartition("/")[2]
     if not robot:
@@ -123,15 +113,9 @@ def check_orders(given: Mapping[str, Any], namespace: str) -> RobotParameters:
 
 
 def read_scenario(orders: RobotParameters) -> Scenario:
-    """Read the placed scenario of a robot; it is the same for all robots of one seal.
-
-    Raises
-    ------
-    InputError
-        If it can't be read, or for everything that is wrong in it.
-    """
+    """Load a robot's world file, or raise `InputError`. The result is the same for all robots with one ``seal``."""
     scenario = load(orders.scenario, judged=False)
-    if orders.seal == "identity":  # whatever the scenario says; signatures need more of the radio
+    if orders.seal == "identity":  # overrides the world file; signatures need more of the byte budget
         return structs.replace(scenario, security=Security())
     return scenario
 
@@ -139,7 +123,7 @@ def read_scenario(orders: RobotParameters) -> Scenario:
 def with_start_checks(orders: RobotParameters) -> RobotParameters:
     """Return the parameters without ``rejoin`` if the robot has not passed its start checks since its last start.
 
-    A node calls this before all that can fail, so that systemd's restart after a failure skips no check.
+    A node calls this before anything that can fail, so that a restart by systemd skips no check.
     """
     if orders.pace != "clock" or not orders.scenario.is_file():
         return orders
@@ -151,19 +135,19 @@ def with_start_checks(orders: RobotParameters) -> RobotParameters:
 
 
 def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Agent:
-    """Make the agent of one robot of a placed scenario.
+    """Create the agent of one robot.
 
     Parameters
     ----------
     orders
-        Its own.
+        The robot node's parameters.
     scenario
-        As `read_scenario` returns it; None: it is read.
+        The result of `read_scenario`; None to load it here.
 
     Raises
     ------
     SwarmError
-        If the scenario is bad or has no such robot, or its disk can't be used.
+        If the world file is invalid or has no such robot, or the storage is unusable.
     """
     scenario = scenario or read_scenario(orders)
     robots = place(scenario, np.random.default_rng(0))
@@ -178,13 +162,13 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
     if config.founders is not None:
         from swarm_consensus.agreement.storage import NUMBERED  # noqa: PLC0415 - not all robots share a log
 
-        number = NUMBERED + config.index if orders.pace == "lockstep" else None  # a simulation is the same each time
+        number = NUMBERED + config.index if orders.pace == "lockstep" else None  # keeps simulations reproducible
         storage = open_disk(folder, orders.robot, config.founders, number)
     return Agent(config, storage, secrets, FolderDisk(folder / orders.robot))
 
 
 def warning(orders: RobotParameters) -> str:
-    """Return what a person should know of a robot's seal, or ''."""
+    """Return a warning if the robot's authentication is weak, or ''."""
     if orders.seal == "simulated":
         return "seal is simulated: this robot's keys are no secret; for simulated worlds only"
     words = WEAKNESS[orders.seal]
@@ -194,12 +178,9 @@ def warning(orders: RobotParameters) -> str:
 def _trusted(
     orders: RobotParameters, scenario: Scenario, names: Sequence[str], simulated: Trust | None, folder: Path
 ) -> tuple[Trust | None, Secrets | None]:
-    """Return whom a robot trusts, and what it alone knows: from key files, unless it is simulated.
+    """Return the robot's trust settings and secrets, read from key files unless authentication is simulated.
 
-    Raises
-    ------
-    SwarmError
-        If a key is missing, or its file is not as it must be.
+    Raises `SwarmError` if a key is missing or its file is invalid.
     """
     if orders.seal == "simulated":
         return simulated, None if simulated is None else open_secrets(folder, orders.robot, simulated)
@@ -228,4 +209,4 @@ def _trusted(
     return Trust(swarm.encode(), orders.seal, ring, people, freshness_of(scenario), devices), secrets
 
 
-Orders = RobotParameters  # as programs know it that were written for version 0.1
+Orders = RobotParameters  # its name in version 0.1

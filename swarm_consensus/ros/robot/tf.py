@@ -1,4 +1,4 @@
-"""Listens to tf where the installed ROS has its messages, `tf2_msgs`, which has no wheels."""
+"""Subscription to tf. It needs `tf2_msgs`, which is optional because it has no wheel."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _STATIC = QoSProfile(depth=100, reliability=ReliabilityPolicy.RELIABLE, durabili
 
 
 def listen(node: Node, transforms: Transforms, steady: Callable[[], float]) -> None:
-    """Keep up to date what tf says, by a clock that never jumps, in s."""
+    """Keep `transforms` up to date from ``/tf`` and ``/tf_static``. `steady` is a monotonic clock in s."""
     try:
         kind = import_module("tf2_msgs.msg").TFMessage
     except ImportError:
@@ -33,6 +33,6 @@ def listen(node: Node, transforms: Transforms, steady: Callable[[], float]) -> N
     node.create_subscription(kind, "/tf_static", lambda message: learn(message, lambda: math.inf), _STATIC)
 
 
-def _pose(told: Any) -> Pose:
-    where, turn = told.translation, told.rotation
+def _pose(transform: Any) -> Pose:
+    where, turn = transform.translation, transform.rotation
     return Pose(np.array([where.x, where.y, where.z]), np.array([turn.x, turn.y, turn.z, turn.w]))

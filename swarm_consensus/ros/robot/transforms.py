@@ -1,7 +1,7 @@
-"""Where coordinate frames are in the world's, as tf tells it: of a robot whose odometry is in a frame of its own.
+"""A minimal tf buffer, for a robot whose odometry is not in the world frame.
 
-The frames are a tree, each with its parent (REP 105: map, odom, base_link). Whoever localises the robot moves `odom` in
-`map`, in jumps; a reference does not follow those (`swarm_consensus.robot.stray`).
+Frames form a tree (REP 105: map, odom, base_link). The localisation moves `odom` within `map` in jumps, which the
+setpoint does not follow.
 """
 
 from __future__ import annotations
@@ -14,18 +14,18 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.following import in_world
 
-OLD_S = 2.0  # s, from which on a transform that is told again and again counts no more: its localiser has died
+OLD_S = 2.0  # s, age at which a dynamic transform expires: its publisher is presumed dead
 
 
 @dataclass(frozen=True, slots=True)
 class Pose:
-    """Where a frame is in another one."""
+    """The pose of one coordinate frame in another."""
 
     position: Array  # (3,) m
     orientation: Array  # (4,) unit quaternion x, y, z, w
 
     def of(self, inner: Pose) -> Pose:
-        """Return where something is in the outer frame that is at a place in this one."""
+        """Transform a pose from this frame into the outer frame."""
         x, y, z, w = self.orientation.tolist()
         a, b, c, d = inner.orientation.tolist()
         turn = np.array(
@@ -40,25 +40,25 @@ class Pose:
 
 
 class Transforms:
-    """What tf said last of each frame."""
+    """The latest transform of each coordinate frame."""
 
     def __init__(self) -> None:
-        self._told: dict[str, tuple[str, Pose, float]] = {}  # of each: its parent, where it is, and until when, s
+        self._latest: dict[str, tuple[str, Pose, float]] = {}  # by child frame: parent, pose, expiry time in s
         self.unavailable = ""  # why tf cannot be received at all, if so
 
     def learn(self, parent: str, child: str, pose: Pose, until: float) -> None:
-        """Take in where a frame is in its parent, which counts until a time of the steady clock, s."""
-        self._told[child.lstrip("/")] = parent.lstrip("/"), pose, until
+        """Store the pose of a frame in its parent, valid until a monotonic time in s."""
+        self._latest[child.lstrip("/")] = parent.lstrip("/"), pose, until
 
     def place(self, frame: str, worlds: Collection[str], now: float) -> Pose | str:
-        """Return where a frame is in the first of the world's that its parents lead to; or which is missing, or old."""
+        """Return the pose of a frame in its nearest ancestor in `worlds`, or which transform is missing or stale."""
         found = Pose(np.zeros(3), np.array([0.0, 0.0, 0.0, 1.0]))
-        for _ in range(len(self._told) + 1):  # a ring of frames has no end
+        for _ in range(len(self._latest) + 1):  # bounded, in case the frames form a cycle
             if frame in worlds:
                 return found
-            if frame not in self._told:
+            if frame not in self._latest:
                 return self.unavailable or f"no tf says where '{frame}' is"
-            parent, pose, until = self._told[frame]
+            parent, pose, until = self._latest[frame]
             if now > until:
                 return f"tf from '{parent}' to '{frame}' is {now - until + OLD_S:.0f} s old"
             frame, found = parent, pose.of(found)

@@ -1,6 +1,6 @@
-"""One process for each robot: started, watched, killed when its robot loses power, and never left behind.
+"""One process per robot: started, monitored, killed when the robot loses power, and always cleaned up.
 
-They are copies of one that has loaded what takes long (`swarm_consensus.ros.sim.fork_server`), and this one's children.
+The processes are forked from `swarm_consensus.ros.sim.fork_server` and reparented to this process.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ import swarm_consensus
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.processes import PARENT, take_in_orphans
 
-GRACE_S = 3.0  # s, for all children together between SIGTERM and SIGKILL
+GRACE_S = 3.0  # s, between SIGTERM and SIGKILL, for all children together
 _NURSERY = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")
 
 
 @dataclass(frozen=True, slots=True)
 class _Child:
     pid: int
-    output: IO[bytes]  # what it writes, read only when it ends by itself
+    output: IO[bytes]  # stdout and stderr, read only if the process exits unexpectedly
 
 
 class Children:
@@ -39,13 +39,11 @@ class Children:
     Parameters
     ----------
     world_file
-        The placed scenario, which every child reads.
-    names
-        The roster.
+        World file with placed robots, which every child reads.
     pace
-        Of the robots' nodes: ``lockstep``, or ``clock`` with simulated time.
+        Pace of the robot nodes: ``lockstep``, or ``clock`` with simulated time.
     ours
-        Whether the scenario names no code of the user's own, so that it can be read once for all robots.
+        True if the world file refers to no user code, so that it can be loaded once for all robots.
     """
 
     def __init__(self, world_file: Path, names: Sequence[str], pace: str, ours: bool = False) -> None:
@@ -55,39 +53,33 @@ class Children:
         shared = {"scenario": str(world_file.resolve()), "pace": pace, "ours": ours}
         take_in_orphans()
         self._line, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        self._words = tempfile.TemporaryFile()  # noqa: SIM115 (lives as long as the nursery)
+        self._server_output = tempfile.TemporaryFile()  # noqa: SIM115 (lives as long as the fork server)
         with theirs:
-            self._nursery = subprocess.Popen(
+            self._server = subprocess.Popen(
                 [*_NURSERY, str(theirs.fileno()), json.dumps(shared)],
                 env=_environment(),
                 stdin=subprocess.DEVNULL,
-                stdout=self._words,
+                stdout=self._server_output,
                 stderr=subprocess.STDOUT,
                 start_new_session=True,
                 pass_fds=[theirs.fileno()],
             )
 
     def start(self, robot: int, rejoin: bool) -> None:
-        """Start a robot's process in a session of its own, so that Ctrl-C reaches only this one.
-
-        Raises
-        ------
-        SwarmError
-            If no process can be made, with the reason.
-        """
+        """Start a robot's process, or raise `SwarmError`. It gets its own session, so Ctrl-C does not reach it."""
         name = self._names[robot]
         output = tempfile.TemporaryFile()  # noqa: SIM115 (lives as long as the child)
         try:
             socket.send_fds(self._line, [json.dumps([name, rejoin]).encode()], [output.fileno()])
             pid = int(self._line.recv(32))
-        except (OSError, ValueError):  # it has ended, which is an empty message
+        except (OSError, ValueError):  # an empty reply means that the fork server has exited
             output.close()
-            how = _told(self._nursery.wait(), self._words)
+            how = _describe_exit(self._server.wait(), self._server_output)
             raise SwarmError(f"robots' processes can't be started: what makes them {how}") from None
         self._children[robot] = _Child(pid, output)
 
     def stop(self, robot: int) -> None:
-        """Kill a robot's process, as a loss of power does."""
+        """Kill a robot's process, which simulates a power loss."""
         child = self._children.pop(robot, None)
         if child is not None:
             os.kill(child.pid, signal.SIGKILL)
@@ -95,17 +87,17 @@ class Children:
             child.output.close()
 
     def ended(self) -> Sequence[tuple[int, str]]:
-        """Return the robots whose process ended since the last call, each with how and its last words."""
+        """Return the robots whose process has exited since the last call, each with its status and last output line."""
         found = []
         for robot, child in tuple(self._children.items()):
             pid, status = os.waitpid(child.pid, os.WNOHANG)
             if pid:
                 del self._children[robot]
-                found.append((robot, _told(os.waitstatus_to_exitcode(status), child.output)))
+                found.append((robot, _describe_exit(os.waitstatus_to_exitcode(status), child.output)))
         return found
 
     def close(self) -> None:
-        """Ask all processes to end, and kill those that don't."""
+        """Terminate all processes, and kill those that do not exit in time."""
         self._line.close()
         children = tuple(self._children.values())
         self._children.clear()
@@ -117,30 +109,30 @@ class Children:
                 os.killpg(child.pid, signal.SIGKILL)
             os.waitpid(child.pid, 0)
             child.output.close()
-        self._nursery.kill()
-        self._nursery.wait()
-        self._words.close()
+        self._server.kill()
+        self._server.wait()
+        self._server_output.close()
 
 
-def _ends(pid: int, patience: float) -> bool:
-    """Wait until a child has ended, but no longer than so many seconds."""
+def _ends(pid: int, timeout: float) -> bool:
+    """Wait for a child to exit, and return whether it did within `timeout` s."""
     handle = os.pidfd_open(pid)
     try:
-        return bool(select.select([handle], [], [], patience)[0])
+        return bool(select.select([handle], [], [], timeout)[0])
     finally:
         os.close(handle)
 
 
 def _environment() -> dict[str, str]:
-    """Return the environment of a child: it dies with this process, finds this package, and uses one thread."""
+    """Return a child's environment: it dies with this process, finds this package and uses one BLAS thread."""
     source = str(Path(swarm_consensus.__file__).parents[1])
     path = [source, *filter(None, [os.environ.get("PYTHONPATH")])]
     own = {"PYTHONPATH": os.pathsep.join(path), PARENT: str(os.getpid()), "OPENBLAS_NUM_THREADS": "1"}
     return os.environ | own
 
 
-def _told(code: int, output: IO[bytes]) -> str:
-    """Say how a process ended and what it said last."""
+def _describe_exit(code: int, output: IO[bytes]) -> str:
+    """Describe how a process exited, with its last line of output."""
     how = f"ended with exit status {code}" if code >= 0 else f"was killed by {signal.Signals(-code).name}"
     output.seek(0)
     lines = output.read().decode(errors="replace").strip().splitlines()

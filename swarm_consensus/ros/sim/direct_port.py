@@ -27,7 +27,7 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 class DirectPort(Port):
     """A port to a `swarm_consensus.ros.sim.simulated_robot.SimulatedRobot`.
 
-    The topics of a `Port` are there as well, for who listens to them. Parameters are those of `Port`.
+    It takes the arguments of `Port`, and also publishes the topics of `Port` while they have subscribers.
     """
 
     def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
@@ -42,14 +42,14 @@ class DirectPort(Port):
     def _wants(self, publisher: Any) -> bool:
         return self._audience.of(publisher)
 
-    def send(self, stimulus: TickInput) -> None:
-        """Tell the robot what reaches it at a tick."""
-        self._tick.publish(frame_to_ros(pack_input(stimulus)))
-        self._audience.begin(stimulus.tick)
-        super().send(stimulus)
+    def send(self, tick_input: TickInput) -> None:
+        """Publish the robot's input for a tick."""
+        self._tick.publish(frame_to_ros(pack_input(tick_input)))
+        self._audience.begin(tick_input.tick)
+        super().send(tick_input)
 
     def close(self) -> None:
-        """Leave all topics."""
+        """Destroy all publishers and subscriptions."""
         super().close()
         self._node.destroy_publisher(self._tick)
 

@@ -1,7 +1,7 @@
-"""One tick of a simulated robot in two messages: all that reaches it, and all that it answers.
+"""Serialisation of a simulated robot's tick as two messages: its input and its output.
 
-Both are MessagePack, with vectors as the bytes of their float64: what comes out is what went in, to the bit. On a real
-robot the same things are topics of their own, since they come from different places.
+Both are MessagePack with vectors as raw float64 bytes, so a round trip is bit-exact. On a real robot the same data uses
+separate topics, because it comes from different sources.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import FASTEST, MTU
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
 
-_AXES = 3  # of a velocity
+_AXES = 3  # components of a velocity
 
 
 class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
-    """What a robot answers to a tick."""
+    """A robot's output for one tick."""
 
     tick: int
     linear: Array  # (3,) m/s, as in `VelocityCommand`
@@ -30,19 +30,19 @@ class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
 
     @property
     def command(self) -> VelocityCommand:
-        """The command; a stop if a number is not finite, or beyond anything that moves."""
+        """The velocity command, or a stop if a component is not finite or is implausibly large."""
         numbers = (*self.linear.tolist(), self.yaw_rate)
-        sound = len(numbers) == _AXES + 1 and all(abs(value) <= FASTEST for value in numbers)  # nor is it with a nan
+        sound = len(numbers) == _AXES + 1 and all(abs(value) <= FASTEST for value in numbers)  # False for NaN
         return VelocityCommand(self.linear, self.yaw_rate) if sound else STOP
 
     @property
     def heard(self) -> bytes:
-        """What the radio sends of the frame: nothing, if that is too long for it."""
+        """The frame that the radio transmits: empty if it exceeds the MTU."""
         return self.frame if len(self.frame) <= MTU else b""
 
 
 def _to_bytes(value: Any) -> Any:
-    """Write what MessagePack has no word for: vectors, and the numbers that numpy makes."""
+    """Encode the types that MessagePack lacks: numpy arrays and scalars."""
     if isinstance(value, np.ndarray):
         return value.astype(float, copy=False).tobytes()
     if isinstance(value, np.generic):
@@ -51,7 +51,7 @@ def _to_bytes(value: Any) -> Any:
 
 
 def _to_vector(_: type, value: Any) -> Array:
-    """Read a vector, into memory of its own: who gets it may write there."""
+    """Decode a vector into a writable copy."""
     return np.frombuffer(value).copy()
 
 
@@ -60,13 +60,13 @@ _inputs = msgspec.msgpack.Decoder(TickInput, dec_hook=_to_vector)
 _answers = msgspec.msgpack.Decoder(TickAnswer, dec_hook=_to_vector)
 
 
-def pack_input(stimulus: TickInput) -> bytes:
-    """Return the bytes of all that reaches a robot for a tick."""
-    return _encoder.encode(stimulus)
+def pack_input(tick_input: TickInput) -> bytes:
+    """Serialise a tick input."""
+    return _encoder.encode(tick_input)
 
 
 def unpack_input(data: bytes) -> TickInput | None:
-    """Read what `pack_input` wrote; None if it was not what wrote it."""
+    """Deserialise a tick input, or return None if the data is invalid."""
     try:
         return _inputs.decode(data)
     except UNREADABLE:
@@ -74,13 +74,13 @@ def unpack_input(data: bytes) -> TickInput | None:
 
 
 def pack_output(tick: int, response: TickOutput) -> bytes:
-    """Return the bytes of all that a robot answers to a tick."""
+    """Serialise a tick output."""
     command = response.command
     return _encoder.encode(TickAnswer(tick, command.linear, command.yaw_rate, response.frame, response.status))
 
 
 def unpack_output(data: bytes) -> TickAnswer | None:
-    """Read what `pack_output` wrote; None if it was not what wrote it."""
+    """Deserialise a tick output, or return None if the data is invalid."""
     try:
         return _answers.decode(data)
     except UNREADABLE:

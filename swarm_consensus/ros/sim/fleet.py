@@ -1,4 +1,4 @@
-"""The world's ports to all robots, opened and closed as robots get and lose power or end by themselves."""
+"""The simulator's ports to all robots, opened and closed as robots power on, power off or exit."""
 
 from __future__ import annotations
 
@@ -17,20 +17,9 @@ _LOG = logging.getLogger(__name__)
 
 
 class Fleet:
-    """Ports by roster index; a robot without power, or whose node ended, has none.
+    """Ports by robot index. A robot that is powered off, or whose node has exited, has none.
 
-    Parameters
-    ----------
-    node
-        The world's node.
-    simulation
-        Whose robots they are.
-    processes
-        Runs the robots' nodes.
-    qualities
-        Quality of service, the same as the robots'.
-    heard
-        Called with the roster index after each message from a robot.
+    `qualities` must match the robots' QoS. `heard` is called with the robot index after each message from a robot.
     """
 
     def __init__(
@@ -42,8 +31,8 @@ class Fleet:
         heard: Callable[[int], None],
     ) -> None:
         self.ports: dict[int, Port] = {}
-        self.newcomers: set[int] = set()  # robots that have not answered yet; whoever hears one takes it out
-        self.notes: list[str] = []  # a sentence for each robot whose node ended by itself
+        self.newcomers: set[int] = set()  # robots that have not replied yet; the caller removes them
+        self.notes: list[str] = []  # one message per robot whose node exited unexpectedly
         self._node = node
         self._simulation = simulation
         self._processes = processes
@@ -57,21 +46,21 @@ class Fleet:
             self._open(robot, rejoin=False)
 
     def switch(self, events: Sequence[PowerEvent]) -> None:
-        """Start and stop nodes as robots get and lose power."""
+        """Start and stop nodes as robots power on and off."""
         for event in events:
             self._shut(event.robot)
             if event.on:
                 self._open(event.robot, rejoin=not event.first)
 
     def lose_ended(self) -> bool:
-        """Give up the robots whose nodes ended by themselves; return whether there were any."""
+        """Drop the robots whose nodes exited unexpectedly, and return whether there were any."""
         ended = [(robot, why) for robot, why in self._processes.ended() if robot in self.ports]
         for robot, why in ended:
             self.lose(robot, why)
         return bool(ended)
 
     def lose(self, robot: int, why: str) -> None:
-        """Give up a robot: its node is stopped, its vehicle loses power, and a note says why."""
+        """Drop a robot: stop its node, power off its vehicle and record the reason."""
         simulation = self._simulation
         note = f"{simulation.robots[robot].name}: its node {why}, at {simulation.time:g} s; the run goes on without it"
         self.notes.append(note)

@@ -1,13 +1,12 @@
-"""Robots' processes as copies of one that has loaded what takes long: that one takes seconds to start, a copy does not.
+"""A fork server for robot processes. It does the slow imports once, so that each robot starts quickly.
 
-Whoever starts this program gives it one end of a socket, by the number of the open file, and in JSON the `SharedOrders`
-of all robots. Each message on the socket is a list in JSON, a robot's name and whether it comes back after a crash,
-with a file for what it will write. The answer is the number of the robot's process. It is a child of the asking
-process, not of this one, so that it can be waited for there, and ``ps`` and ``top`` call it by the robot's name. This
-program ends with the socket.
+The arguments are the file descriptor of a socket and the `SharedOrders` as JSON. Each request on the socket is a JSON
+list of a robot's name and its rejoin flag, with a file descriptor for the robot's output. The reply is the PID of the
+new process. That process becomes a child of the client, which can therefore wait for it, and ``ps`` and ``top`` show it
+under the robot's name. The server exits when the socket closes.
 
-A copy of a process has one thread, whatever the process had. Of what is loaded here only LTTng starts any, which comes
-with rclpy and waits for somebody who traces. Nothing may open ROS here, and no code of the user's own may be loaded.
+A forked process keeps only one thread. Of the libraries loaded here only LTTng starts threads; it comes with rclpy and
+waits for a tracer. The server must not initialise ROS or load user code.
 """
 
 from __future__ import annotations
@@ -40,19 +39,19 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
-LONGEST = 65536  # bytes, of a request
+LONGEST = 65536  # bytes, maximum size of a request
 
 
 class SharedOrders(msgspec.Struct, frozen=True):
-    """What all robots of a run have in common."""
+    """Settings shared by all robots of a run."""
 
-    scenario: str  # path of the placed scenario
+    scenario: str  # path of the world file with placed robots
     pace: Pace
-    ours: bool = False  # the scenario names no code of the user's own: it can be read once for all robots
+    ours: bool = False  # the world file refers to no user code, so it can be loaded once for all robots
 
 
 def main() -> int:
-    """Make processes until the socket ends; in each of these, be a robot."""
+    """Fork a robot process for each request until the socket closes."""
     die_with_parent()
     line, shared = socket.socket(fileno=int(sys.argv[1])), msgspec.json.decode(sys.argv[2], type=SharedOrders)
     scenario = prepare(shared)
@@ -60,31 +59,31 @@ def main() -> int:
         request, files, _, _ = socket.recv_fds(line, LONGEST, 1)
         if not request:
             return 0
-        if _copied(line, files[0]):
-            die_with_parent()  # which is another one than before
+        if _fork_robot(line, files[0]):
+            die_with_parent()  # the parent has changed
             name, rejoin = json.loads(request)
             Path("/proc/self/comm").write_text(name)
             orders = RobotParameters(Path(shared.scenario), name, shared.pace, rejoin=rejoin, seal="simulated")
-            _end(_be(orders, scenario))
+            _end(_run_robot(orders, scenario))
         os.close(files[0])
 
 
 def prepare(shared: SharedOrders) -> Scenario | None:
-    """Do what every robot would do at its start; return the scenario, if that may be read here."""
+    """Do the start-up work common to all robots. Return the scenario if it can be loaded here."""
     scenario = None
     if shared.ours:
         scenario = read_scenario(RobotParameters(Path(shared.scenario), "", seal="simulated"))
-        _rehearse(scenario)
+        _warm_up(scenario)
     for message in (*robot_node.MESSAGES, ParameterEvent):
         check_for_type_support(message)
-    inspect.getmodule(sys._getframe())  # a logger asks for its caller, which looks at the file of every module once
+    inspect.getmodule(sys._getframe())  # fills inspect's module cache, which the first log call would do
     gc.collect()
-    gc.freeze()  # so that copies share the memory of what was loaded
+    gc.freeze()  # so that the forked processes keep sharing these memory pages
     return scenario
 
 
-def _rehearse(scenario: Scenario) -> None:
-    """Let a robot of each kind live for a tick: all others find loaded what it needed, and its map of ways."""
+def _warm_up(scenario: Scenario) -> None:
+    """Run one tick for each kind of vehicle, so that lazy imports and the path planner's map are cached."""
     configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)))
     for config in {config.vehicle: config for config in configs}.values():
         agent, still = Disks().making(Agent)(config), np.zeros(3)
@@ -93,8 +92,8 @@ def _rehearse(scenario: Scenario) -> None:
         agent.close()
 
 
-def _be(orders: RobotParameters, scenario: Scenario | None) -> int:
-    """Be a robot until a signal ends it; return the exit status."""
+def _run_robot(orders: RobotParameters, scenario: Scenario | None) -> int:
+    """Run a robot node until a signal arrives, and return the exit status."""
 
     def run(_: list[str]) -> None:
         with session([orders.robot]), only_one(orders.robot):
@@ -109,18 +108,18 @@ def _be(orders: RobotParameters, scenario: Scenario | None) -> int:
 
 
 def _end(status: int) -> None:
-    """End a copy without taking down what it shares with all others; LTTng would look for its threads there."""
+    """Exit a forked process without library teardown, in which LTTng would wait for threads that do not exist."""
     atexit._run_exitfuncs()
     sys.stdout.flush()
     sys.stderr.flush()
     os._exit(status)
 
 
-def _copied(line: socket.socket, output: int) -> bool:
-    """Make a copy of this process; True in the copy, whose parent is then the process that asked for it.
+def _fork_robot(line: socket.socket, output: int) -> bool:
+    """Fork twice, and return True in the new process, whose parent is then the client.
 
-    The copy is made by a copy that ends at once. An orphan goes to its nearest ancestor that takes in such, which the
-    asking process does. The pipe holds the orphan back until that has happened.
+    The intermediate process exits at once, so the new one is reparented to the nearest subreaper, which is the client.
+    The pipe blocks the new process until that has happened.
     """
     reading, writing = os.pipe()
     between = _fork()
@@ -132,9 +131,9 @@ def _copied(line: socket.socket, output: int) -> bool:
     if _fork():
         os._exit(0)
     os.close(writing)
-    os.read(reading, 1)  # ends as the pipe does
+    os.read(reading, 1)  # returns when the pipe closes
     os.close(reading)
-    os.setsid()  # Ctrl-C reaches the asking process alone
+    os.setsid()  # Ctrl-C must reach only the client
     for standard in (1, 2):
         os.dup2(output, standard)
     os.close(output)

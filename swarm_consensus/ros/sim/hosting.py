@@ -1,4 +1,4 @@
-"""Hosting a simulation on ROS: the world's node, its processes, and the loop that serves them to the end."""
+"""Hosts a simulation on ROS: the world node, the robot processes and the event loop."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.realtime import RealTime
 from swarm_consensus.simulation.engine import Simulation
 
-STALL_S = 120.0  # s, longest time without a new tick; longer than all that is waited for
+STALL_S = 120.0  # s, maximum time without a new tick; longer than every other timeout
 
 
 def host(
@@ -30,30 +30,16 @@ def host(
     pace: Literal["fast", "realtime"],
     stall: float = STALL_S,
 ) -> tuple[str, ...]:
-    """Run a simulation to its end with its robots behind ROS topics; call inside `session`.
+    """Run a simulation to its end, with the robots connected by ROS topics. Call this inside `session`.
 
-    Parameters
-    ----------
-    simulation
-        At its first tick.
-    make_processes
-        Makes what runs the robots' nodes.
-    pace
-        ``fast``: lockstep; ``realtime``: by the wall clock.
-    stall
-        Longest time without a new tick, s.
-
-    Returns
-    -------
-    tuple of str
-        A sentence for each robot that was given up.
+    `pace` is ``fast`` for lockstep or ``realtime`` for the wall clock. Returns one message per robot that was dropped.
 
     Raises
     ------
     KeyboardInterrupt
-        On SIGINT or SIGTERM, once all robots' nodes are gone.
+        On SIGINT or SIGTERM, after all robot nodes have exited.
     SwarmError
-        If the world makes no progress.
+        If the simulation makes no progress for `stall` s.
     """
     loop = EventLoop()
     node = Node("world", start_parameter_services=False, enable_rosout=False)
@@ -64,11 +50,11 @@ def host(
     try:
         with _progress(simulation, node, stall):
             driver.start()
-            gc.freeze()  # what was made so far stays, and need not be looked at again
+            gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
             loop.run()
     finally:
         if loop.signal is not None:
-            sys.stderr.write("Stopping the robots…\n")  # at once: their nodes take a moment to end
+            sys.stderr.write("Stopping the robots…\n")  # the nodes take a moment to exit
         gc.unfreeze()
         processes.close()
         loop.close()
@@ -80,21 +66,21 @@ def host(
 
 @contextmanager
 def _progress(simulation: Simulation, node: Node, stall: float) -> Iterator[None]:
-    """End a world that hangs: a look every quarter of `stall` restarts an alarm as long as ticks go by."""
+    """Abort a hung simulation. A timer re-arms SIGALRM every `stall` / 4 s for as long as ticks advance."""
     seen = -1
 
-    def look() -> None:
+    def rearm() -> None:
         nonlocal seen
         if simulation.tick != seen:
             seen = simulation.tick
-            signal.setitimer(signal.ITIMER_REAL, stall, stall)  # again: a destructor swallows what it raises
+            signal.setitimer(signal.ITIMER_REAL, stall, stall)  # repeats: a destructor can swallow the exception
 
     def give_up(_: int, __: FrameType | None) -> None:
         raise SwarmError(f"the world made no progress for {stall:g} s after tick {seen}, and was ended")
 
     before = signal.signal(signal.SIGALRM, give_up)
-    look()
-    timer = node.create_timer(stall / 4, look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+    rearm()
+    timer = node.create_timer(stall / 4, rearm, clock=Clock(clock_type=ClockType.STEADY_TIME))
     try:
         yield
     finally:

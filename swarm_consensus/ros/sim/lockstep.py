@@ -1,8 +1,8 @@
-"""The world in lockstep: every living robot's answer to tick k is there before the physics leaves tick k.
+"""Lockstep simulation: the physics leaves tick k only after every live robot has replied to it.
 
-No thread waits and nothing is polled: the callback of the last answer advances the world. So what a run computes
-depends on the scenario and the seed alone, and not on the order or the speed of messages. Observers are told of a tick
-while robots think about the next.
+No thread blocks or polls: the callback of the last reply advances the world. The result therefore depends only on the
+scenario and the seed, not on the order or latency of messages. Observers process a tick while the robots compute the
+next one.
 """
 
 from __future__ import annotations
@@ -23,28 +23,16 @@ from swarm_consensus.ros.sim.sim_clock import SimClock
 from swarm_consensus.simulation.backlog import Backlog
 from swarm_consensus.simulation.engine import Simulation
 
-STARTUP_S = 60.0  # s, longest wait for a node's first answer
-PATIENCE_S = 10.0  # s, longest wait for each further one
-_WATCH_S = 0.1  # s, between two looks for nodes that ended or hang
+STARTUP_S = 60.0  # s, timeout for a node's first reply
+PATIENCE_S = 10.0  # s, timeout for each later reply
+_WATCH_S = 0.1  # s, period of the check for nodes that have exited or hang
 
 
 class Lockstep:
-    """Hosts a simulation and steps it as soon as all living robots have answered.
+    """Steps a simulation as soon as all live robots have replied, and ends `loop` when it is done.
 
-    Parameters
-    ----------
-    node
-        The world's node.
-    simulation
-        At its first tick.
-    processes
-        Runs the robots' nodes.
-    loop
-        Serves ``node``; it is ended when the simulation is done.
-    startup, patience
-        Longest wait for a node's first answer and for each further one, s. One that takes longer is given up.
-    steady
-        Clock that never jumps, s.
+    A node that misses the timeout for its first reply (`startup`, s) or a later one (`patience`, s) is dropped.
+    `steady` is a monotonic clock in s.
     """
 
     def __init__(
@@ -58,7 +46,7 @@ class Lockstep:
         patience: float = PATIENCE_S,
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
-        self.fleet = Fleet(node, simulation, processes, LOCKSTEP, self._hear)
+        self.fleet = Fleet(node, simulation, processes, LOCKSTEP, self._on_message)
         self._simulation = simulation
         self._backlog = Backlog(simulation.observers)
         simulation.observers = [self._backlog]
@@ -68,17 +56,17 @@ class Lockstep:
         self._steady = steady
         self._rate = simulation.scenario.control.rate_hz
         self._clock = SimClock(node, self._rate)
-        self._waiting: set[int] = set()  # robots whose answer to the present tick is not complete
-        self._reports = False  # whether all robots tell their status at the present tick
-        self._sent = 0.0  # s, steady time since which answers to the present tick are waited for
+        self._waiting: set[int] = set()  # robots whose reply to the current tick is incomplete
+        self._reports = False  # whether the robots report their status on the current tick
+        self._sent = 0.0  # s, monotonic time at which the wait for the current replies began
         node.create_timer(_WATCH_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def start(self) -> None:
-        """Start all robots' nodes and begin the first tick; the rest happens in callbacks."""
+        """Start all robot nodes and begin the first tick. The rest happens in callbacks."""
         self.fleet.open_all()
         self._begin()
 
-    def _hear(self, robot: int) -> None:
+    def _on_message(self, robot: int) -> None:
         if robot in self._waiting and self._complete(robot):
             self.fleet.newcomers.discard(robot)
             self._waiting.discard(robot)
@@ -90,7 +78,7 @@ class Lockstep:
             return False
         if self._reports:
             return port.status is not None and port.status[0] == tick
-        # The first word of a node is its status; one that was cut off and is back unchanged has told it before.
+        # A new node sends its status first. A node that was only disconnected has sent one earlier.
         return port.status is not None
 
     def _advance(self) -> None:
@@ -99,20 +87,20 @@ class Lockstep:
             self._begin()
 
     def _begin(self) -> None:
-        """Begin ticks until one has robots to wait for."""
+        """Advance until a tick has robots to wait for."""
         simulation, fleet = self._simulation, self.fleet
         while not simulation.done and not self._loop.ended:
-            stimuli = simulation.begin()
+            inputs = simulation.begin()
             fleet.switch(simulation.events)
             self._clock.publish(simulation.tick)
             self._reports = next_report(simulation.tick - 1, self._rate) == simulation.tick
             self._waiting = set(fleet.ports)
             for robot, port in fleet.ports.items():
-                stimulus = stimuli[robot]
-                assert stimulus is not None, "a robot without power has no port"
-                port.send(stimulus)
+                tick_input = inputs[robot]
+                assert tick_input is not None, "a robot without power has no port"
+                port.send(tick_input)
             self._backlog.tell()
-            self._sent = self._steady()  # no answer is read while observers are at work
+            self._sent = self._steady()  # no reply is read while the observers run
             if self._waiting:
                 return
             self._finish()
@@ -125,11 +113,11 @@ class Lockstep:
             assert port.command is not None, "all ports have answered"
             assert port.status is not None, "all ports have answered"
             responses[robot] = TickOutput(port.command[1], port.frames[-1], port.status[1])
-            port.frames.clear()  # more than one is no answer to the next tick
+            port.frames.clear()  # an extra frame must not count as the reply to the next tick
         self._simulation.finish(responses)
 
     def _watch(self) -> None:
-        """Go on without nodes that ended or that take too long."""
+        """Drop nodes that have exited or timed out, and continue without them."""
         fleet, waiting = self.fleet, bool(self._waiting)
         fleet.lose_ended()
         waited = self._steady() - self._sent

@@ -1,4 +1,4 @@
-"""The world's side of one robot's topics: what it senses and hears out, command, frame and status back."""
+"""The simulator's side of one robot's topics: sensor data and frames out; command, frame and status in."""
 
 from __future__ import annotations
 
@@ -31,51 +31,40 @@ from swarm_consensus.ros.qos import LOCKSTEP, Qualities
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
 
-_BACKLOG = 4  # newest frames kept of a robot; one enters the radio each tick
+_BACKLOG = 4  # frames buffered per robot; one is transmitted per tick
 
 
 class Port:
-    """All topics of one robot, from when its node starts until it ends.
+    """All topics of one robot, for the lifetime of its node.
 
-    A robot that starts again gets a new port, so that nothing its predecessor sent or was sent lives on. A robot may
-    send anything at all: a command that is none stops its vehicle, the radio sends nothing of a frame that is too long
-    for it, and a status that can't be read is not heard.
+    A restarted robot gets a new port, so that no message from before the restart survives. Robot output is untrusted:
+    an invalid command stops the vehicle, a frame above the MTU is not transmitted, and an unreadable status is ignored.
 
-    Parameters
-    ----------
-    node
-        The world's node.
-    name
-        The robot's name, which is its namespace.
-    rate
-        Ticks a second.
-    qualities
-        Quality of service, the same as the robot's.
-    heard
-        Called after each message from the robot.
+    `name` is also the robot's namespace, `rate` is the tick rate in Hz, and `qualities` must match the robot's QoS.
+    `heard` is called after each message from the robot.
     """
 
     def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
         self.name = name
-        self.command: tuple[int, VelocityCommand] | None = None  # the newest, with the tick of its stamp
-        self.frames: deque[bytes] = deque(maxlen=_BACKLOG)  # since they were last taken away
-        self.status: tuple[int, Status] | None = None  # the newest, with the tick of its stamp
+        self.command: tuple[int, VelocityCommand] | None = None  # the latest, with the tick of its stamp
+        self.frames: deque[bytes] = deque(maxlen=_BACKLOG)  # not yet transmitted
+        self.status: tuple[int, Status] | None = None  # the latest, with the tick of its stamp
         self._rate = rate
         self._heard = heard
         self._node = node
         self._coordinates = pack_texts(WORLD_FRAME, f"{name}/base_link")
         self._odom = node.create_publisher(Odometry, f"/{name}/odom", qualities.control)
         self._readings = Float64MultiArray()
-        self._senses: Any = None  # publisher of readings, once there are any
+        self._senses: Any = None  # publisher of readings, created on first use
         self._battery = BatteryState()
-        self._charges: Any = None  # publisher of the charge, likewise
+        self._charges: Any = None  # publisher of the battery state, likewise
         self._vehicle: Any = None  # publisher of a simulated driver's report, likewise
         self._qualities = qualities
         self._rx = node.create_publisher(UInt8MultiArray, f"/{name}/rx", qualities.air)
         self._subscriptions = self._listen()
 
     def _listen(self) -> list[Any]:
-        """Subscribe to what the robot answers."""
+        """Subscribe to the robot's output."""
         node, name, qualities = self._node, self.name, self._qualities
         return [
             node.create_subscription(TwistStamped, f"/{name}/cmd_vel", self._on_command, qualities.control, raw=True),
@@ -84,41 +73,41 @@ class Port:
         ]
 
     def _wants(self, publisher: Any) -> bool:
-        """Tell whether a topic is to be published."""
+        """Return whether to publish on a topic."""
         return True
 
-    def send(self, stimulus: TickInput) -> None:
-        """Tell the robot what it senses and hears at a tick."""
-        if stimulus.readings:
-            self._sense(stimulus)
-        if stimulus.vehicle is not None:
-            self._tell_vehicle(stimulus, stimulus.vehicle)
+    def send(self, tick_input: TickInput) -> None:
+        """Publish the robot's sensor data and received frames for a tick."""
+        if tick_input.readings:
+            self._publish_readings(tick_input)
+        if tick_input.vehicle is not None:
+            self._publish_vehicle(tick_input, tick_input.vehicle)
         # A driver publishes only what it knows, but in lockstep a robot waits for each topic.
-        silent = stimulus.vehicle is not None and self._qualities is not LOCKSTEP
-        if stimulus.charge is not None or (stimulus.vehicle is not None and not silent):
-            self._tell_charge(math.nan if stimulus.charge is None else stimulus.charge, stimulus.tick)
-        if self._wants(self._odom) and not (silent and stimulus.odometry is None):
-            self._odom.publish(odometry_to_ros(stimulus.odometry, stimulus.tick, self._rate, self._coordinates))
+        silent = tick_input.vehicle is not None and self._qualities is not LOCKSTEP
+        if tick_input.charge is not None or (tick_input.vehicle is not None and not silent):
+            self._publish_charge(math.nan if tick_input.charge is None else tick_input.charge, tick_input.tick)
+        if self._wants(self._odom) and not (silent and tick_input.odometry is None):
+            self._odom.publish(odometry_to_ros(tick_input.odometry, tick_input.tick, self._rate, self._coordinates))
         if self._wants(self._rx):
-            self._rx.publish(frame_to_ros(bundle(stimulus.tick, stimulus.frames)))
+            self._rx.publish(frame_to_ros(bundle(tick_input.tick, tick_input.frames)))
 
-    def _sense(self, stimulus: TickInput) -> None:
+    def _publish_readings(self, tick_input: TickInput) -> None:
         if self._senses is None:
             topic = f"/{self.name}/readings"
             self._senses = self._node.create_publisher(Float64MultiArray, topic, self._qualities.control)
         if self._wants(self._senses):
-            readings_to_ros(stimulus.readings, stimulus.tick, self._readings)
+            readings_to_ros(tick_input.readings, tick_input.tick, self._readings)
             self._senses.publish(self._readings)
 
-    def _tell_vehicle(self, stimulus: TickInput, vehicle: VehicleState) -> None:
+    def _publish_vehicle(self, tick_input: TickInput, vehicle: VehicleState) -> None:
         if self._vehicle is None:
             topic = f"/{self.name}/vehicle"
             self._vehicle = self._node.create_publisher(DiagnosticStatus, topic, self._qualities.control)
         if self._wants(self._vehicle):
-            values = {**vehicle_state_to_ros(vehicle), "tick": str(stimulus.tick)}  # the message has no stamp
-            self._vehicle.publish(vehicle_to_ros(self.name, stimulus.away, "simulation", values))
+            values = {**vehicle_state_to_ros(vehicle), "tick": str(tick_input.tick)}  # the message has no stamp
+            self._vehicle.publish(vehicle_to_ros(self.name, tick_input.away, "simulation", values))
 
-    def _tell_charge(self, charge: float, tick: int) -> None:
+    def _publish_charge(self, charge: float, tick: int) -> None:
         if self._charges is None:
             topic = f"/{self.name}/battery"
             self._charges = self._node.create_publisher(BatteryState, topic, self._qualities.control)
@@ -127,13 +116,13 @@ class Port:
             self._charges.publish(self._battery)
 
     def matched(self) -> bool:
-        """Return whether a robot's node is at the other end of all topics."""
+        """Return whether a robot node is connected to all topics."""
         ends = (self._odom.get_subscription_count(), self._rx.get_subscription_count())
         topics = (f"/{self.name}/cmd_vel", f"/{self.name}/tx")
         return all(ends) and all(self._node.count_publishers(topic) for topic in topics)
 
     def close(self) -> None:
-        """Leave all topics."""
+        """Destroy all publishers and subscriptions."""
         for subscription in self._subscriptions:
             self._node.destroy_subscription(subscription)
         self._node.destroy_publisher(self._odom)

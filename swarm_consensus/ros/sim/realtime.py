@@ -1,4 +1,4 @@
-"""The world at the wall clock's pace: it steps whether robots answer or not, and the newest command counts."""
+"""Real-time simulation: the world steps whether or not robots reply, and applies each robot's latest command."""
 
 from __future__ import annotations
 
@@ -18,28 +18,14 @@ from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.sim_clock import SimClock
 from swarm_consensus.simulation.engine import Simulation
 
-DEADMAN_S = 0.5  # s, a vehicle that got no command for so long stops
+DEADMAN_S = 0.5  # s, command timeout of a simulated vehicle
 
 
 class RealTime:
-    """Hosts a simulation and steps it once each period of the wall clock, from when all robots' nodes are there.
+    """Steps a simulation once per wall-clock period after all robot nodes connect, and ends `loop` when it is done.
 
-    Where the machine is too slow, simulated time falls behind; it never catches up in a burst.
-
-    Parameters
-    ----------
-    node
-        The world's node.
-    simulation
-        At its first tick.
-    processes
-        Runs the robots' nodes.
-    loop
-        Serves ``node``; it is ended when the simulation is done.
-    startup
-        Longest wait for robots' nodes, s; one that takes longer is given up.
-    steady
-        Clock that never jumps, s.
+    On a slow machine simulated time falls behind; it never catches up in a burst. A node that does not connect within
+    `startup` s is dropped. `steady` is a monotonic clock in s.
     """
 
     def __init__(
@@ -52,25 +38,26 @@ class RealTime:
         startup: float = STARTUP_S,
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
-        self.fleet = Fleet(node, simulation, processes, CLOCK, self._hear)
+        self.fleet = Fleet(node, simulation, processes, CLOCK, self._on_message)
         self._simulation = simulation
         self._loop = loop
         self._startup = startup
         self._steady = steady
         self._rate = simulation.scenario.control.rate_hz
         self._clock = SimClock(node, self._rate)
-        self._commanded: dict[int, tuple[object, float]] = {}  # each robot's last command, and when it came, s, steady
+        self._commanded: dict[int, tuple[object, float]] = {}  # by robot: last command, monotonic arrival time in s
         self._started = 0.0
         node.create_timer(1.0 / self._rate, self._step, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def start(self) -> None:
-        """Start all robots' nodes; the rest happens in callbacks."""
+        """Start all robot nodes. The rest happens in callbacks."""
         self._started = self._steady()
         self.fleet.open_all()
 
-    def _hear(self, robot: int) -> None:
+    def _on_message(self, robot: int) -> None:
         command = self.fleet.ports[robot].command
-        if command is not self._commanded.get(robot, (None, 0.0))[0]:  # and not a frame or a status
+        # the message was a command, not a frame or status
+        if command is not self._commanded.get(robot, (None, 0.0))[0]:
             self._commanded[robot] = (command, self._steady())
 
     def _step(self) -> None:
@@ -78,13 +65,13 @@ class RealTime:
         fleet.lose_ended()
         if simulation.tick == 0 and not self._all_there():
             return
-        stimuli = simulation.begin()
+        inputs = simulation.begin()
         fleet.switch(simulation.events)
         self._clock.publish(simulation.tick)
         for robot, port in fleet.ports.items():
-            stimulus = stimuli[robot]
-            if stimulus is not None:
-                port.send(stimulus)
+            tick_input = inputs[robot]
+            if tick_input is not None:
+                port.send(tick_input)
         simulation.finish([self._response(robot) for robot in range(len(simulation.robots))])
         if simulation.done:
             self._loop.end()
@@ -98,7 +85,7 @@ class RealTime:
         return True
 
     def _response(self, robot: int) -> TickOutput | None:
-        """Return what the vehicle and the radio have of a robot now."""
+        """Return a robot's current command, next frame and latest status."""
         port: Port | None = self.fleet.ports.get(robot)
         if port is None:
             return None

@@ -1,4 +1,4 @@
-"""The runner over DDS: the world's node in this process, the robots' nodes here or in a process each."""
+"""The DDS runner: the world node in this process, and the robot nodes here or in one process each."""
 
 from __future__ import annotations
 
@@ -31,18 +31,7 @@ _ROS = ("rclpy", *_MESSAGES, "std_srvs")
 
 
 def check_ros(what: str = OVER_DDS) -> None:
-    """Look whether ROS is there, without loading it.
-
-    Parameters
-    ----------
-    what
-        For what it is needed.
-
-    Raises
-    ------
-    SwarmError
-        If it is missing or too old, with what to do.
-    """
+    """Raise `SwarmError` if ROS is missing or too old, without importing it. `what` names the feature that needs it."""
     missing = [name for name in _ROS if importlib.util.find_spec(name) is None]
     if missing:
         raise SwarmError(_advice(f"{', '.join(missing)} not found", what))
@@ -63,29 +52,29 @@ def run_dds(
     Parameters
     ----------
     simulation
-        At its first tick.
+        A simulation at its first tick.
     world_file
-        The same scenario, placed; every robot's process reads it.
+        The same scenario with placed robots, which every robot process reads.
     processes
-        ``each``: a process for each robot; ``one``: all nodes in this process.
+        ``each``: one process per robot; ``one``: all nodes in this process.
     pace
-        ``fast``: lockstep, with the trajectory of the runner in memory, bit for bit; ``realtime``: by the wall clock.
+        ``fast``: lockstep, bit-identical to the in-memory runner; ``realtime``: wall clock.
     disks
-        Of robots in this process; those with one of their own have files beside the world's.
+        Storage for robots in this process. Robots in their own process use files next to the world file.
 
     Returns
     -------
     tuple of str
-        A sentence for each robot whose node ended by itself or hung.
+        One message per robot whose node exited unexpectedly or hung.
 
     Raises
     ------
     KeyboardInterrupt
-        On SIGINT or SIGTERM, once all children are gone.
+        On SIGINT or SIGTERM, after all children have exited.
     SwarmError
-        If ROS is not installed, or the world makes no progress.
+        If ROS is not installed, or the simulation makes no progress.
     """
-    # who only asks whether ROS is there, as a halt does, waits for none of these
+    # Imported late, so that a caller of `check_ros` alone, such as a halt command, starts quickly.
     from swarm_consensus.robot.agent import Agent  # noqa: PLC0415
     from swarm_consensus.ros.sim.children import Children  # noqa: PLC0415
     from swarm_consensus.run.disks import Disks  # noqa: PLC0415

@@ -1,11 +1,11 @@
-"""A robot's node in a simulation in lockstep: a tick comes as one message, and one answers it.
+"""The robot node for lockstep simulation: one input message and one output message per tick.
 
-==============  =======================  =====================================================================
-in ``tick``     std_msgs/UInt8MultiArray  all that reaches the robot for a tick (`swarm_consensus.ros.sim.exchange`)
-out ``answer``  std_msgs/UInt8MultiArray  all that it answers
-==============  =======================  =====================================================================
+==============  ========================  ====================================================================
+in ``tick``     std_msgs/UInt8MultiArray  the robot's input for a tick (`swarm_consensus.ros.sim.exchange`)
+out ``answer``  std_msgs/UInt8MultiArray  its output
+==============  ========================  ====================================================================
 
-Besides, it publishes what `swarm_consensus.ros.robot.robot_node` does, as soon as somebody listens.
+It also publishes the topics of `swarm_consensus.ros.robot.robot_node` while they have subscribers.
 """
 
 from __future__ import annotations
@@ -30,40 +30,22 @@ TICK, ANSWER = "tick", "answer"  # topics
 
 
 class Handed:
-    """Stimuli that come whole, each once, and never an older one.
-
-    Parameters
-    ----------
-    node
-        Subscribes to ``tick``.
-    qualities
-        Quality of service, the same as the world's.
-    tick
-        Called with each stimulus.
-    """
+    """Calls `tick` with each input from the topic ``tick``, dropping duplicates and older inputs."""
 
     def __init__(self, node: Node, qualities: Qualities, tick: Callable[[TickInput], None]) -> None:
-        self.tick = -1  # of the last stimulus
-        self._give = tick
+        self.tick = -1  # the last tick delivered
+        self._deliver = tick
         node.create_subscription(UInt8MultiArray, TICK, self._on_tick, qualities.control, raw=True)
 
     def _on_tick(self, data: bytes) -> None:
-        stimulus = unpack_input(frame_from_ros(data))
-        if stimulus is not None and stimulus.tick > self.tick:
-            self.tick = stimulus.tick
-            self._give(stimulus)
+        tick_input = unpack_input(frame_from_ros(data))
+        if tick_input is not None and tick_input.tick > self.tick:
+            self.tick = tick_input.tick
+            self._deliver(tick_input)
 
 
 class SimulatedRobot(RobotNode):
-    """A robot's node for a world that hands out ticks.
-
-    Parameters
-    ----------
-    agent
-        The robot.
-    node
-        Further arguments of rclpy's Node.
-    """
+    """A robot node that gets its ticks from a lockstep simulation. Keyword arguments go to rclpy's Node."""
 
     def __init__(self, agent: Agent, **node: Any) -> None:
         self._audience = Audience(agent.config.rate)
@@ -76,9 +58,9 @@ class SimulatedRobot(RobotNode):
     def _wants(self, publisher: Any) -> bool:
         return self._audience.of(publisher)
 
-    def _tick(self, stimulus: TickInput) -> None:
-        self._audience.begin(stimulus.tick)
-        super()._tick(stimulus)
+    def _tick(self, tick_input: TickInput) -> None:
+        self._audience.begin(tick_input.tick)
+        super()._tick(tick_input)
 
     def _send(self, response: TickOutput, tick: int) -> None:
         self._answer.publish(frame_to_ros(pack_output(tick, response)))
@@ -86,7 +68,7 @@ class SimulatedRobot(RobotNode):
 
 
 def simulated_node(agent: Agent, pace: Pace) -> RobotNode:
-    """Return the node of a robot of a simulated world, which says nothing to ROS but on its own topics."""
+    """Return the node for a simulated robot, without rosout and the type description service."""
     given: dict[str, Any] = {
         "namespace": agent.config.roster[agent.config.index].name,
         "use_global_arguments": False,

@@ -1,12 +1,22 @@
-"""A simulated world as a ROS 2 node of its own, for robots that somebody else starts, as ``ros2 launch`` does.
+"""The world node: a simulation for robot nodes that are started separately, for example by ``ros2 launch``.
 
-Robots stand behind the topics of `swarm_consensus.ros.robot.robot_node`, each in its namespace ``/<robot>``: the world
-gives ``odom`` and ``rx`` and takes ``cmd_vel``, ``tx`` and ``status``; it publishes ``/clock`` (rosgraph_msgs/Clock,
-s). It waits for all robots before the first tick. It can't take a robot's process away: one that crashes in the
-scenario falls silent, and is still itself, memory and all, when its power comes back.
+In each namespace ``/<robot>`` it publishes the inputs of `swarm_consensus.ros.robot.robot_node` (``odom``, ``rx`` and,
+where they apply, ``readings``, ``battery`` and ``vehicle``) and subscribes to ``cmd_vel``, ``tx`` and ``status``. It
+also publishes ``/clock`` (rosgraph_msgs/Clock, s) and the topics of `swarm_consensus.ros.scenery`.
 
-The parameters are those of `TYPES`. Exit status: 0 every expectation of the world held; 1 one did not; 2 bad
-input; 130 interrupted.
+======================  ======  ==========================================================================
+parameter ``world``     string  a world file, or the name of a shipped world
+parameter ``seed``      int     seed of start poses, radio and noise; the same that placed the robots
+parameter ``physics``   string  pybullet, mujoco or kinematic; default: the first one installed
+parameter ``pace``      string  realtime (default; robots use pace clock) or fast (robots use lockstep)
+parameter ``duration``  double  s; overrides the world file
+parameter ``out``       string  run folder; default: runs/<world>-seed<seed>
+======================  ======  ==========================================================================
+
+The node waits for all robots before the first tick. It cannot kill a robot's process, so a scripted crash only
+disconnects the robot, which keeps its memory when power returns.
+
+Exit status: 0 all expectations passed; 1 one failed; 2 invalid input; 130 interrupted.
 """
 
 from __future__ import annotations
@@ -33,30 +43,22 @@ from swarm_consensus.run.terminal import terminal
 from swarm_consensus.scenario.find import find_world
 from swarm_consensus.simulation.engine import Simulation
 
-_TRIES, _PAUSE_S = 20, 0.25  # to copy the disks of robots that end just now
+_TRIES, _PAUSE_S = 20, 0.25  # for copying the storage of robots that are shutting down
 
 TYPES = {
-    "world": str,  # a scenario file, or the name of a world that ships with the package
-    "seed": int,  # of starts, radio and noise; robots must have been placed with the same one
-    "physics": str,  # pybullet, mujoco or kinematic; default: the first of them that is installed
-    "pace": str,  # realtime (robots with pace clock) or fast (robots with pace lockstep)
-    "duration": float,  # s, instead of the scenario's
-    "out": str,  # run folder; default: runs/<world>-seed<seed>
+    "world": str,
+    "seed": int,
+    "physics": str,
+    "pace": str,
+    "duration": float,
+    "out": str,
 }
 
 
 def check_options(given: Mapping[str, Any]) -> Options:
-    """Turn parameters into the options of a run.
+    """Convert type-checked parameters to run options. An empty string counts as not given.
 
-    Parameters
-    ----------
-    given
-        Values by name, of the right types; an empty string counts as not given.
-
-    Raises
-    ------
-    SwarmError
-        If the world is missing, or physics or pace are none that there are.
+    Raises `SwarmError` if ``world`` is missing, or ``physics`` or ``pace`` is invalid.
     """
     if not given.get("world"):
         raise SwarmError("parameter world is missing: a scenario file, or the name of a world")
@@ -80,13 +82,7 @@ def check_options(given: Mapping[str, Any]) -> Options:
 
 
 def run(arguments: list[str]) -> int:
-    """Host a world to its end, judge the run, and show the verdict.
-
-    Returns
-    -------
-    int
-        Exit status.
-    """
+    """Run a world to its end, evaluate it, print the verdict and return the exit status."""
     console = terminal()
     with session(arguments):
         options = check_options(read_parameters(arguments, "world", TYPES)[0])
@@ -100,23 +96,23 @@ def run(arguments: list[str]) -> int:
 
 
 def _host(options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
-    disks = find_world(options.world).parent / FOLDER  # of the robots, if they were given this file
+    disks = find_world(options.world).parent / FOLDER  # the robots' storage, if they were given this world file
     try:
         return host(simulation, lambda _: ForeignProcesses(), options.pace)
     finally:
-        # launch sends SIGTERM 5 s after Ctrl-C: what comes now is the report, which may take longer
+        # launch sends SIGTERM 5 s after Ctrl-C, and writing the report may take longer
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         if disks.is_dir():
             _take_over(disks, folder / FOLDER)
 
 
 def _take_over(disks: Path, folder: Path) -> None:
-    """Copy the robots' disks as they are at one moment.
+    """Copy a consistent snapshot of the robots' storage.
 
-    At Ctrl-C robots end together with the world: who closes its log takes the write-ahead log beside it away.
+    On Ctrl-C the robots exit together with the world, and a robot that closes its log deletes its write-ahead log file.
     """
     for _ in range(_TRIES):
-        with suppress(OSError):  # `shutil.Error` is one, too
+        with suppress(OSError):  # includes `shutil.Error`
             before = _stamps(disks)
             shutil.copytree(disks, folder)
             if _stamps(disks) == before:
@@ -127,7 +123,7 @@ def _take_over(disks: Path, folder: Path) -> None:
 
 
 def _stamps(folder: Path) -> dict[Path, tuple[int, int]]:
-    """Return size and time of the last change of all that is in a folder."""
+    """Return the size and modification time of everything in a folder."""
     found = {path: path.stat() for path in folder.rglob("*")}
     return {path: (status.st_size, status.st_mtime_ns) for path, status in found.items()}
 

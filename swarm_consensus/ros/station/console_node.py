@@ -1,14 +1,14 @@
-"""The operator's map over ROS: a ground station that hears all, and a page that shows it.
+"""The operator console on ROS: a ground station that receives all frames, and a web page that shows them on a map.
 
-===========================  ==============================  =======================================================
-in ``/goal_pose``            geometry_msgs/PoseStamped       a place that somebody proposes; the page asks for it
-in ``/<robot>/status``       diagnostic_msgs/DiagnosticArray what each robot tells of itself
-out, in ``asked``, ``told``  std_msgs/UInt8MultiArray        of one robot at a time: its journal
-in, out ``/swarm/air``       std_msgs/UInt8MultiArray        frames, and signed requests; in a simulated world ``rx``
-                                                             and ``tx`` of each robot
-===========================  ==============================  =======================================================
+===========================  ===============================  ======================================================
+in ``/goal_pose``            geometry_msgs/PoseStamped        m; a proposed goal, to be confirmed on the page
+in ``/<robot>/status``       diagnostic_msgs/DiagnosticArray  each robot's status
+out, in ``asked``, ``told``  std_msgs/UInt8MultiArray         journal queries and replies, for one robot at a time
+in, out ``/swarm/air``       std_msgs/UInt8MultiArray         frames and signed requests; in simulation ``rx`` and
+                                                              ``tx`` of each robot instead
+===========================  ===============================  ======================================================
 
-ROS runs in the main thread and the page's server in another; one lock guards what both use.
+ROS runs in the main thread and the web server in another. One lock guards their shared state.
 """
 
 from __future__ import annotations
@@ -48,30 +48,24 @@ from swarm_consensus.systems.operators.station import OperatorStation, Seal, des
 from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.live import call as journal_call
 
-LATE_TICKS = 50  # by which a frame may be older than another: robots' clocks differ, and frames overtake each other
-LOOK_S = 0.02  # s, between two looks for an order: a halt is on the air within that
+LATE_TICKS = 50  # allowed age of a frame relative to the previous one: clocks differ, and frames are reordered
+LOOK_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 
 
 class ConsoleNode(GroundStation):
-    """A ground station that notes what it hears, and sends what a page asks for.
+    """A ground station that records received frames and sends the orders given on the web page.
 
     Parameters
     ----------
     side
-        Who speaks, and how it knows the robots.
-    picture
-        Of the swarm.
-    book
-        Of orders.
+        The operator's key and the verifier of the robots' frames.
     call
-        Returns what it takes to ask a robot for its journal.
+        Creates the query for a robot's journal.
     listen
-        Returns what opens frames without knowing any so far: a simulated world that is started again counts from 0.
-        None: robots are real, and what they said before is never new again.
+        Creates a new frame verifier, because a restarted simulation counts from 0 again. None for real robots, whose
+        old frames must never be accepted again.
     topics
-        Robots by whose topics it talks; empty: over the air.
-    node
-        Further arguments of rclpy's Node.
+        The robots whose topics to use; empty for the radio topic.
     """
 
     def __init__(
@@ -87,8 +81,8 @@ class ConsoleNode(GroundStation):
         self.lock = threading.Lock()
         self.picture, self.book = picture, book
         self.proposal: tuple[float, float] | None = None
-        self._tick = 0  # of the newest frame
-        self._wanted = ""  # robot whose journal somebody wants to see
+        self._tick = 0  # tick of the latest frame
+        self._wanted = ""  # robot whose journal the page has requested
         self.journal = JournalReader(self, call)
         super().__init__(side, topics or "", self._on_ruling, self._note, **node)
         for name in picture.names:
@@ -105,7 +99,7 @@ class ConsoleNode(GroundStation):
     def _note(self, frame: Any) -> None:
         with self.lock:
             if frame.tick < self._tick - LATE_TICKS:
-                self.book.forget()  # another run
+                self.book.forget()  # a new run has started
             self._tick = frame.tick
             self.picture.take_frame(frame, time.monotonic())
 
@@ -121,7 +115,7 @@ class ConsoleNode(GroundStation):
             self.book.answer(ruling)
 
     def _on_goal(self, message: Any) -> None:
-        """Propose a goal: who published it is not known, so that a person has to ask for it at the page."""
+        """Store a goal as a proposal. Its publisher is not authenticated, so an operator must confirm it."""
         if message.header.frame_id in ("", WORLD_FRAME):
             place = message.pose.position
             with self.lock:
@@ -136,15 +130,15 @@ class ConsoleNode(GroundStation):
             self.journal.ask(wanted)
         self.journal.look()
 
-    # called by the server, in its thread
+    # The web server calls the following methods from its own thread.
 
     def moment(self) -> Mapping[str, Any]:
-        """Return where all are."""
+        """Return the current positions of all robots."""
         with self.lock:
             return self.picture.moment(time.monotonic())
 
     def lists(self) -> Mapping[str, Any]:
-        """Return what stands beside the map."""
+        """Return the contents of the panels next to the map."""
         now = time.monotonic()
         with self.lock:
             orders = self.book.lines(self.picture.names, self.picture.status, now)
@@ -152,7 +146,7 @@ class ConsoleNode(GroundStation):
             return told | ({} if self.journal.told is None else {"journal": self.journal.told})
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
-        """Take an order; return why it can't be given, or ''."""
+        """Queue an order. Return why it is refused, or ''."""
         try:
             body = self._side.asked(words, to)
         except SwarmError as error:
@@ -162,44 +156,34 @@ class ConsoleNode(GroundStation):
             return self.book.give(told, body, time.monotonic())
 
     def dismiss(self, place: Sequence[float]) -> None:
-        """Forget a proposal, if there is no newer one."""
+        """Dismiss a proposed goal, unless a newer one has replaced it."""
         with self.lock:
             if self.proposal is not None and [*self.proposal] == place:
                 self.proposal = None
 
     def read_journal(self, robot: str) -> None:
-        """Begin to read a robot's journal; of the one that was heard last if none is named."""
+        """Start reading a robot's journal. The default is the robot that was received most recently."""
         with self.lock:
             self._wanted = robot or self.picture.heard_last()
 
 
 @dataclass(frozen=True, slots=True)
 class ConsoleOptions:
-    """Where the page is, and who speaks."""
+    """The console's address and operator."""
 
-    scenario: Path  # placed, the same that the robots have
-    operator: str = ""  # who signs, with his private key; '': nobody, the page only shows
-    seal: Seal = "identity"  # how robots prove their frames; ``simulated``: a world's that runs here, in real time
-    keys: Path | None = None  # folder of keys
-    swarm: str = ""  # for which signatures are
-    address: str = "127.0.0.1"  # at which the server listens
+    scenario: Path  # world file with placed robots, the same as on the robots
+    operator: str = ""  # operator whose private key signs orders; '': read-only
+    seal: Seal = "identity"  # frame authentication; ``simulated`` for a local real-time simulation
+    keys: Path | None = None  # key directory
+    swarm: str = ""  # swarm name that signatures are bound to
+    address: str = "127.0.0.1"  # address on which the server listens
     port: int = 8765
 
 
 def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
-    """Serve the page of a swarm until SIGINT or SIGTERM.
+    """Serve the console until SIGINT or SIGTERM. `tell` receives the lines to print once the server is up.
 
-    Parameters
-    ----------
-    options
-        Which, and where.
-    tell
-        Takes lines for the terminal, once the page is there.
-
-    Raises
-    ------
-    SwarmError
-        If a key is missing, the scenario is none, or nobody can listen there.
+    Raises `SwarmError` if a key is missing, the world file is invalid, or the address cannot be bound.
     """
     scenario = load(options.scenario)
     robots = place(scenario, np.random.default_rng(0))
@@ -235,5 +219,5 @@ def _side(options: ConsoleOptions, scenario: Scenario, names: Sequence[str]) -> 
     if options.operator:
         return desk(options.scenario, options.operator, (), options.seal, options.keys, options.swarm)
     ears = listener(scenario, names, options.seal, options.keys, options.swarm)
-    unused = PrivateKey(secrets.token_bytes(32))  # it sends nothing
+    unused = PrivateKey(secrets.token_bytes(32))  # a read-only console sends nothing
     return OperatorStation(unused, b"", ears, None, lambda *_: Order("look"))

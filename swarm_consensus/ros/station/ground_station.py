@@ -1,14 +1,20 @@
-"""A ground station as a ROS 2 node: an operator's signed requests to the swarm, and what robots answer.
+"""The ground station node: sends an operator's signed requests to the swarm and reports the replies.
 
-===================  ==============================  =======================================================
-in ``/goal_pose``    geometry_msgs/PoseStamped       m, world frame; RViz's goal tool: all are to go there
-in ``rx``            std_msgs/UInt8MultiArray        frames of robots
-out ``tx``           std_msgs/UInt8MultiArray        a signed request, twice a second until it is answered
-out ``ruling``       std_msgs/String                 each answer, a sentence
-===================  ==============================  =======================================================
+======================  =========================  ==============================================================
+in ``/goal_pose``       geometry_msgs/PoseStamped  m, world frame; a goal for all robots, from RViz's goal tool
+in ``rx``               std_msgs/UInt8MultiArray   the robots' frames
+out ``tx``              std_msgs/UInt8MultiArray   a signed request, repeated at 2 Hz until it is answered
+out ``ruling``          std_msgs/String            each reply, as text
+parameter ``scenario``  string                     world file with placed robots, the same as on the robots
+parameter ``operator``  string                     operator whose private key signs
+parameter ``keys``      string                     key directory; default: $SWARM_KEYS, or ~/.swarm/keys
+parameter ``swarm``     string                     swarm name for signatures; default: the world's name
+parameter ``seal``      string                     authentication: identity (default), group, none or simulated
+parameter ``robot``     string                     simulation only: the robot whose topics carry the requests
+======================  =========================  ==============================================================
 
-``tx`` and ``rx`` are ``/swarm/air``; with the parameter ``robot`` those of one robot of a simulated world. The
-parameters are those of `TYPES`.
+Without ``robot``, both ``tx`` and ``rx`` are ``/swarm/air``. The node also publishes the map, as in
+`swarm_consensus.ros.scenery`.
 """
 
 from __future__ import annotations
@@ -37,35 +43,34 @@ from swarm_consensus.systems.operators.roles import ALWAYS, Body, Order, Ruling,
 from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, said
 
 AGAIN_S = 0.5
-AHEAD = 10 * 365 * 86_400_000  # ms, by which another station may have been fast: a liar must not use up all numbers
+# ms, maximum clock lead of another station; stops a Byzantine robot from exhausting the request numbers
+AHEAD = 10 * 365 * 86_400_000
 AIR = "/swarm/air"
 TYPES = {
-    "scenario": str,  # the placed scenario, the same that the robots have
-    "operator": str,  # whose private key signs
-    "keys": str,  # folder of keys; default: $SWARM_KEYS, or ~/.swarm/keys
-    "swarm": str,  # for which swarm signatures are; default: the scenario's name
-    "seal": str,  # identity, group, none, or simulated
-    "robot": str,  # of a simulated world, by whose topics it talks; default: over the air
+    "scenario": str,
+    "operator": str,
+    "keys": str,
+    "swarm": str,
+    "seal": str,
+    "robot": str,
 }
 
 
 class GroundStation(Node):
-    """Sends one request at a time.
+    """Sends one signed request at a time.
 
     Parameters
     ----------
     side
-        Who speaks, and how it knows the robots.
+        The operator's key and the verifier of the robots' frames.
     robot
-        See above; also several.
+        The simulated robot or robots whose topics to use; '' for the radio topic.
     told
-        Called with each answer.
+        Called with each reply.
     heard
-        Called with each frame that is proven.
+        Called with each authenticated frame.
     goals
-        Whether it signs what is said on ``/goal_pose``, whoever says it.
-    node
-        Further arguments of rclpy's Node.
+        Whether to sign every goal on ``/goal_pose``, regardless of its publisher.
     """
 
     def __init__(
@@ -82,7 +87,7 @@ class GroundStation(Node):
         self._number = 0
         self._packet = b""
         self._sending = False
-        self._heeded: set[int] = set()  # robots by whose word the request was signed again: each once, for one may lie
+        self._heeded: set[int] = set()  # robots whose reply caused a re-signing; once each, as one may be Byzantine
         robots = [robot] if isinstance(robot, str) else robot
         topics = [(f"/{each}/rx", f"/{each}/tx") if each else (AIR, AIR) for each in robots]
         self._tx = [self.create_publisher(UInt8MultiArray, out, CLOCK.air) for out, _ in topics]
@@ -96,19 +101,14 @@ class GroundStation(Node):
             self.ask(side.body)
 
     def ask(self, body: Body, after: int = 0) -> None:
-        """Sign a request and send it until it is answered; one before it is given up.
+        """Sign a request and repeat it until it is answered. It replaces any pending request.
 
-        Parameters
-        ----------
-        body
-            What is asked for.
-        after
-            Number of a request that its operator signed before, maybe at another station.
+        `after` is the number of an earlier request by the same operator, possibly from another station.
         """
         self._body = body
         if not after:
             self._heeded.clear()
-        self._number = max(self._number + 1, after + 1, _now())  # grows for ever, also over restarts
+        self._number = max(self._number + 1, after + 1, _now())  # strictly increasing, also across restarts
         self._packet = frame_to_ros(packet_of(sign(self._side.key, self._number, body, self._side.swarm)))
         self._sending = True
         self._send()
@@ -148,13 +148,13 @@ class GroundStation(Node):
 
 
 def _now() -> int:
-    """Number of a request that is signed now, ms since 1970."""
+    """Return the Unix time in ms, which numbers the requests."""
     return round(time.time() * 1000.0)
 
 
 def run(arguments: list[str]) -> None:
     """Run a ground station until SIGINT or SIGTERM."""
-    from swarm_consensus.ros.scenery import show_ground  # noqa: PLC0415 - who only halts a swarm waits for no markers
+    from swarm_consensus.ros.scenery import show_ground  # noqa: PLC0415 - a halt command must not wait for this
 
     with visiting(), session(arguments):
         given, _ = read_parameters(arguments, "ground_station", TYPES)
@@ -184,12 +184,9 @@ def run(arguments: list[str]) -> None:
 
 
 def ask_once(side: OperatorStation, robot: str, wait: float, tell: Callable[[Ruling], None]) -> Ruling | None:
-    """Send one request; return the ruling of the log, or None if there was none in so many seconds.
+    """Send one request, and return the log's decision, or None if there is none within `wait` s.
 
-    Raises
-    ------
-    KeyboardInterrupt
-        On SIGINT or SIGTERM.
+    Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
     final: list[Ruling] = []
 

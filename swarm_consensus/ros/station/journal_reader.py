@@ -1,4 +1,4 @@
-"""Reads robots' journals for the operator's map, one at a time, by the topics of `queries`."""
+"""Reads robots' journals for the operator console, over the topics of `queries`."""
 
 from __future__ import annotations
 
@@ -15,30 +15,25 @@ from swarm_consensus.ros.qos import QUESTIONS
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.systems.shared_log.live import Call, believed
 
-WAIT_S = 5.0  # s without anything of use, after which a robot is given up
-PAUSE_S = 1.0  # s between two journals: whoever opens the page may ask for them, and orders go first
+WAIT_S = 5.0  # s without progress after which a query is abandoned
+PAUSE_S = 1.0  # s between two queries: any viewer of the page can request them, and orders have priority
 
 
 class JournalReader:
-    """Asks for one journal at a time; all calls come from the thread that serves the node.
+    """Queries one journal at a time. Call all methods from the thread that spins the node.
 
-    Parameters
-    ----------
-    node
-        That asks.
-    call
-        Returns what it takes to ask a robot; raises SwarmError if nobody can.
+    `call` creates the query for a robot, or raises `SwarmError`.
     """
 
     def __init__(self, node: Node, call: Callable[[str], Call]) -> None:
-        self.told: dict[str, Any] | None = None  # the last journal, as a page shows it
+        self.told: dict[str, Any] | None = None  # the last journal, formatted for the page
         self._node, self._call = node, call
         self._under_way: Call | None = None
-        self._free = 0.0  # s, from when on another one may be asked
+        self._free = 0.0  # s, earliest time of the next query
         self._topics: dict[str, Any] = {}  # publishers, by robot
 
     def ask(self, robot: str) -> None:
-        """Ask a robot, unless another one is being asked, or was just then."""
+        """Start a query, unless one is in progress or was started less than `PAUSE_S` ago."""
         now = time.monotonic()
         if self._under_way is not None or now < self._free:
             return
@@ -58,7 +53,7 @@ class JournalReader:
             self._under_way.asker.take_page(frame_from_ros(data), time.monotonic())
 
     def look(self) -> None:
-        """Send what is due, and take in what is whole."""
+        """Send the request that is due, and store the journal once it is complete."""
         call = self._under_way
         if call is None:
             return

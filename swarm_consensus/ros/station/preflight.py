@@ -1,8 +1,8 @@
-"""Asking all robots of a swarm what they measured, for `swarm preflight`.
+"""Collects the measurements of all robots for `swarm preflight`.
 
 ==============================  =================================  ==========================================
-in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray    what each measures, while somebody listens
-in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray    what each says of itself
+in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray    measurements, published while subscribed
+in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray    the robot's status
 ==============================  =================================  ==========================================
 """
 
@@ -22,23 +22,11 @@ from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.preflight_probe import MEASURED, TOPIC
 
-LOOK_S = 0.1  # s, between two looks at the clock
+LOOK_S = 0.1  # s, polling period
 
 
 class PreflightNode(Node):
-    """Listens until each robot has reported its measurements, battery included, or until the time is over.
-
-    Parameters
-    ----------
-    names
-        Of the robots.
-    wait
-        s.
-    end
-        Called once, when it is over.
-    node
-        Further arguments of rclpy's Node.
-    """
+    """Calls `end` once every robot has reported its measurements, battery included, or after `wait` s."""
 
     def __init__(self, names: Sequence[str], wait: float, end: Callable[[], None], **node: Any) -> None:
         super().__init__("preflight", start_parameter_services=False, enable_rosout=False, **node)
@@ -46,11 +34,11 @@ class PreflightNode(Node):
         self.modes: dict[str, str] = {}
         self._names, self._until, self._end = names, time.monotonic() + wait, end
         for name in names:
-            self.create_subscription(DiagnosticArray, f"/{name}/{TOPIC}", partial(self._on_told, name), CLOCK.report)
+            self.create_subscription(DiagnosticArray, f"/{name}/{TOPIC}", partial(self._on_report, name), CLOCK.report)
             self.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), CLOCK.report)
         self.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
-    def _on_told(self, name: str, message: DiagnosticArray) -> None:
+    def _on_report(self, name: str, message: DiagnosticArray) -> None:
         values = {pair.key: pair.value for status in message.status[:1] for pair in status.values}
         measured = decode(values.get(MEASURED, ""))
         if measured is not None and measured.robot == name:
@@ -67,12 +55,9 @@ class PreflightNode(Node):
 
 
 def listen(names: Sequence[str], wait: float) -> tuple[dict[str, Readiness], dict[str, str]]:
-    """Return what robots measured, and what their status says, of those that told it within a time, s.
+    """Return the measurements and status modes of the robots that report within `wait` s.
 
-    Raises
-    ------
-    KeyboardInterrupt
-        On SIGINT or SIGTERM.
+    Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
     node = visit(lambda end: PreflightNode(names, wait, end))
     return node.told, node.modes

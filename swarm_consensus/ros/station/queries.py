@@ -1,8 +1,8 @@
-"""Asking a running robot over ROS, for `swarm log ROBOT --live` and its like.
+"""Queries a running robot over ROS, for `swarm log ROBOT --live` and similar commands.
 
 ==============================  =========================  ===================================================
-out ``/<robot>/asked``          std_msgs/UInt8MultiArray   a question, again until it is answered
-in ``/<robot>/told``            std_msgs/UInt8MultiArray   pages of its log or its journal (docs/frames.md)
+out ``/<robot>/asked``          std_msgs/UInt8MultiArray   a query, repeated until it is answered
+in ``/<robot>/told``            std_msgs/UInt8MultiArray   pages of the log or journal (docs/frames.md)
 ==============================  =========================  ===================================================
 """
 
@@ -22,25 +22,11 @@ from swarm_consensus.ros.qos import QUESTIONS
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.systems.shared_log.live import Call, check
 
-LOOK_S = 0.1  # s, between two looks at the clock
+LOOK_S = 0.1  # s, polling period
 
 
 class QueryNode(Node):
-    """Asks one robot until it has told everything, can't, or is silent for too long.
-
-    Parameters
-    ----------
-    call
-        Whom to ask, and for what.
-    wait
-        s without anything of use, after which it gives up.
-    end
-        Called once, when it is over.
-    steady
-        Clock that never jumps, s.
-    node
-        Further arguments of rclpy's Node.
-    """
+    """Queries one robot, and calls `end` once the reply is complete, has failed, or has stalled for `wait` s."""
 
     def __init__(
         self,
@@ -73,12 +59,12 @@ class QueryNode(Node):
 
 
 def ask(call: Call, wait: float) -> None:
-    """Ask a robot, and return once it has told everything; what it told is in the call's asker.
+    """Query a robot and return when the reply is complete. The result is in ``call.asker``.
 
     Raises
     ------
     SwarmError
-        If it does not answer for `wait` seconds, or what it tells can't be.
+        If the robot does not reply for `wait` s, or its reply is invalid.
     KeyboardInterrupt
         On SIGINT or SIGTERM.
     """

@@ -199,7 +199,7 @@ def test_preflight_waits_for_the_first_battery_message_but_not_for_ever(probe: A
 
     def ask(seconds: float) -> None:
         drive(node, seconds)
-        station._on_told("r0", node.sent["preflight"][-1])
+        station._on_report("r0", node.sent["preflight"][-1])
         station._look()
 
     node.others, node.takes, node.batteries = True, [STAMPED], 1

@@ -290,7 +290,7 @@ def test_a_vehicle_is_stopped_if_the_clock_is_set_back(pair: tuple[OtherEnd, Rob
     tester.node.create_subscription(TwistStamped, "cmd_vel", reliable.append, 10)  # as most drivers take it
     tester.answer = lambda topic: tester.sense(0) if topic == "cmd_vel" else None
     tester.until(lambda: bool(commands) and moves(commands[-1].twist))
-    robot._stimuli._clock = Clock(clock_type=ClockType.STEADY_TIME)  # it begins at the start of the machine
+    robot._inputs._clock = Clock(clock_type=ClockType.STEADY_TIME)  # it begins at the start of the machine
     tester.until(lambda: not moves(commands[-1].twist))
     tester.until(lambda: bool(reliable) and not moves(reliable[-1].twist))
 
@@ -343,7 +343,7 @@ FRAMES = st.binary(max_size=200) | st.composite(damaged)() | st.binary(max_size=
 def test_no_bytes_on_the_air_and_no_odometry_make_a_tick_raise(
     robot: RobotNode, frames: list[bytes], bare: bytes, sensed: tuple[float, float, float]
 ) -> None:
-    stimuli = robot._stimuli
+    stimuli = robot._inputs
     tick = stimuli.tick + 1
     with np.errstate(all="raise", under="ignore"):  # a product too small to write is 0, which is right
         for data in (bare, bundle(tick, frames)):
