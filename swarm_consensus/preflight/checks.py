@@ -55,8 +55,10 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
     bound = vehicle.reach / config.roster[config.index].speed  # s
     if odometry.rate < SLOWEST_HZ:
-        words = f"odometry comes {odometry.rate:.1f} times a second, must be at least {SLOWEST_HZ:g}: "
-"raise the driver's rate"
+        words = (
+            f"odometry comes {odometry.rate:.1f} times a second, must be at least {SLOWEST_HZ:g}: "
+            "raise the driver's rate"
+        )
         yield Problem("odometry", words)
     elif measured.blind:
         yield Problem("odometry", "its driver says the same again and again: look whether it hears its vehicle")
