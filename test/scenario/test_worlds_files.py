@@ -1,4 +1,4 @@
-"""The worlds that ship, and the page that describes world files: neither drifts from the code."""
+"""The packaged worlds are valid, and docs/worlds.md matches the world-file schema."""
 
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""docs/vehicles.md: its numbers are those of the presets, and what it shows of `swarm check` is what that says."""
+"""docs/vehicles.md matches the presets and the output of `swarm check`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ PAGE = (Path(__file__).parents[2] / "docs" / "vehicles.md").read_text(encoding="
 
 
 def rows(part: str) -> list[list[str]]:
-    """Return the cells of the first table after some words."""
+    """Return the cells of the first table after the given text."""
     lines = PAGE.split(part, 1)[1].splitlines()
     start = next(index for index, line in enumerate(lines) if line.startswith("|"))
     end = next(index for index in range(start, len(lines)) if not lines[index].startswith("|"))
@@ -44,7 +44,7 @@ def test_every_field_is_explained() -> None:
     assert all(field in told for field in FIELDS)
 
 
-def test_ways_to_rest_follow_from_the_data_and_cover_what_was_measured() -> None:
+def test_stopping_distances_follow_from_the_data_and_cover_what_was_measured() -> None:
     (_, *speeds), (_, *measured), (_, *stated) = rows("choices |\n")
     model = presets()["copter_450"]
     for speed, rested, way in zip(speeds, measured, stated, strict=True):
@@ -53,7 +53,7 @@ def test_ways_to_rest_follow_from_the_data_and_cover_what_was_measured() -> None
         assert told > model.speed or float(way) >= float(rested)
 
 
-def test_the_output_shown_is_what_is_said(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_output_shown_is_the_real_output(capsys: pytest.CaptureFixture[str]) -> None:
     shown = re.search(r"\$ swarm check swap --vehicle copter_450\n(.*?)```", PAGE, re.DOTALL)
     assert shown is not None
     assert main(["check", "swap", "--vehicle", "copter_450"]) == 0
