@@ -34,7 +34,7 @@ class Traitor:
     """Two members with one key, each for its own value, of which each honest robot hears one only.
 
     Neither of the two knows of the value of the other: so both sides get a vote for theirs from every captured robot.
-    After S. Bano et al., "Twins: BFT systems made robust", OPODIS 2021; see `bench/simulator/liars.py`. It
+    After S. Bano et al., "Twins: BFT systems made robust", OPODIS 2021; see `test/support/simulator/liars.py`. It
     forgets in a crash what it said.
     """
 

@@ -83,6 +83,7 @@ def test_without_a_time_the_end_is_judged_and_a_crash_just_before_it_is_not() ->
     assert failed(scenario(CRUISE, mission=mission, expect=expect, faults=[crash], duration_s=8)) == []
 
 
+@pytest.mark.source
 def test_who_sends_no_frame_in_a_tick_still_has_its_choice() -> None:
     def silent(config: AgentConfig, **parts: Any) -> Agent:
         agent = Agent(config, **parts)
@@ -136,6 +137,7 @@ def test_who_hears_nobody_misses_the_optimum(world: Scenario) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.source
 def test_who_flies_its_own_speed_is_seen() -> None:
     def wilful(config: AgentConfig, **parts: Any) -> Agent:
         agent = Agent(config, **parts)

@@ -151,7 +151,7 @@ def test_a_fence_that_can_not_be_read_is_denied(data: bytes) -> None:
 def walled(corners: list[fences.Corner], place: tuple[float, float]) -> Geofence:
     found = Geofence(CONFIG, CLEAR)
     found.order(Area(7, corners))
-    found.look(np.array([*place, 0.06]))
+    found.look((*place, 0.06))
     return found
 
 
