@@ -1,6 +1,6 @@
-"""Docks that arbitrate alone: stations on the robots' radio, which hear who asks in range, and answer all at once.
+"""Simulated self-arbitrating docks: radio stations that receive claims and answer all claimants with one broadcast.
 
-Each has a clock of its own, which begins when it is switched on, and a disk that outlives its crashes.
+Each dock has its own clock, which starts at power-on, and a disk that survives its crashes.
 """
 
 from __future__ import annotations
@@ -20,37 +20,23 @@ from swarm_consensus.simulation.device import Device
 from swarm_consensus.systems.charging.configuration import claims_of
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
 
-HEIGHT = 0.3  # m, of a dock's antenna
+HEIGHT = 0.3  # m, height of a dock's antenna
 State = tuple[Held, ...]
 
 
 class DockDisk:
-    """What a dock has stored: who holds its places."""
+    """A dock's persistent state: the holder of each slot."""
 
     def __init__(self) -> None:
         self.state: State = ()
 
     def save(self, state: State) -> None:
-        """Store a state; it is there when this returns."""
+        """Store a state durably."""
         self.state = state
 
 
 class Station:
-    """One dock that arbitrates.
-
-    Parameters
-    ----------
-    number
-        Of the dock among all.
-    places
-        That it has.
-    lease
-        Of its places.
-    ears
-        Open what robots seal.
-    voice
-        Signs what it answers.
-    """
+    """The self-arbitrating dock `number`, with `places` slots. `ears` verifies frames and `voice` signs replies."""
 
     def __init__(
         self, number: int, places: int, lease: LeaseSettings, ears: FrameVerifier, voice: Voice = plain
@@ -61,12 +47,12 @@ class Station:
         self.start()
 
     def start(self) -> None:
-        """Begin with what the disk holds, and a clock at zero."""
+        """Boot from the stored state, with the clock at zero."""
         self._now = 0
         self._arbiter = Arbiter(self._places, self._lease, self.disk.state)
 
     def step(self, packets: Sequence[bytes]) -> bytes | None:
-        """Let a tick pass in which packets are heard; return the answer to all who asked something, if somebody did."""
+        """Process one tick's packets; return the broadcast reply if there was any request."""
         self._now += 1
         self._arbiter.look(self._now)
         asked = False
@@ -83,28 +69,22 @@ class Station:
         return self._voice(pack_answer(self._number, self._arbiter.state)) if asked else None
 
     def admits(self, place: int, version: int) -> bool:
-        """Tell whether whoever shows a version is given power at a place."""
+        """Return whether a robot that presents this version gets power in the slot."""
         return self._arbiter.admits(place, version)
 
     @property
     def versions(self) -> tuple[int, ...]:
-        """The present version of each place, held or free."""
+        """The current version of each slot, held or free."""
         return tuple(held.version for held in self._arbiter.state)
 
     @property
     def held(self) -> tuple[tuple[int, int], ...]:
-        """Who holds a place, and as which version."""
+        """The robot and version of each held slot."""
         return tuple((held.robot, held.version) for held in self._arbiter.state if held.robot != NOBODY)
 
 
 class DockArbiters(Device):
-    """All docks of a scenario that arbitrate alone.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    """
+    """All self-arbitrating docks of a scenario."""
 
     def __init__(self, scenario: Scenario) -> None:
         orders = claims_of(scenario)
@@ -117,5 +97,5 @@ class DockArbiters(Device):
         self.antennas = np.array(places, dtype=float).reshape(-1, 3)
 
     def answer(self, heard: Sequence[Sequence[bytes]]) -> list[bytes | None]:
-        """Let a tick pass; return what each dock sends."""
+        """Advance one tick; return the packet that each dock sends."""
         return [station.step(packets) for station, packets in zip(self.stations, heard, strict=True)]

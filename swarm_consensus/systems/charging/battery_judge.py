@@ -1,4 +1,4 @@
-"""What became of the batteries, as the world knows them: how low they came, and whose ran dry."""
+"""Evaluator for batteries: the lowest true charge of each robot, and which batteries ran empty."""
 
 from __future__ import annotations
 
@@ -16,27 +16,16 @@ from swarm_consensus.simulation.record import TickRecord
 
 
 class BatteryJudge(Judge):
-    """Watches the batteries of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with batteries.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks the state of charge, and reports empty batteries through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._expect, self._tell = scenario.expect, tell
         self._names = tuple(robot.name for robot in robots)
-        self.charge: list[Array] = []  # (n,) share of the capacity, tick by tick
-        self.dry: dict[str, float] = {}  # who ran dry, and when, s
-        self.lowest = np.ones(len(robots))  # (n,) share
+        self.charge: list[Array] = []  # per tick: state of charge, (n,), 0 to 1
+        self.dry: dict[str, float] = {}  # by robot: when its battery ran empty, s
+        self.lowest = np.ones(len(robots))  # (n,), 0 to 1
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         if record.charge is None:
             return
         self.charge.append(record.charge)
@@ -48,7 +37,6 @@ class BatteryJudge(Judge):
             self._tell(record.time, f"the battery of {name} is empty")
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of batteries."""
         most = self._expect.run_dry
         if most is not None:
             low = int(self.lowest.argmin())
@@ -57,12 +45,11 @@ class BatteryJudge(Judge):
             yield Expectation("run_dry", f"at most {most}", str(len(self.dry)), len(self.dry) <= most, where)
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of the batteries."""
         return {
             "lowest_charge": dict(zip(self._names, np.round(self.lowest, 4).tolist(), strict=True)),
             "run_dry": len(self.dry),
         }
 
     def series(self) -> dict[str, NDArray[Any]]:
-        """Array for ``series.npz``: charge (t, n), a share of the capacity."""
+        """Return ``charge`` for ``series.npz``: the state of charge, (t, n), 0 to 1."""
         return {"charge": np.array(self.charge).reshape(-1, len(self._names))}

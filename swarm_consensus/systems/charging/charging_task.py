@@ -1,11 +1,11 @@
-"""When a robot goes to charge, and onto which dock it may go: never onto one without a permit that it may use now.
+"""Decides when a robot goes to charge and which dock it may enter. Entering always requires a valid permit.
 
-Who gives permits, the log or the dock alone, makes no difference here (`docks.Rights`).
+Permits come from the replicated log or from the dock itself; `docks.Rights` hides the difference.
 
-A dock that is *closed* to the robot is a limit of the barrier filter, so no behaviour and nothing heard leads onto it.
-It is open while the robot's own clock says that its permit is good for long enough to get off again, and while there is
-room: others may stand there whose permit has ended (`occupancy`), and those go first whose permits are older. So two
-that both see one free place don't both take it.
+A *closed* dock is a constraint of the safety filter, so no behaviour or message can lead the robot onto it. A dock is
+open only while the permit, by the robot's own clock, lasts long enough to leave again, and while a slot is free. Robots
+whose permits have expired may still occupy slots (`occupancy`), and older permits have priority, so two robots that see
+the same free slot never both take it.
 """
 
 from __future__ import annotations
@@ -36,20 +36,20 @@ from swarm_consensus.systems.charging.docks import Rights
 from swarm_consensus.systems.charging.occupancy import Occupancy
 from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
 
-FULL = 0.95  # of the capacity: then it leaves
-AGAIN = 0.6  # of the capacity: who could not leave by then, halted maybe, is charged again
-GAIN = 1.5  # 1/s, towards a place
-EDGE = 0.5  # m, beyond where a dock begins, at which it waits to be let in
-NEAR = 0.1  # m, from its spot: it has arrived
-THERE = 0.3  # m, from a spot: it asks for the next dock of its tour
-WIDTH = 0.6  # m, beyond the separation, over which one that waits makes way
-TOPIC = "dock"  # of the note by which a robot shows its token to a dock
-EXITS = 16  # directions in which a dock is left
+FULL = 0.95  # state of charge at which a robot leaves
+AGAIN = 0.6  # state of charge at which a robot that could not leave, e.g. when halted, charges again
+GAIN = 1.5  # 1/s, proportional gain towards the target
+EDGE = 0.5  # m outside a dock's edge at which a robot waits to enter
+NEAR = 0.1  # m, arrival tolerance
+THERE = 0.3  # m from a slot at which a robot requests the next dock of its tour
+WIDTH = 0.6  # m beyond the separation distance within which a waiting robot yields
+TOPIC = "dock"  # of the note that presents a fencing token to a dock
+EXITS = 16  # candidate directions for leaving a dock
 _encoder = msgspec.msgpack.Encoder()
 
 
 class Token(msgspec.Struct, array_like=True, frozen=True):
-    """What a robot shows to a dock."""
+    """The fencing token that a robot presents for a slot of a dock."""
 
     dock: Count
     place: Count
@@ -58,13 +58,13 @@ class Token(msgspec.Struct, array_like=True, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class ChargingTask:
-    """What charging asks of this tick."""
+    """The charging planner's output for one tick."""
 
-    what: str = ""  # for people; '': nothing, the robot does what its behaviour says
-    target: Array | None = None  # (2,) m, where to go; None with a `what`: stay
-    closed: tuple[int, ...] = ()  # docks that it must not go onto
-    token: Token | None = None  # to be shown
-    turn: int = FIRST + 1  # among all who are held up by links: who has less goes first
+    what: str = ""  # status text; '' if the behaviour stays in control
+    target: Array | None = None  # (2,) m; None with a status text means stay in place
+    closed: tuple[int, ...] = ()  # docks that the robot must not enter
+    token: Token | None = None  # to present to the dock
+    turn: int = FIRST + 1  # priority among robots blocked by links; lower goes first
 
 
 def _open(_: Array, __: Array) -> bool:
@@ -76,22 +76,22 @@ def _direct(_: Array, goal: Array) -> Array:
 
 
 class ChargingPlanner:
-    """One robot's errands to docks.
+    """Plans one robot's trips to docks.
 
     Parameters
     ----------
     config
-        The robot's orders, with a battery and docks.
+        Must include a battery and docks.
     rights
-        Its dealings with who gives the right to be on a dock: the log, or the dock alone.
+        Source of permits: the log or the docks.
     way
-        To a dock: where to head for.
+        Returns the next waypoint towards a goal.
     cut_off
-        Tells whether the dead close all ways between two places.
+        Returns whether lost robots block every path between two positions.
     clearance
-        Smallest distance at which it passes walls, m.
+        Minimum distance from walls, m.
     near
-        As `way`, for the last metres, on which nobody goes round the dead: they may lie on the dock.
+        Like `way`, for the final approach. It does not avoid lost robots, which may lie on the dock.
     """
 
     def __init__(
@@ -107,7 +107,7 @@ class ChargingPlanner:
         me = config.roster[config.index]
         self.rights = rights
         self.docks = rights.orders.docks
-        self.keep: Array = np.array([dock.reach + me.reach + SLACK for dock in self.docks])  # m, of the reference
+        self.keep: Array = np.array([dock.reach + me.reach + SLACK for dock in self.docks])  # m, for the setpoint
         self.middle: Array = np.array([dock.position for dock in self.docks])
         self.closed = [
             Closed(Limit("dock", name=f"dock {dock.name}"), dock.position, keep)
@@ -126,24 +126,24 @@ class ChargingPlanner:
         self._leave = ceil(leave_s(max(dock.reach for dock in self.docks), me.reach, self._pace) * config.rate)
         frozen = (config.lost_after + config.max_age + rights.orders.lease.lease_ticks) * config.period
         self._frozen = frozen
-        self.knows = False  # whether it was ever told its charge
-        self._charge = 1.0  # share, as last told
-        self._plan: list[str] = list(rights.orders.tour_of(config.index))  # queues: whose permit it uses or waits for
+        self.knows = False  # whether a battery reading has ever arrived
+        self._charge = 1.0  # latest state of charge
+        self._plan: list[str] = list(rights.orders.tour_of(config.index))  # queues to visit, in order
         self._leaving = False
         self._started = False
-        self._since: int | None = None  # tick of the start
+        self._since: int | None = None  # first tick
         self.occupancy = Occupancy(config.index, rights, self._reach)
-        self._blocked = [0] * len(self.docks)  # places of each on which a dead robot lies, as far as it knows
+        self._blocked = [0] * len(self.docks)  # per dock: slots known to be blocked by lost robots
 
     def keep_to(self, fence: Array) -> None:
-        """Reckon with a fence, (m, 2) m, from now on: with the ways inside, and with where docks are left to."""
+        """Recompute paths and dock exits for a geofence, (m, 2) m."""
         self._map = guidance_among(self._walls, fence, self._clearance)
         self._exits = [self._find_exits(place, keep, fence) for place, keep in zip(self.middle, self.keep, strict=True)]
 
     def tick(
         self, tick: int, reference: Array, charge: float | None, neighbours: Neighbours, view: View
     ) -> ChargingTask:
-        """Decide for one tick."""
+        """Plan one tick."""
         if charge is not None:
             self.knows, self._charge = True, charge
         place = reference[:2]
@@ -160,43 +160,43 @@ class ChargingPlanner:
         if self._plan and not (on or self._leaving):
             if not self.rights.keeps_turn:
                 self._reconsider(apart, neighbours)
-            elif 2 * len(neighbours.lost) < len(self._config.roster):  # else it would give up its turn for the cut off
-                self._avoid_the_dead(apart)
+            elif 2 * len(neighbours.lost) < len(self._config.roster):  # a minority partition keeps its place
+                self._avoid_blocked_queue(apart)
                 self.rights.elsewhere = self._shut_out(self._plan[0], neighbours, view)
-        self._settle(on)
+        self._advance_plan(on)
         self.rights.wanted, self.rights.charge = frozenset(self._wanted(place)), self._charge
         opened = self._opened(tick, on, neighbours, view)
         closed = tuple(dock for dock in range(len(self.docks)) if dock != opened)
-        return self._errand(place, apart, on, opened, closed, neighbours)
+        return self._task(place, apart, on, opened, closed, neighbours)
 
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
-        """Return how many places of a dock the dead take from this robot: all, where they close the way there."""
+        """Return how many slots of a dock lost robots block; all of them if they block every path to it."""
         if self._cut_off(place, self.middle[dock]):
             return len(self.docks[dock].spots)
         return self.occupancy.blocked(dock, neighbours, view)
 
-    # what it wants
+    # choosing a queue
 
     def _farthest(self, place: Array, apart: Array) -> float:
-        """Return how far the farthest dock is, m: more than that where the way is longer than the reserve allows."""
-        ways = [self._map.distance(place, middle) / DETOUR for middle in self.middle]
-        return max([float(apart.max()), *filter(isfinite, ways)])
+        """Return the distance to the farthest dock, m, or more if a path exceeds the detour `reserve` assumes."""
+        lengths = [self._map.distance(place, middle) / DETOUR for middle in self.middle]
+        return max([float(apart.max()), *filter(isfinite, lengths)])
 
     def _may_have_had(self, tick: int) -> bool:
-        """Tell whether it may have a right from before a restart, which its copy of the log does not show so far."""
+        """Return whether the robot may hold a permit from before a restart that its log does not show yet."""
         again = self._config.start is None and not (self._started or self._plan)
         held = any(self.rights.grant(queue) for queue, _ in self.rights.orders.queues)
         return again and not held and tick - (self._since or 0) < self.rights.orders.lease.lease_ticks
 
     def _stay(self, dock: int) -> ChargingTask:
-        """Stay on a dock until that is known: the log will tell, a dock that arbitrates is to be asked."""
+        """Stay on a dock until the permit is known: wait for the log, or query a self-arbitrating dock."""
         queue = next(queue for queue, berths in self.rights.orders.queues if dock in {each for each, _ in berths})
         self.rights.wanted = None if self.rights.keeps_turn else frozenset({queue})
         closed = tuple(other for other in range(len(self.docks)) if other != dock)
         return ChargingTask(f"waits at {self.docks[dock].name}", None, closed)
 
     def _make_plan(self, apart: Array, place: Array) -> None:
-        """Ask for a permit in time; after a restart go on with the one that it still has."""
+        """Request a permit when the charge reaches the reserve; after a restart, resume a permit that is still held."""
         if self._plan:
             return
         held = next((queue for queue, _ in self.rights.orders.queues if self.rights.grant(queue)), None)
@@ -207,9 +207,9 @@ class ChargingPlanner:
             self._plan = [self._choose(apart)]
 
     def _reconsider(self, apart: Array, neighbours: Neighbours) -> None:
-        """Ask where the prospect is best, as nobody keeps a turn for it; what it has it gives up for a better one only.
+        """Choose the least loaded dock, where docks have no waiting list; give up a claim only for a better dock.
 
-        A dock where somebody stands without a right, maybe dead, is as good as taken.
+        A slot that a robot occupies without a claim, possibly a failed robot, counts as taken.
         """
         places = view_places(neighbours, len(self._config.roster))[:, None, :2]
         there = np.sqrt(((places - self.middle) ** 2).sum(axis=2)) <= self._reach[:, None] + [
@@ -228,19 +228,19 @@ class ChargingPlanner:
         self._plan = [best if held is None or share[held] >= 1.0 > share[best] else held]
 
     def reserve(self, way: float) -> float:
-        """Return the charge at which it asks for a permit, J, so far away from the farthest dock, m."""
+        """Return the charge, J, at which to request a permit when the farthest dock is `way` metres away."""
         robots = len(self._config.roster)
         permits = sum(self.rights.orders.counts.values())
         return reserve(self._battery, self.docks, robots, self._pace, way, self._frozen, sum(self._blocked), permits)
 
-    def _avoid_the_dead(self, apart: Array) -> None:
-        """Leave a line at whose end dead robots take every place, for one that still has a place."""
+    def _avoid_blocked_queue(self, apart: Array) -> None:
+        """Switch queues if lost robots block every slot of the current one."""
         touring = self.rights.orders.tour_of(self._config.index)
         if not touring and self._usable(self._plan[0]) <= 0:
             self._plan = [self._choose(apart)]
 
     def _shut_out(self, queue: str, neighbours: Neighbours, view: View) -> bool:
-        """Tell whether the dead keep it from the dock of its permit, while one of the same queue has a place left."""
+        """Return whether lost robots block the permit's dock while another dock of the same queue has a slot."""
         grant = self.rights.grant(queue)
         if grant is None:
             return False
@@ -250,12 +250,12 @@ class ChargingPlanner:
         return left and self._blocked[dock] > 0 and not self.occupancy.has_room(dock, grant.token, neighbours, view)
 
     def _usable(self, queue: str) -> int:
-        """Return how many places of a queue no dead robot takes, as far as is known."""
+        """Return how many slots of a queue are not known to be blocked by lost robots."""
         berths = dict(self.rights.orders.queues)[queue]
         return len(berths) - sum(self._blocked[dock] for dock in {dock for dock, _ in berths})
 
     def _choose(self, apart: Array) -> str:
-        """Return the queue that is shortest for the places that it has left; of equal ones that of the nearest dock."""
+        """Return the queue with the lowest load per usable slot; the nearest dock breaks ties."""
 
         def cost(queue: str, berths: tuple[tuple[int, int], ...]) -> tuple[float, float]:
             usable = self._usable(queue)
@@ -265,7 +265,7 @@ class ChargingPlanner:
         return min(self.rights.orders.queues, key=lambda pair: cost(*pair))[0]
 
     def _wanted(self, place: Array) -> list[str]:
-        """Return the queues in which it waits or keeps a permit: of a tour also the next one, once it stands at one."""
+        """Return the queues in which to wait or hold a permit, including a tour's next one once the robot is docked."""
         first = self.rights.grant(self._plan[0]) if self._plan else None
         if first is None:
             return self._plan[:1]
@@ -273,8 +273,8 @@ class ChargingPlanner:
         away = np.sqrt(((self.docks[dock].spots - place) ** 2).sum(axis=1)).min()
         return self._plan[:2] if away < THERE or self._leaving else self._plan[:1]
 
-    def _settle(self, on: list[int]) -> None:
-        """Leave a dock when it is done there, when the next one of a tour is free, or to break a circle; forget it."""
+    def _advance_plan(self, on: list[int]) -> None:
+        """Leave a dock when charged, when the tour's next dock is granted, or to break a deadlock; advance the plan."""
         if not self._plan:
             self._leaving = False
             return
@@ -288,10 +288,10 @@ class ChargingPlanner:
             self._leaving = False
             self._plan.pop(0)
 
-    # where it may go
+    # access to docks
 
     def _opened(self, tick: int, on: list[int], neighbours: Neighbours, view: View) -> int | None:
-        """Return the dock that is open to it, if any."""
+        """Return the dock that the robot may enter, if any."""
         if not self._plan or self._leaving:
             return None
         queue = self._plan[0]
@@ -301,9 +301,9 @@ class ChargingPlanner:
         dock, _ = self.rights.berth(queue, grant)
         return dock if dock in on or self.occupancy.has_room(dock, grant.token, neighbours, view) else None
 
-    # what it does
+    # motion
 
-    def _errand(
+    def _task(
         self,
         place: Array,
         apart: Array,
@@ -325,14 +325,14 @@ class ChargingPlanner:
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
         if opened is None and apart[dock] < self.keep[dock] + EDGE:
             return ChargingTask(f"waits at {name}", None, closed)
-        # not at its edge, where its links may hold it and no power comes
+        # not at the edge, where link constraints may hold the robot outside the charging radius
         there = apart[dock] < 2.0 * self.docks[dock].reach - self.keep[dock] + NEAR
         token = Token(dock, number, grant.token) if opened is not None and there else None
         rank = FIRST if opened is None else turn(grant.token, self._config.index)
         return ChargingTask(f"charges at {name}" if token else f"goes to {name}", spot, closed, token, rank)
 
     def _spot(self, dock: int, number: int, neighbours: Neighbours) -> Array:
-        """Return where to stand on a dock, (2,) m: at its own place unless somebody is there, maybe without power."""
+        """Return the position to take on a dock, (2,) m: the assigned slot, unless another robot occupies it."""
         spots = self.docks[dock].spots
         others = np.delete(view_places(neighbours, len(self._config.roster)), self._config.index, axis=0)[:, :2]
         if not len(others):
@@ -342,7 +342,7 @@ class ChargingPlanner:
         return np.asarray(spots[gap.argmax() if taken else number])
 
     def wish(self, errand: ChargingTask, situation: Situation) -> PreferredVelocity:
-        """Return how to go on an errand, round the walls if the dock is farther away; who waits makes way."""
+        """Return the preferred velocity for a task: follow the path to the target, or yield to others while waiting."""
         position, asking = situation.position, situation.pushing
         if errand.target is None:
             offset, distance = situation.offset[asking], situation.distance[asking]
@@ -357,14 +357,14 @@ class ChargingPlanner:
         return PreferredVelocity(velocity, arrived=away < NEAR**2, pushing=errand.token is None)
 
     def told(self) -> tuple[Permit, ...]:
-        """Return the permits that this robot has, as far as it knows."""
+        """Return the permits that this robot knows it holds."""
         grants = [(queue, self.rights.grant(queue)) for queue, _ in self.rights.orders.queues]
         return tuple(
             Permit(queue, grant.token, grant.slot, self.rights.left(queue)) for queue, grant in grants if grant
         )
 
     def _exit(self, dock: int, place: Array, neighbours: Neighbours) -> Array:
-        """Return where to leave a dock to: the nearest free place beside it, as far as is known."""
+        """Return the nearest exit point of a dock that is not known to be occupied."""
         exits = self._exits[dock]
         others = neighbours.positions(neighbours.living.tolist())[:, :2]
         cost = np.sqrt(((exits - place) ** 2).sum(axis=1))
@@ -374,24 +374,24 @@ class ChargingPlanner:
         return np.asarray(exits[cost.argmin()])
 
     def _find_exits(self, middle: Array, keep: float, fence: Array) -> Array:
-        """Return places beside a dock that are free of walls, or, if there are none, all of them, (k, 2) m."""
+        """Return the points around a dock that are clear of walls, or all candidates if none is, (k, 2) m."""
         angle = 2.0 * pi * np.arange(EXITS) / EXITS
         found = middle + (keep + AWAY) * np.stack((np.cos(angle), np.sin(angle)), axis=1)
         config = self._config
-        room = config.roster[config.index].radius + config.roster[config.index].reach
+        margin = config.roster[config.index].radius + config.roster[config.index].reach
         free = np.ones(EXITS, dtype=bool)
         if len(fence):
-            free &= shapely.contains_xy(shapely.Polygon(fence).buffer(-room), *found.T)
+            free &= shapely.contains_xy(shapely.Polygon(fence).buffer(-margin), *found.T)
         for prism in config.obstacles:
-            free &= ~shapely.contains_xy(shapely.Polygon(prism.polygon).buffer(room), *found.T)
+            free &= ~shapely.contains_xy(shapely.Polygon(prism.polygon).buffer(margin), *found.T)
         return found[free] if free.any() else found
 
 
 def view_places(neighbours: Neighbours, count: int) -> Array:
-    """Return where each robot's reference was last known, shape (n, 3), m."""
+    """Return each robot's last known setpoint, (n, 3) m."""
     return neighbours.positions(range(count))
 
 
 def packed_token(token: Token) -> bytes:
-    """Return what is shown to a dock, as words of a note."""
+    """Encode a token as a note payload."""
     return _encoder.encode(token)

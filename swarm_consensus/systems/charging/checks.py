@@ -1,4 +1,4 @@
-"""Docks, permits and claims: where they are, that robots fit onto them, that leases can be kept and batteries last."""
+"""World-file validation of docks, permits, claims and batteries: geometry, lease timing and energy reserve."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ from swarm_consensus.systems.charging.charging_task import FULL
 from swarm_consensus.systems.charging.configuration import claims_of, lease_of, permits_of, ring
 from swarm_consensus.systems.charging.reserve import AWAY, SLACK, leave_s, reserve
 
-MOST = 256  # docks that answer claims: each names itself in one byte
+MOST = 256  # docks with claims, since a reply identifies its dock in one byte
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 _JUDGED = ("over_places", "stale_charges", "permit_back_s", "claim_back_s", "tours_done")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with docks, permits and claims, apart from where docks are."""
+    """Check docks, permits and claims, except for the docks' positions."""
     agreement, docks, expect, claims = scenario.agreement, scenario.docks, scenario.expect, scenario.claims
     given = None if agreement is None else agreement.permits
     if expect.patrol_within_s is not None and not scenario.mission.points_m:
@@ -105,7 +105,7 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
 
 
 def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
-    """Docks that arbitrate alone: nothing else decides, times fit, and each is heard wherever a robot may be."""
+    """Check self-arbitrating docks: no competing permits, feasible lease times, and no walls that block radio."""
     agreement, rate = scenario.agreement, scenario.control.rate_hz
     if agreement is not None and agreement.permits is not None:
         yield "claims is given, and so is agreement.permits: one of them decides who may go onto a dock; leave one out"
@@ -130,8 +130,8 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
         yield "radio.walls is block, and obstacles may hide a dock from who claims it; with claims they must pass"
 
 
-def _hearing_problems(scenario: Scenario) -> Iterator[str]:
-    """A robot asks the dock itself, so it must be within its radio range everywhere inside the fence."""
+def _range_problems(scenario: Scenario) -> Iterator[str]:
+    """Check that each dock is in radio range everywhere inside the geofence, since claims are not relayed."""
     corners = np.array(fence_corners(scenario.bounds_m))
     high = scenario.altitude_m[1] if any(model.dims == 3 for model in models_of(scenario)) else 0.0
     for index, dock in enumerate(scenario.docks):
@@ -145,11 +145,11 @@ def _hearing_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _leave_problems(scenario: Scenario, path: str, given: Permits | Claims, lease: LeaseSettings) -> Iterator[str]:
-    """A lease leaves time for going onto a dock and off it again."""
+    """Check that a lease leaves enough time to enter a dock and leave it again."""
     rate, reach = scenario.control.rate_hz, max(dock.reach_m for dock in scenario.docks)
     kinds = [(model_of(scenario, entry.vehicle), entry.speed_m_s) for entry in scenario.robots]
     paces = [(model.reach, pace(model, speed or model.speed, rate)) for model, speed in kinds]
-    least = max((leave_s(reach, stray, speed) for stray, speed in paces), default=0.0)
+    least = max((leave_s(reach, tracking_error, speed) for tracking_error, speed in paces), default=0.0)
     if lease.hold_ticks <= lease.renew_ticks + lease.delay_ticks + least * rate:
         used = lease.hold_ticks / rate
         yield (
@@ -159,7 +159,7 @@ def _leave_problems(scenario: Scenario, path: str, given: Permits | Claims, leas
 
 
 def place_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which docks are not where robots can be on them, in sound shapes."""
+    """Check the docks' positions; the world's polygons must already be valid."""
     for index, dock in enumerate(scenario.docks):
         yield from _place_problems(scenario, f"docks[{index}]", dock)
         there = [
@@ -174,7 +174,7 @@ def place_problems(scenario: Scenario) -> Iterator[str]:
         if gap < least:
             yield f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be {least:.2f}: one is left beside the other"
     if scenario.claims is not None:
-        yield from _hearing_problems(scenario)
+        yield from _range_problems(scenario)
     if scenario.docks and scenario.battery is not None:
         yield from _reserve_problems(scenario, scenario.battery)
 
@@ -188,7 +188,7 @@ def _reach(scenario: Scenario) -> float:
 
 
 def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
-    """A dock is free of walls, holds its robots, and can be left."""
+    """Check that a dock is clear of walls, fits its robots, and has an exit."""
     fence = shapely.Polygon(fence_corners(scenario.bounds_m))
     middle, walls = shapely.Point(dock.position_m), [shapely.Polygon(each.polygon_m) for each in scenario.obstacles]
     if not fence.contains(middle):
@@ -201,7 +201,7 @@ def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
     apart, reach = widest(scenario) + 0.1, _reach(scenario)
     radius, clear = ring(dock.places, apart), max(map(room, models_of(scenario)))
     if radius + reach + SLACK > dock.reach_m:
-        least = ceil(100.0 * (radius + reach + SLACK)) / 100.0  # rounded up: who takes it is right
+        least = ceil(100.0 * (radius + reach + SLACK)) / 100.0  # rounded up, so the suggested value passes
         yield (
             f"{path}.reach_m is {dock.reach_m:g}, must be at least {least:.2f}: as far away are "
             f"{dock.places} robots that keep {apart:.2f} m apart"
@@ -218,10 +218,10 @@ def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
 
 
 def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
-    """The charge at which a robot asks for a permit must be less than what it has after charging."""
-    orders, told = permits_of(scenario) or claims_of(scenario), battery_of(scenario)
+    """Check that the charge at which a robot requests a permit is below the charge at which it leaves a dock."""
+    orders, battery_model = permits_of(scenario) or claims_of(scenario), battery_of(scenario)
     assert orders is not None
-    assert told is not None
+    assert battery_model is not None
     weakest = min(min(dock.power_w, battery.charge_w) for dock in scenario.docks)
     if weakest <= battery.idle_w:
         yield f"docks give {weakest:g} W to a robot that drains {battery.idle_w:g} W (battery.idle_w), must give more"
@@ -233,7 +233,7 @@ def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
     kinds = [(model_of(scenario, entry.vehicle), entry.speed_m_s) for entry in scenario.robots]
     speed = min(pace(model, speed or model.speed, control.rate_hz) for model, speed in kinds)
     permits = sum(orders.counts.values())
-    least = reserve(told, orders.docks, len(robot_names(scenario)), speed, away, frozen, permits=permits)
+    least = reserve(battery_model, orders.docks, len(robot_names(scenario)), speed, away, frozen, permits=permits)
     if least >= FULL * battery.capacity_j:
         yield (
             f"battery.capacity_j is {battery.capacity_j:g}: a robot would ask for a permit at {least:.0f} J, which it "
@@ -242,7 +242,7 @@ def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
 
 
 def battery_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the batteries, and with what is expected of them."""
+    """Check the batteries and the expectations about them."""
     battery = scenario.battery
     if battery is None:
         if scenario.expect.run_dry is not None:
@@ -256,7 +256,7 @@ def battery_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def way_problems(scenario: Scenario) -> Iterator[str]:
-    """Say to which docks robots have no way: one that goes there would run dry."""
+    """Check that every robot has a path to every dock; otherwise its battery could run empty on the trip."""
     ways = ways_of_robots(scenario) if scenario.docks else []
     for number, dock in enumerate(scenario.docks):
         place = shapely.Point(dock.position_m)
@@ -268,7 +268,7 @@ def way_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def patrol_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which points of a patrol nobody can visit, where the scenario expects that somebody does."""
+    """Check that every patrol point is reachable, if the scenario expects visits."""
     if scenario.expect.patrol_within_s is None:
         return
     ways = ways_of_robots(scenario)
@@ -281,7 +281,7 @@ def patrol_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def number_problems(scenario: Scenario) -> Iterator[str]:
-    """Say whether a patrol has too many points."""
+    """Check the number of patrol points."""
     points = len(scenario.mission.points_m)
     if points > POINTS:
         yield f"mission.points_m has {points} points, must have at most {POINTS}"

@@ -1,9 +1,8 @@
-"""The docks of a world: who stands on them, who shows which token, and who is given power.
+"""Simulated charging docks, which supply power only for a valid fencing token.
 
-A dock sees the true places of bodies, with power or without. It gives power to a living robot on it that shows a token
-for one of its places, unless it has seen a higher one for that place. The highest is stored before power is given, on
-a disk that outlives the dock's own crashes. A dock that arbitrates alone (`arbiters`) knows better, and takes none but
-that of the present holder.
+A dock sees the true positions of all robots, running or not. It powers a running robot on it that presents a token for
+one of its slots, unless it has seen a higher token for that slot. It stores the highest token before it supplies power,
+on a disk that survives its crashes. A self-arbitrating dock (`arbiters`) accepts only the current holder's token.
 """
 
 from __future__ import annotations
@@ -33,43 +32,43 @@ _decoder = msgspec.msgpack.Decoder(Token)
 
 @dataclass(frozen=True, slots=True)
 class DockView:
-    """What a dock saw in one tick."""
+    """What a dock observed in one tick."""
 
-    on: frozenset[int]  # robots on it, dead ones too
-    charged: tuple[Token, ...] = ()  # tokens for which it gave power
-    who: tuple[int, ...] = ()  # robots that it gave power to
-    stale: int = 0  # of these tokens, those lower than one that there was for the same place
-    refused: tuple[int, ...] = ()  # robots that showed a token and got no power
-    held: tuple[tuple[int, int], ...] = ()  # if it arbitrates alone: who has a claim to it, and as which version
+    on: frozenset[int]  # robots on the dock, including failed ones
+    charged: tuple[Token, ...] = ()  # tokens that were accepted
+    who: tuple[int, ...] = ()  # robots that received power
+    stale: int = 0  # accepted tokens that are lower than an earlier token for the same slot
+    refused: tuple[int, ...] = ()  # robots that presented a token and got no power
+    held: tuple[tuple[int, int], ...] = ()  # robot and version of each claim, if the dock arbitrates
 
 
 class TokenDisk:
-    """What a dock has stored: the highest token by place."""
+    """A dock's persistent state: the highest token of each slot."""
 
     def __init__(self) -> None:
         self.highest: dict[int, int] = {}
 
     def save(self, place: int, token: int) -> None:
-        """Store a token; it is there when this returns."""
+        """Store a token durably."""
         self.highest[place] = token
 
 
 @dataclass(slots=True)
 class _DockStation:
-    """One dock: where it is, its disk, and what it knows while it has power."""
+    """One dock with its persistent and volatile state."""
 
     dock: Dock
-    arbiter: Station | None = None  # it gives claims itself; None: tokens are from the log
+    arbiter: Station | None = None  # None if tokens come from the log
     disk: TokenDisk = field(default_factory=TokenDisk)
     gates: list[TokenGate] = field(default_factory=list)
-    seen: dict[int, int] = field(default_factory=dict)  # by place: the highest token shown, or version, for the judge
+    seen: dict[int, int] = field(default_factory=dict)  # by slot: highest token or version, for the evaluator
 
     def start(self) -> None:
-        """Begin with what the disk holds."""
+        """Boot from the stored state."""
         self.gates = [TokenGate(self.disk.highest.get(place, 0)) for place in range(self.dock.places)]
 
     def admits(self, token: Token) -> bool:
-        """Tell whether a token is good; a new highest one is stored first."""
+        """Return whether a token is valid; a new highest token is stored first."""
         if self.arbiter is not None:
             return self.arbiter.admits(token.place, token.token)
         gate = self.gates[token.place]
@@ -82,65 +81,47 @@ class _DockStation:
 
 
 class Docks(Device):
-    """All docks of a world.
-
-    Parameters
-    ----------
-    docks
-        Of the scenario.
-    robots
-        How many there are.
-    ears
-        Open what robots seal.
-    arbiters
-        Of docks that give claims themselves; (): tokens are from the log.
-    """
+    """All docks of a world. `ears` verifies frames; `arbiters` is empty if tokens come from the log."""
 
     def __init__(
         self, docks: Sequence[Dock], robots: int, ears: FrameVerifier, arbiters: Sequence[Station] = ()
     ) -> None:
-        self._ears = ears
+        self._verifier = ears
         self.power: Array = np.zeros(robots)
-        self._sights: tuple[DockView, ...] = ()
+        self._views: tuple[DockView, ...] = ()
         self._stations = [_DockStation(dock, arbiter) for dock, arbiter in zip_longest(docks, arbiters)]
         for station in self._stations:
             station.start()
 
     @property
     def stored(self) -> dict[str, dict[int, int]]:
-        """What each dock's disk holds: the highest token by place."""
+        """Each dock's stored highest token, by slot."""
         return {station.dock.name: dict(station.disk.highest) for station in self._stations}
 
     def restart(self, dock: int) -> None:
-        """Let a dock crash and come back: it knows what its disk holds."""
+        """Crash and reboot a dock, which keeps only its stored state."""
         station = self._stations[dock]
         station.start()
         if station.arbiter is not None:
             station.arbiter.start()
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Look who is there, and decide who is given power."""
-        self._sights = self.look(frames, now.position, now.alive)
+        """Decide which robots receive power in this tick."""
+        self._views = self.look(frames, now.position, now.alive)
 
     def seen(self) -> Mapping[str, Any]:
-        """Return what each dock saw."""
-        return {"docks": self._sights}
+        """Return what each dock observed."""
+        return {"docks": self._views}
 
     def look(self, frames: Sequence[bytes | None], position: Array, alive: NDArray[np.bool_]) -> tuple[DockView, ...]:
-        """See one tick, and decide who is given power.
+        """Decide which robots receive power, and return what each dock observed.
 
-        Parameters
-        ----------
-        frames
-            What each robot says, as a dock that it stands on hears it: nothing is lost so near.
-        position
-            True, shape (n, 3), m.
-        alive
-            Shape (n,).
+        `frames` holds each robot's frame, which a dock receives without loss at this distance. `position` is the ground
+        truth, (n, 3) m, and `alive` has shape (n,).
         """
         self.power = np.zeros(len(position))
-        heard = [self._ears.frame(packet) if packet is not None else None for packet in frames]
-        shown = [token_in(frame) if alive[i] else None for i, frame in enumerate(heard)]
+        decoded = [self._verifier.frame(packet) if packet is not None else None for packet in frames]
+        shown = [token_in(frame) if alive[i] else None for i, frame in enumerate(decoded)]
         return tuple(self._see(number, station, shown, position) for number, station in enumerate(self._stations))
 
     def _see(self, number: int, station: _DockStation, shown: Sequence[Token | None], position: Array) -> DockView:
@@ -148,7 +129,7 @@ class Docks(Device):
         away = np.hypot(position[:, 0] - dock.position_m[0], position[:, 1] - dock.position_m[1])
         on = np.flatnonzero(away <= dock.reach_m).tolist()
         asking = [(token, robot) for robot in on if (token := shown[robot]) is not None and token.dock == number]
-        asking.sort(key=lambda pair: (-pair[0].token, pair[1]))  # of two for one place the newer first
+        asking.sort(key=lambda pair: (-pair[0].token, pair[1]))  # the newer token for a slot wins
         for place, version in enumerate(() if station.arbiter is None else station.arbiter.versions):
             station.seen[place] = max(version, station.seen.get(place, 0))
         served: dict[int, tuple[Token, int]] = {}
@@ -168,7 +149,7 @@ class Docks(Device):
 
 
 def token_in(frame: Frame | None) -> Token | None:
-    """Return the token that a frame shows, or None."""
+    """Return the token in a frame, or None."""
     try:
         notes = [] if frame is None else notes_of(frame, TOPIC)
         return _decoder.decode(notes[0].words) if notes else None
@@ -177,7 +158,7 @@ def token_in(frame: Frame | None) -> Token | None:
 
 
 def devices(site: Site) -> Iterator[Device]:
-    """Return the docks of a scenario, and those of them that decide alone."""
+    """Yield the scenario's dock arbiters and docks."""
     scenario = site.scenario
     if scenario.docks:
         arbiters = DockArbiters(scenario)

@@ -1,7 +1,7 @@
-"""A robot's claims to places on docks that arbitrate alone: what it asks of them, and what they answer.
+"""The robot's side of the claim protocol for self-arbitrating docks.
 
-It asks by a note in its own frame, and says again what is not answered. A dock answers all at once with the state of
-its places; what is older than what is known counts for nothing, so that copies and replays do no harm.
+A robot sends requests as notes in its frame and repeats them until they are answered. A dock broadcasts the state of
+all its slots. The robot ignores a state older than the one it knows, so duplicates and replays are harmless.
 """
 
 from __future__ import annotations
@@ -20,30 +20,23 @@ from swarm_consensus.network.kinds import DOCK
 from swarm_consensus.robot.devices import Devices, dock_device
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 
-CLAIM = "claim"  # topic of the note by which a robot asks a dock
-HURRY = 10.0  # for each tenth of its charge a robot lets those who wait for the same place ask once before it
-ASKED = 4  # requests in one frame, at most
-_HEADER = len(DOCK) + 1  # and the dock's number
+CLAIM = "claim"  # topic of requests to docks
+HURRY = 10.0  # back-off for a freed slot, in message delays at full charge; emptier robots claim first
+ASKED = 4  # maximum requests per frame
+_HEADER = len(DOCK) + 1  # prefix and dock number
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[tuple[int, Raw]] = msgspec.msgpack.Decoder(tuple[int, Raw])
 
 
 class DockClaims:
-    """One robot's claims; see `swarm_consensus.systems.charging.docks.Rights`.
+    """One robot's claims; implements `swarm_consensus.systems.charging.docks.Rights`.
 
-    Each tick: `begin` and `hear`; then whoever knows where the robot is sets `wanted`; then `due`.
-
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    orders
-        The same for all; each dock has a queue of its own.
-    devices
-        Tell what docks say from what others say in their name; None: whoever answers is believed.
+    In each tick call `begin` and `take_answer`, let the planner set `wanted`, then call `due`. `own` is the robot
+    index,
+    and `orders` has one queue per dock. `devices` authenticates the docks' replies; if it is None, all are accepted.
     """
 
-    keeps_turn = False  # who waits asks again, there or elsewhere
+    keeps_turn = False  # docks keep no waiting list
     must_yield = False
 
     def __init__(self, own: int, orders: DockConfig, devices: Devices | None = None) -> None:
@@ -55,21 +48,21 @@ class DockClaims:
         self._devices = devices or Devices()
         self._number = {name: number for number, (name, _) in enumerate(orders.queues)}
         self._known = [[Held()] * len(berths) for _, berths in orders.queues]
-        self._news = [-1] * len(self._known)  # by dock: tick of its newest answer
-        self._freed: dict[Berth, int] = {}  # when it heard of a place that others held that it is free
-        self._given: dict[Berth, int] = {}  # version of which it has said, and stands by it, that it is done
-        self._said: dict[tuple[int, str], tuple[int, Berth, int]] = {}  # when what was asked last, at which version
+        self._last_reply = [-1] * len(self._known)  # by dock: tick of its latest reply
+        self._freed: dict[Berth, int] = {}  # tick at which this robot learned that another robot's slot is free
+        self._released: dict[Berth, int] = {}  # version that this robot has irrevocably released
+        self._sent: dict[tuple[int, str], tuple[int, Berth, int]] = {}  # tick, slot and version of the last request
         self._holder: Holder | None = None
         self._tick = 0
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick; the first one is when the robot started."""
+        """Advance to a tick; the first call marks the robot's start."""
         if self._holder is None:
             self._holder = Holder(self.orders.lease, since=tick)
         self._tick = tick
 
     def take_answer(self, packet: bytes, now: int = 0) -> None:
-        """Take in what a dock says, at a second of this robot's clock."""
+        """Handle a dock's reply; `now` is this robot's clock, s."""
         dock = packet[len(DOCK)] if len(packet) > len(DOCK) else len(self._known)
         if dock >= len(self._known):
             return
@@ -82,92 +75,92 @@ class DockClaims:
             known[slot] = max(old, new)
             if known[slot].robot == NOBODY and old.robot not in (NOBODY, self._own):
                 self._freed[dock, slot] = self._tick
-        self._news[dock] = self._tick
+        self._last_reply[dock] = self._tick
 
-    # what it has
+    # current claims
 
     def grant(self, queue: str) -> PermitGrant | None:
-        """Return this robot's claim to a place of a dock, if it has one; of several the oldest."""
+        """Return this robot's oldest claim at a dock, if it has one."""
         return min(self._mine(self._number[queue]), key=lambda grant: grant.token, default=None)
 
     def _mine(self, dock: int) -> list[PermitGrant]:
         return [grant for grant in self.holders(dock) if grant.robot == self._own]
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
-        """Return the place that a claim is for."""
+        """Return the slot of a claim."""
         return self._number[queue], grant.slot
 
     def left(self, queue: str) -> int:
-        """Return for how many ticks this robot may still use its claim, by its own clock alone."""
+        """Return how many more ticks this robot may use its claim, by its own clock."""
         grant = self.grant(queue)
         if grant is None or self._holder is None or not self._holder.may_use(self._tick, grant.renewed):
             return 0
         return grant.renewed + self.orders.lease.hold_ticks - self._tick
 
     def holders(self, dock: int) -> list[PermitGrant]:
-        """Return the claims to places of a dock, as it answered last, without those that this robot gave back."""
+        """Return the claims in a dock's latest reply, except those that this robot has released."""
         return [
             PermitGrant(held.robot, held.version, held.renewed, slot)
             for slot, held in enumerate(self._known[dock])
-            if held.robot != NOBODY and self._given.get((dock, slot)) != held.version
+            if held.robot != NOBODY and self._released.get((dock, slot)) != held.version
         ]
 
     def load(self, queue: str) -> float:
-        """Return the share of a dock's places that others have; what was not heard for a lease may be free again."""
+        """Return the fraction of a dock's slots that others hold; 0 if the last reply is older than a lease."""
         dock = self._number[queue]
-        fresh = self._news[dock] >= 0 and self._tick - self._news[dock] < self.orders.lease.lease_ticks
+        fresh = self._last_reply[dock] >= 0 and self._tick - self._last_reply[dock] < self.orders.lease.lease_ticks
         others = sum(grant.robot != self._own for grant in self.holders(dock)) if fresh else 0
         return others / len(self._known[dock])
 
     def out(self) -> tuple[int, ...]:
-        """Return nothing: there is no log."""
+        """Return no tokens, since claims do not use the log."""
         return ()
 
-    # what it asks
+    # requests
 
     def due(self) -> tuple[Raw, ...]:
-        """Return what is to be asked in this tick's frame, as messages; to be called once a tick."""
+        """Return the requests for this tick's frame. Call once per tick."""
         found: list[Raw] = []
         for queue, dock in self._number.items() if self.wanted is not None else ():
             wanted = self.wanted is not None and queue in self.wanted
             kept = self.grant(queue) if wanted else None
             for grant in self._mine(dock):
                 if grant != kept:
-                    self._given[dock, grant.slot] = grant.token
+                    self._released[dock, grant.slot] = grant.token
             requests = [*self._releases(dock)]
             if kept is not None:
                 requests += self._renewal(dock, kept)
             elif wanted:
-                requests += self._question(dock)
+                requests += self._claim(dock)
             found += [packed(Note(CLAIM, Raw(_encoder.encode((dock, Raw(pack(each))))))) for each in requests]
         return tuple(found[:ASKED])
 
     def _releases(self, dock: int) -> Iterator[Request]:
-        """Give back, and say so until the dock has moved on."""
+        """Repeat each release until the dock confirms it."""
         for slot, held in enumerate(self._known[dock]):
-            mine = held.robot == self._own and self._given.get((dock, slot)) == held.version
+            mine = held.robot == self._own and self._released.get((dock, slot)) == held.version
             if mine and self._again(dock, f"release {slot}", (dock, slot), held.version, self.orders.lease.delay_ticks):
                 yield Release(self._own, slot, held.version, self._tick)
 
     def _renewal(self, dock: int, grant: PermitGrant) -> Iterator[Request]:
-        """Keep what it has: every so often, and again if there was no answer."""
-        lease, said = self.orders.lease, self._said.get((dock, "claim"))
-        answered = said is not None and grant.renewed >= said[0]
-        if said is None or self._tick - said[0] >= (lease.renew_ticks if answered else lease.delay_ticks):
-            self._said[dock, "claim"] = (self._tick, (dock, grant.slot), grant.token)
+        """Renew a claim periodically, and sooner if the last renewal was not answered."""
+        lease, sent = self.orders.lease, self._sent.get((dock, "claim"))
+        answered = sent is not None and grant.renewed >= sent[0]
+        if sent is None or self._tick - sent[0] >= (lease.renew_ticks if answered else lease.delay_ticks):
+            self._sent[dock, "claim"] = (self._tick, (dock, grant.slot), grant.token)
             yield Claim(self._own, grant.slot, grant.token, self._tick)
 
-    def _question(self, dock: int) -> Iterator[Request]:
-        """Ask for a place that is free, as far as is known; where none is, for the one that is held for longest.
+    def _claim(self, dock: int) -> Iterator[Request]:
+        """Claim a slot that is known to be free, or else the one that has been held longest.
 
-        All who wait for a place hear at once that it is free. The emptier ask first, so that the emptiest does not lose
-        to the others again and again.
+        All waiting robots learn at the same time that a slot is free. Those with less charge claim first, so that the
+        emptiest robot does not starve.
         """
         lease, places = self.orders.lease, self._known[dock]
         slot = min(range(len(places)), key=lambda slot: (places[slot].robot != NOBODY, places[slot].version))
         held = places[slot]
         if held.robot == self._own:
-            return  # it has given it back, and was not answered yet
+            return  # the release is not confirmed yet
         later = round(HURRY * self.charge * lease.delay_ticks)
         if held.robot == NOBODY and self._tick < self._freed.get((dock, slot), self._tick - later) + later:
             return
@@ -176,16 +169,16 @@ class DockClaims:
             yield Claim(self._own, slot, held.version, self._tick)
 
     def _again(self, dock: int, what: str, berth: Berth, version: int, wait: int) -> bool:
-        """Tell whether to ask now: what was not asked before at once, all else after a while."""
-        said = self._said.get((dock, what))
-        if said is not None and said[1:] == (berth, version) and self._tick - said[0] < wait:
+        """Return whether to send a request now: a new one at once, a repeated one after `wait` ticks."""
+        sent = self._sent.get((dock, what))
+        if sent is not None and sent[1:] == (berth, version) and self._tick - sent[0] < wait:
             return False
-        self._said[dock, what] = (self._tick, berth, version)
+        self._sent[dock, what] = (self._tick, berth, version)
         return True
 
 
 def read_note(note: Note) -> tuple[int, Request] | None:
-    """Return which dock a note asks, and what; None if it is nothing."""
+    """Decode the dock number and request in a note; return None if it is malformed."""
     try:
         dock, words = _decoder.decode(note.words)
     except UNREADABLE:
@@ -195,5 +188,5 @@ def read_note(note: Note) -> tuple[int, Request] | None:
 
 
 def pack_answer(dock: int, state: tuple[Held, ...]) -> bytes:
-    """Return what a dock answers, unsigned."""
+    """Encode a dock's reply, unsigned."""
     return DOCK + bytes([dock]) + pack(state)

@@ -1,7 +1,7 @@
-"""Docks as robots know them, and the right to be on one, whoever gives it.
+"""The robots' model of docks, and the interface for obtaining access to one.
 
-Two give it: the log, first come first served (`permits`), or the dock alone, by a compare-and-set (`claims`).
-`charging` knows where the robot is and says which queues it wants; it asks no more than what is here.
+Access is granted either by the replicated log, first come first served (`permits`), or by the dock itself, with a
+compare-and-set (`dock_claims`). The planner in `charging_task` uses only the interface defined here.
 """
 
 from __future__ import annotations
@@ -14,81 +14,82 @@ from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.arrays import Array
 
-Berth = tuple[int, int]  # a place on a dock: number of the dock, and of the place on it
+Berth = tuple[int, int]  # a charging slot: dock number and slot number
 
 
 @dataclass(frozen=True, slots=True)
 class DockModel:
-    """A place where batteries are charged, as robots know it."""
+    """A charging dock as the robots know it."""
 
     name: str
-    position: Array  # (2,) m, its middle
-    reach: float  # m, a robot whose centre is this near is on it
-    power: float  # W, to each robot
-    spots: Array  # (places, 2) m, one for each robot that may be on it
+    position: Array  # (2,) m, centre
+    reach: float  # m, radius: a robot whose centre is within it is on the dock
+    power: float  # W per robot
+    spots: Array  # (places, 2) m, slot positions
 
 
 @dataclass(frozen=True, slots=True)
 class DockConfig:
-    """What each robot is told of docks and of the right to be there; the same for all."""
+    """Docks, queues and lease settings; identical on all robots."""
 
     docks: tuple[DockModel, ...]
-    queues: tuple[tuple[str, tuple[Berth, ...]], ...]  # name of each queue, and what each slot of it is for
+    queues: tuple[tuple[str, tuple[Berth, ...]], ...]  # each queue's name and the slot of each of its permits
     lease: LeaseSettings = LeaseSettings()
-    tours: tuple[tuple[int, tuple[str, ...]], ...] = ()  # by robot: queues it takes one after the other
+    tours: tuple[tuple[int, tuple[str, ...]], ...] = ()  # by robot: queues to visit in order
 
     @property
     def counts(self) -> dict[str, int]:
-        """Permits of each queue."""
+        """The number of permits in each queue."""
         return {name: len(berths) for name, berths in self.queues}
 
     def tour_of(self, robot: int) -> tuple[str, ...]:
-        """Return the queues that a robot takes one after the other; none for most robots."""
+        """Return the queues that a robot visits in order; empty for most robots."""
         return dict(self.tours).get(robot, ())
 
 
 class Rights(Protocol):
-    """One robot's rights to be on docks.
+    """One robot's leases on dock slots.
 
-    What safety rests on: of two whose rights overlap in time the later one knows of the earlier (`holders`), and a
-    robot's own clock ends its right (`left`) before anybody else gets it.
+    Safety rests on two properties. If two leases overlap in time, the later holder knows of the earlier one
+    (`holders`).
+    A lease ends by its holder's own clock (`left`) before another robot is granted it.
     """
 
     orders: DockConfig
-    wanted: frozenset[str] | None  # queues that it waits for or keeps a right of; None: not known yet after the start
-    charge: float  # share of its battery's capacity: where nobody waits in line, who has less asks sooner
-    elsewhere: bool  # it can't use the place that it was given, and wants another one of the same queue
+    wanted: frozenset[str] | None  # queues in which to wait or hold a lease; None while unknown after a start
+    charge: float  # state of charge; without a waiting list, emptier robots claim sooner
+    elsewhere: bool  # the assigned slot is unusable, and the robot wants another of the same queue
 
     @property
     def keeps_turn(self) -> bool:
-        """Whether who waits has a turn, which it would lose by asking elsewhere."""
+        """Whether a waiting robot has a queue position, which it loses by switching queues."""
         ...
 
     @property
     def must_yield(self) -> bool:
-        """Whether it alone is to give way, so that a circle of waiting robots goes on."""
+        """Whether this robot is the one that must release its lease to break a deadlock."""
         ...
 
     def grant(self, queue: str) -> PermitGrant | None:
-        """Return this robot's right of a queue, if it has one."""
+        """Return this robot's lease in a queue, if it has one."""
         ...
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
-        """Return the place that a right is for."""
+        """Return the slot of a lease."""
         ...
 
     def left(self, queue: str) -> int:
-        """Return for how many ticks it may still use its right, by its own clock alone."""
+        """Return how many more ticks this robot may use its lease, by its own clock."""
         ...
 
     def holders(self, dock: int) -> Iterable[PermitGrant]:
-        """Return the rights that are out for a dock, as far as it knows."""
+        """Return the known leases on a dock."""
         ...
 
     def load(self, queue: str) -> float:
-        """Return how many use or want each place of a queue, as far as it knows."""
+        """Return the known number of holders and waiters per slot of a queue."""
         ...
 
     def out(self) -> tuple[int, ...]:
-        """Return the tokens of all permits that are out by the log; none where there is no log."""
+        """Return the tokens of all outstanding permits in the log; empty without a log."""
         ...

@@ -1,7 +1,7 @@
-"""What became of the docks: how many bodies stood on each, in truth, and for which tokens it gave power.
+"""Evaluator for docks and patrols: true occupancy, accepted fencing tokens, and recovery of leases.
 
-When a holder's permit came back is what living robots tell of the log; all else is the docks' own view, also when a
-claim came back.
+The time at which a permit is reclaimed comes from the running robots' copies of the log. All other dock results,
+including reclaimed claims, come from the docks themselves.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.charging.battery_judge import BatteryJudge
 
-VISIT = 0.6  # m, a robot's true middle is this near to a point of the patrol: it visits it
+VISIT = 0.6  # m; a robot whose true centre is this close to a patrol point visits it
 
 
 @dataclass(slots=True)
-class _Bereft:
+class _OrphanedLease:
     """A permit or claim whose holder has crashed."""
 
     robot: int
@@ -34,54 +34,43 @@ class _Bereft:
 
 
 class DockJudge(Judge):
-    """Watches the docks and the patrol of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks docks and patrol points, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._scenario, self._tell = scenario, tell
         self._names = tuple(robot.name for robot in robots)
-        self.on: list[list[int]] = []  # robots on each dock, tick by tick
-        self.most_over = 0  # robots too many on a dock, at the most
-        self.over: str = ""  # when that was, and who
+        self.on: list[list[int]] = []  # per tick: number of robots on each dock
+        self.most_over = 0  # largest excess over a dock's capacity
+        self.over: str = ""  # when it occurred, and which robots
         self.stale = 0
         self.refused = 0
-        self.charged = np.zeros(len(robots))  # s that each robot was given power
-        self._first: dict[tuple[str, str], float] = {}  # by robot and dock: s, when it was given power there first
-        self._permits: dict[int, tuple[Any, ...]] = {}  # as each robot told last
+        self.charged = np.zeros(len(robots))  # s of charging per robot
+        self._first: dict[tuple[str, str], float] = {}  # by robot and dock: first charging time, s
+        self._permits: dict[int, tuple[Any, ...]] = {}  # as each robot last reported
         self._alive: NDArray[np.bool_] = np.ones(len(robots), dtype=bool)
         self._kind = "permit" if scenario.claims is None else "claim"
-        self._held: dict[tuple[str, int], int] = {}  # by dock and version: who has the claim, as the dock knows
-        self._bereft: list[_Bereft] = []
-        self._out: dict[int, set[int]] = {}  # tokens that were out, as each robot told last
-        self.slowest_back = 0.0  # s, until a dead holder's permit was back
-        self.backs = 0  # permits that came back
+        self._held: dict[tuple[str, int], int] = {}  # by dock and version: the holder, according to the dock
+        self._orphaned: list[_OrphanedLease] = []
+        self._out: dict[int, set[int]] = {}  # outstanding tokens, as each robot last reported
+        self.slowest_back = 0.0  # s, longest time to reclaim a crashed holder's permit
+        self.backs = 0  # permits reclaimed
         self._where_back = ""
         self._points = np.array([point[:2] for point in scenario.mission.points_m], dtype=float).reshape(-1, 2)
         self._visited = np.zeros(len(self._points))  # s, of the last visit
-        self.longest = 0.0  # s, that a point was not visited
-        self._lonely = ""
+        self.longest = 0.0  # s, longest time without a visit to a point
+        self._least_visited = ""
         self._time = 0.0
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._time = record.time
         self._see_patrol(record)
         if not record.docks:
             return
         self._see_docks(record)
         for robot in np.flatnonzero(self._alive & ~record.alive).tolist():
-            self._out.pop(robot, None)  # when it is back its log is empty at first, which says nothing of permits
+            self._out.pop(robot, None)  # after a restart its log is empty at first, which proves nothing about permits
             for queue, token in self._owned(robot):
-                self._bereft.append(_Bereft(robot, queue, token, record.time))
+                self._orphaned.append(_OrphanedLease(robot, queue, token, record.time))
                 self._tell(record.time, f"{self._names[robot]} dies with {self._kind} {token} of {queue}")
         self._alive = record.alive
         for robot, status in enumerate(record.status):
@@ -92,10 +81,10 @@ class DockJudge(Judge):
             for dock, sight in zip(self._scenario.docks, record.docks, strict=True)
             for robot, token in sight.held
         }
-        self._see_backs(record)
+        self._see_reclaims(record)
 
     def _owned(self, robot: int) -> list[tuple[str, int]]:
-        """Return the rights of a robot: its claims as docks know them, or else its permits as it told last."""
+        """Return a robot's claims according to the docks, or else the permits that it last reported."""
         if self._scenario.claims is not None:
             return [right for right, holder in self._held.items() if holder == robot]
         return [(permit.queue, permit.token) for permit in self._permits.get(robot, ())]
@@ -116,22 +105,24 @@ class DockJudge(Judge):
                 self.over = f"{dock.name} at {record.time:.2f} s: {names}"
                 self._tell(record.time, f"too many on dock {dock.name}: {names}")
 
-    def _see_backs(self, record: TickRecord) -> None:
-        """Look whether who knew a dead one's permit, a living robot or the dock, knows that it is out no more."""
-        told = {
+    def _see_reclaims(self, record: TickRecord) -> None:
+        """Detect when a running robot, or the dock, stops listing a crashed holder's lease."""
+        reported = {
             robot: set(status.out)
             for robot, status in enumerate(record.status)
             if status is not None and record.alive[robot]
         }
         left = []
-        for lost in self._bereft:
+        for lost in self._orphaned:
             if record.alive[lost.robot]:
-                who = [self._names[lost.robot]]  # is back, and goes on with its own right or gives it back
+                who = [self._names[lost.robot]]  # restarted: it resumes or releases its own lease
             elif self._scenario.claims is not None:
                 who = [] if (lost.queue, lost.token) in self._held else [lost.queue]
             else:
-                told_of = [robot for robot, out in told.items() if lost.token in self._out.get(robot, set()) - out]
-                who = [self._names[robot] for robot in told_of]
+                witnesses = [
+                    robot for robot, out in reported.items() if lost.token in self._out.get(robot, set()) - out
+                ]
+                who = [self._names[robot] for robot in witnesses]
             if not who:
                 left.append(lost)
                 continue
@@ -141,8 +132,8 @@ class DockJudge(Judge):
                 self.slowest_back = late
                 self._where_back = f"{lost.queue} {lost.token}, of {self._names[lost.robot]}"
             self._tell(record.time, f"{self._kind} {lost.token} of {lost.queue} is back, as {who[0]} knows")
-        self._bereft = left
-        self._out |= told
+        self._orphaned = left
+        self._out |= reported
 
     def _see_patrol(self, record: TickRecord) -> None:
         if not len(self._points):
@@ -151,13 +142,15 @@ class DockJudge(Judge):
         waited = record.time - self._visited
         worst = int(waited.argmax())
         if waited[worst] > self.longest:
-            self.longest, self._lonely = float(waited[worst]), f"{self._points[worst].tolist()} at {record.time:.2f} s"
+            self.longest, self._least_visited = (
+                float(waited[worst]),
+                f"{self._points[worst].tolist()} at {record.time:.2f} s",
+            )
         if len(here):
             near = np.sqrt(((self._points[:, None] - here[None]) ** 2).sum(axis=2)).min(axis=1) <= VISIT
             self._visited[near] = record.time
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of docks and of the patrol."""
         expect = self._scenario.expect
         most = expect.over_places
         if most is not None:
@@ -170,10 +163,10 @@ class DockJudge(Judge):
         name = f"{self._kind}_back_s"
         within = expect.claim_back_s if self._kind == "claim" else expect.permit_back_s
         if within is not None:
-            late = [lost for lost in self._bereft if self._time - lost.since > within]
+            late = [lost for lost in self._orphaned if self._time - lost.since > within]
             slowest = math.inf if late else self.slowest_back
             where = f"{late[0].queue} {late[0].token}, of {self._names[late[0].robot]}" if late else ""
-            held = slowest <= within and self.backs + len(self._bereft) > 0
+            held = slowest <= within and self.backs + len(self._orphaned) > 0
             value = "never" if late else f"{slowest:.2f} s" if self.backs else "no holder died"
             yield Expectation(name, f"at most {within:g} s", value, held, where or self._where_back)
         if expect.tours_done is not None:
@@ -185,7 +178,7 @@ class DockJudge(Judge):
                 f"at most {within:g} s",
                 f"{self.longest:.2f} s",
                 self.longest <= within,
-                self._lonely,
+                self._least_visited,
             )
 
     def _tours(self, wanted: bool) -> Expectation:
@@ -199,7 +192,6 @@ class DockJudge(Judge):
         return Expectation("tours_done", bound, value, bool(missing) != wanted, "; ".join(missing) or last)
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of docks and patrol."""
         found: dict[str, Any] = {}
         if self._scenario.docks:
             found["charged_s"] = dict(zip(self._names, np.round(self.charged, 2).tolist(), strict=True))
@@ -210,14 +202,14 @@ class DockJudge(Judge):
         return found
 
     def series(self) -> dict[str, NDArray[Any]]:
-        """Array for ``series.npz``: dock_on (t, docks), robots on each."""
+        """Return ``dock_on`` for ``series.npz``: the number of robots on each dock, (t, docks)."""
         if not self._scenario.docks:
             return {}
         return {"dock_on": np.array(self.on, dtype=float).reshape(-1, len(self._scenario.docks))}
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario: batteries, and docks or a patrol."""
+    """Yield the evaluators for batteries and for docks or patrols, if the scenario has them."""
     if scenario.battery is not None:
         yield BatteryJudge(scenario, robots, tell)
     if scenario.docks or scenario.mission.points_m:

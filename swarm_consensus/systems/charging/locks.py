@@ -1,7 +1,7 @@
-"""Who held which permit when, and who waits, replayed from the log of a run or of a robot: ``swarm locks``.
+"""``swarm locks``: replay the log of a run or a robot to list permit holders and waiting robots.
 
-The log knows no time but the holders' own: a permit is held from its first renewal on, and until it was given back, or
-at the longest for a lease after its last renewal. Locks of programs are queues like those of docks, without a place.
+The only times in the log are the holders' own ticks. A permit is held from its first renewal until it is released, and
+at most for one lease after its last renewal. Application locks are queues like those of docks, but have no slots.
 """
 
 from __future__ import annotations
@@ -28,26 +28,26 @@ from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_log
 
 ENDS: dict[type, str] = {GiveBack: "returned", Reclaim: "lease over"}
-LOCK = "lock "  # with which the name of a program's lock begins here: a dock may be called the same
+LOCK = "lock "  # prefix of an application lock's name, since a dock may have the same name
 
 
 @dataclass(slots=True)
 class Tenure:
-    """One permit, from when it was granted until it was out of its holder's hands."""
+    """The lifetime of one permit, from grant to release."""
 
     queue: str
     token: int
     robot: int
     slot: int
-    index: int  # of the entry by which it was granted; 0: it was out when the oldest entry was written
+    index: int  # of the granting entry; 0 if it precedes the oldest entry
     first: int = 0  # tick of the first renewal; 0: it was never renewed, so never used
-    last: int = 0  # of the last one
-    ended: str = ""  # how; '': it has not
-    end: int = 0  # index of the entry by which it ended
+    last: int = 0  # tick of the last renewal
+    ended: str = ""  # how it ended; '' while it is held
+    end: int = 0  # index of the entry that ended it
 
 
 class _Watched(Semaphores):
-    """Permits that note what becomes of each; the names of their queues are shown behind a word."""
+    """Semaphores that record each permit's tenure. Queue names are displayed with the prefix `word`."""
 
     def __init__(self, permits: Mapping[str, int], word: str = "") -> None:
         super().__init__(permits)
@@ -56,7 +56,7 @@ class _Watched(Semaphores):
 
     @property
     def shown(self) -> dict[str, Place]:
-        """All queues, by the names that are shown."""
+        """All queues, by display name."""
         return {self._word + name: place for name, place in self.places.items()}
 
     def apply(self, index: int, command: bytes) -> bytes:
@@ -69,14 +69,14 @@ class _Watched(Semaphores):
         self.look(0, "other squad's")
 
     def look(self, index: int, how: str) -> None:
-        """Compare what is out with what was."""
+        """Update the tenures from the permits that are outstanding now."""
         out = {(name, grant.token): grant for name, place in self.shown.items() for grant in place.grants}
         for tenure in self.tenures:
             grant = out.pop((tenure.queue, tenure.token), None)
             if grant is not None:
                 _renewed(tenure, grant)
             elif not tenure.ended:
-                # an exchange may have waited until another gave its permit back
+                # an exchange may have waited for another robot's release
                 moved = any((name, new.robot) == (tenure.queue, tenure.robot) for (name, _), new in out.items())
                 tenure.ended, tenure.end = "exchanged" if moved else how, index
         for (name, token), grant in out.items():
@@ -91,40 +91,31 @@ def _renewed(tenure: Tenure, grant: PermitGrant) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Locks:
-    """The permits of a run, and the locks of programs."""
+    """The dock permits and application locks of a run."""
 
     log: SharedLog
-    places: Mapping[str, tuple[str, ...]]  # by queue: for which place each of its permits is; of a lock none
-    tenures: tuple[Tenure, ...]  # in the order of their tokens, those of locks behind the others
-    queues: Mapping[str, Place]  # as they stood at the last settled entry
-    since: int  # index of the oldest entry that was there
+    places: Mapping[str, tuple[str, ...]]  # by dock queue: the slot name of each permit
+    tenures: tuple[Tenure, ...]  # sorted by token, docks before locks
+    queues: Mapping[str, Place]  # as of the last committed entry
+    since: int  # index of the oldest available entry
 
 
 def read_locks(folder: str | Path, robot: str | None = None) -> Locks:
-    """Read the permits of a run folder, from the settled part of the log; with squads that of a robot's squad.
+    """Read the permits from the committed log of a run folder; with squads, from the log of `robot`'s squad.
 
     Raises
     ------
     InputError
-        If it is no run folder, or its world has neither permits nor locks.
+        If `folder` is not a run folder, or its world has neither permits nor locks.
     StorageError
-        If a robot's file is not what it wrote.
+        If a robot's file is corrupt.
     """
     log = read_log(folder, robot)
     return locks_of(log, load(Path(folder) / "world.yaml"), folder)
 
 
 def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:
-    """Return the permits that the settled part of a log tells of.
-
-    Parameters
-    ----------
-    log
-        Of a run, or as one robot told it.
-    scenario
-        Its world.
-    where
-        Run folder or file, for the error.
+    """Replay the permits in the committed part of a log. `where` names the source in error messages.
 
     Raises
     ------
@@ -136,16 +127,16 @@ def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:
     if not orders.queues and not names:
         why = "one with agreement.permits or agreement.locks has some"
         raise InputError([f"{where}: this world has neither permits nor locks; {why}"])
-    robot, settled = _settled(log)
+    robot, committed = _committed(log)
     saved = log.saved[robot]
-    # where robots have several logs, locks are queues beside those of docks, under the name by which they are shown
+    # with several logs, locks are queues next to the dock queues, under their display names
     docks, locks = _Watched(orders.counts), _Watched(dict.fromkeys(names, 1), LOCK)
     sessions = Sessions(Machines(log.layout.reached(robot, {PERMITS: docks, LOCKS: locks})))
     sessions.restore(saved.snapshot.state)
     for each in (docks, locks):
         each.look(0, "")
     for index, entry in enumerate(saved.entries, start=saved.snapshot.index + 1):
-        if index <= settled and entry.kind == COMMAND:
+        if index <= committed and entry.kind == COMMAND:
             sessions.apply(index, entry.data)
     tenures = [tenure for each in (docks, locks) for tenure in sorted(each.tenures, key=lambda tenure: tenure.token)]
     places = {
@@ -155,8 +146,8 @@ def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:
     return Locks(log, places, tuple(tenures), locks.shown | docks.shown, saved.snapshot.index + 1)
 
 
-def _settled(log: SharedLog) -> tuple[str, int]:
-    """Return one robot, and up to where what it holds is settled: it knows so, or more than half of voters hold it."""
+def _committed(log: SharedLog) -> tuple[str, int]:
+    """Return a robot and the last index of its log that is committed, by a commit index or a majority of voters."""
     voters = log.voters
     for index in range(max(map(log.last, log.saved)), 0, -1):
         for _, holders in log.holders(index):
@@ -168,7 +159,7 @@ def _settled(log: SharedLog) -> tuple[str, int]:
 
 
 def tenures_table(locks: Locks) -> Table:
-    """Return one row for each permit that was granted, or was out, since the oldest entry that is there."""
+    """Return one row for each permit that was granted or outstanding since the oldest available entry."""
     shown = Table("token", "queue", "place", "held by", "from, s", "to, s", "ended", "entries")
     if locks.since > 1:
         last = locks.since - 1
@@ -190,7 +181,7 @@ def tenures_table(locks: Locks) -> Table:
 
 
 def queues_table(locks: Locks) -> Table:
-    """Return one row for each queue: who holds its permits and who waits, at the last settled entry."""
+    """Return one row per queue with its holders and waiters, as of the last committed entry."""
     shown = Table("queue", "permits", "held by", "waiting, first first")
     names = locks.log.names
     for queue, place in locks.queues.items():

@@ -1,7 +1,7 @@
-"""A robot's dealings in permits for docks: what it asks of the log, and what the log, as it knows it, gives it.
+"""The robot's side of dock permits that the replicated log grants.
 
-Each queue is a place of `swarm_consensus.agreement.semaphore`. Its permits have slots, and each slot stands for one
-place on one dock. Nothing here knows where the robot is: `charging` does, and says which permits are wanted.
+Each queue is a semaphore of `swarm_consensus.agreement.semaphore`, and each of its permits maps to one dock slot. This
+module does not know the robot's position; the planner in `charging_task` decides which permits are wanted.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ from swarm_consensus.agreement.semaphore import (
 )
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 
-PERMITS = "permit"  # the machine's name
+PERMITS = "permit"  # name of the state machine
 
 
 class PermitBook(Protocol):
-    """The permits that are out, by one robot's copy of the log: `Semaphores` is one."""
+    """The outstanding permits in one robot's copy of the log, such as `Semaphores`."""
 
     @property
     def places(self) -> Mapping[str, Place]:
@@ -39,27 +39,18 @@ class PermitBook(Protocol):
 
 
 class DockPermits:
-    """What one robot wants and has, by its copy of the log.
+    """The permits that robot `own` wants and holds, according to its copy of the log.
 
-    Each tick: `begin`; then whoever knows where the robot is sets `wanted`; then `due`.
-
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    orders
-        The same for all.
-    semaphores
-        The machine behind the log, in this robot's copy.
+    In each tick call `begin`, let the planner set `wanted`, then call `due`.
     """
 
-    keeps_turn = True  # who waits, waits in line
+    keeps_turn = True  # queues are first come, first served
 
     def __init__(self, own: int, orders: DockConfig, semaphores: PermitBook) -> None:
         self.orders = orders
-        # queues in which it waits, or whose permit it keeps; None: not known yet after the start
+        # queues in which to wait or hold a permit; None while unknown after a start
         self.wanted: frozenset[str] | None = None
-        self.charge = 1.0  # nothing here goes by it: who comes first is served first
+        self.charge = 1.0  # unused: the charge gives no priority
         self.elsewhere = False
         self.semaphores = semaphores
         self._own = own
@@ -67,67 +58,67 @@ class DockPermits:
         self._tick = 0
         self._grantor = Grantor(orders.lease)
         self._holders: dict[str, Holder] = {}
-        self._asked: dict[tuple[str, ...], bytes] = {}  # what was asked and is not answered yet
+        self._asked: dict[tuple[str, ...], bytes] = {}  # unanswered requests
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick; the first one is when the robot started."""
+        """Advance to a tick; the first call marks the robot's start."""
         if not self._holders:
             self._holders = {name: Holder(self.orders.lease, since=tick) for name in self._berths}
         self._tick = tick
 
     def grant(self, queue: str) -> PermitGrant | None:
-        """Return this robot's permit of a queue, if it has one."""
+        """Return this robot's permit in a queue, if it has one."""
         grants = self.semaphores.places[queue].grants
         return next((grant for grant in grants if grant.robot == self._own), None)
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
-        """Return the place that a permit is for."""
+        """Return the slot of a permit."""
         return self._berths[queue][grant.slot]
 
     def load(self, queue: str) -> float:
-        """Return how many have or await each permit of a queue."""
+        """Return the number of holders and waiters per permit of a queue."""
         place = self.semaphores.places[queue]
         return (len(place.waiting) + len(place.grants)) / place.permits
 
     def left(self, queue: str) -> int:
-        """Return for how many ticks this robot may still use its permit, by its own clock alone."""
+        """Return how many more ticks this robot may use its permit, by its own clock."""
         grant = self.grant(queue)
         if grant is None or not self._holders or not self._holders[queue].may_use(self._tick, grant.renewed):
             return 0
         asked = ("exchange", queue) in self._asked or ("give", queue) in self._asked
         if asked or self._own in self.semaphores.places[queue].waiting:
-            return 0  # it may have gone to another already
+            return 0  # another robot may already hold it
         return grant.renewed + self.orders.lease.hold_ticks - self._tick
 
     @property
     def _docks(self) -> Mapping[str, Place]:
-        """Queues for docks."""
+        """The dock queues."""
         return self.semaphores.places
 
     def holders(self, dock: int) -> Iterator[PermitGrant]:
-        """Yield the permits that are out for a dock."""
+        """Yield the outstanding permits for a dock."""
         for name, place in self._docks.items():
             yield from (grant for grant in place.grants if self._berths[name][grant.slot][0] == dock)
 
     def out(self) -> tuple[int, ...]:
-        """Return the tokens of all permits that are out."""
+        """Return the tokens of all outstanding permits."""
         return tuple(sorted(grant.token for place in self._docks.values() for grant in place.grants))
 
     @property
     def must_yield(self) -> bool:
-        """Whether this robot is the one that gives back what it holds, so that a circle of waiting robots goes on.
+        """Whether this robot is the one that must release its permits to break a deadlock.
 
-        Every robot finds the same one in the log; nothing needs to be agreed upon by robots that are stuck.
+        Every robot derives the same victim from the log, so the deadlocked robots need no further agreement.
         """
         return who_yields(self._docks) == self._own
 
     @property
     def stuck(self) -> frozenset[int]:
-        """Robots that wait for each other for ever, unless one gives back what it holds."""
+        """The deadlocked robots, which wait for each other until one releases its permits."""
         return deadlocked(self._docks)
 
     def due(self, leads: bool) -> Iterator[bytes]:
-        """Yield what is to be asked of the log in this tick, as commands."""
+        """Yield the commands to propose in this tick."""
         for name, place in self.semaphores.places.items():
             wants = self._wants(name)
             if wants is None:
@@ -135,7 +126,7 @@ class DockPermits:
             mine, waits = self.grant(name), self._own in place.waiting
             if wants:
                 moves = self._moves(name)
-                if waits == (mine is not None) and not moves:  # or it has one, and wants no other any more
+                if waits == (mine is not None) and not moves:  # join the queue, or cancel an exchange
                     yield from self._ask(Ask(name, self._own), "ask", name)
                 elif mine is not None and not waits and moves:
                     yield from self._ask(ExchangePermit(name, mine.token, self._tick), "exchange", name)
@@ -147,11 +138,11 @@ class DockPermits:
             yield from self._ask(over, "reclaim", over.place, str(over.token))
 
     def _wants(self, queue: str) -> bool | None:
-        """Tell whether it waits in a queue, or keeps its permit; None: that is not known."""
+        """Return whether the robot wants a permit of a queue; None if that is not known yet."""
         return None if self.wanted is None else queue in self.wanted
 
     def _moves(self, queue: str) -> bool:
-        """Tell whether it wants another place of a queue than it has."""
+        """Return whether the robot wants to exchange its slot for another of the same queue."""
         return self.elsewhere
 
     def _ask(self, request: Request | Reclaim, *key: str) -> Iterator[bytes]:
@@ -160,5 +151,5 @@ class DockPermits:
             yield self._asked[key]
 
     def answered(self, command: bytes) -> None:
-        """Note that a command was carried out, or refused: it may be asked again."""
+        """Record that a command was applied or rejected, so that it may be proposed again."""
         self._asked = {key: asked for key, asked in self._asked.items() if asked != command}

@@ -1,4 +1,4 @@
-"""How much charge a robot keeps for the way to a dock and for those who go there before it."""
+"""The energy reserve that a robot needs to reach a dock and to wait for the robots ahead of it."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from math import ceil, inf
 from swarm_consensus.robot.config import BatteryModel
 from swarm_consensus.systems.charging.docks import DockModel
 
-DETOUR = 1.5  # of the straight way to a dock, at most
-SPARE = 0.06  # of the capacity, that is never planned with
-AWAY = 0.3  # m, beyond where a dock begins, to which a robot leaves
+DETOUR = 1.5  # assumed maximum ratio of path length to straight-line distance
+SPARE = 0.06  # fraction of the capacity kept as a safety margin
+AWAY = 0.3  # m outside a dock's edge to which a robot leaves
 SLACK = 0.02  # m
 
 
@@ -23,24 +23,22 @@ def reserve(
     blocked: int = 0,
     permits: float = inf,
 ) -> float:
-    """Return the charge, J, at which a robot asks for a permit, so that it does not run dry on the way.
+    """Return the charge, J, at which a robot must request a permit so that its battery does not run empty.
 
     Parameters
     ----------
-    battery, docks
-        As they are.
     robots
-        In the swarm: all others may have asked before.
+        Size of the swarm; all other robots may be ahead in the queue.
     speed
         Of the robot, m/s.
     way
-        Straight to the farthest dock, m.
+        Straight-line distance to the farthest dock, m.
     frozen
-        Longest time for which nobody moves, or gets a permit, s.
+        Longest time in which no robot moves or gets a permit, s.
     blocked
-        Places on which a dead robot lies.
+        Slots occupied by lost robots.
     permits
-        So many robots may be on docks at a time.
+        Number of robots that may charge at once.
     """
     waiting = queue_s(battery, docks, robots, speed, min(_places(docks) - blocked, permits))
     going = DETOUR * way * (battery.motion + battery.idle / speed)
@@ -48,16 +46,9 @@ def reserve(
 
 
 def leave_s(reach: float, stray: float, speed: float) -> float:
-    """Return how long before its permit ends a robot begins to leave a dock, s: twice the way, and a second.
+    """Return how long before its permit ends a robot starts to leave a dock, s: twice the travel time plus 1 s.
 
-    Parameters
-    ----------
-    reach
-        Of the dock, m.
-    stray
-        Greatest distance of the robot's centre from its reference, m.
-    speed
-        Of the robot, m/s.
+    `reach` is the dock's radius, m, `stray` the robot's tracking error bound, m, and `speed` its speed, m/s.
     """
     return 2.0 * (reach + stray + SLACK + AWAY) / speed + 1.0
 
@@ -67,7 +58,7 @@ def _places(docks: tuple[DockModel, ...]) -> int:
 
 
 def queue_s(battery: BatteryModel, docks: tuple[DockModel, ...], robots: int, speed: float, free: float) -> float:
-    """Return how long a robot waits whom all others precede, s, where so many charge at a time, but at least one."""
+    """Return the wait, s, of a robot behind all others when `free` robots, and at least one, charge at once."""
     power = min(*(dock.power for dock in docks), battery.charge) - battery.idle
     turn = battery.capacity / max(power, 1e-9) + 4.0 * max(dock.reach for dock in docks) / speed
     return ceil((robots - 1) / max(free, 1)) * turn

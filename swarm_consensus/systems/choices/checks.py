@@ -1,4 +1,4 @@
-"""Choices: that each has what its kind needs, is convex for every robot, and has a choice that none refuses."""
+"""World-file validation of choices: required fields, convexity of every robot's cost, and joint feasibility."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from swarm_consensus.systems.choices.configuration import MAPPING, basis_of, bum
 from swarm_consensus.systems.choices.power import NEAR, RENEW
 
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
-_MANY = 4  # times as many bumps as shapes can be: they are not even looked at
+_MANY = 4  # with this many times the allowed number of basis functions in bumps, the basis is not even computed
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the choices, and with what refers to them."""
+    """Check the choices and all references to them."""
     count = len(scenario.choices)
     if count > MOST:
         yield f"choices has {count} entries, must have at most {MOST}: a frame has no room for more"
@@ -43,7 +43,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _field_problems(path: str, choice: Choice) -> Iterator[str]:
-    """Name the fields that mean nothing here."""
+    """Check for fields that this kind of choice does not use."""
     for field in msgspec.structs.fields(Choice):
         readers = READERS.get(field.name)
         value = getattr(choice, field.name)
@@ -60,7 +60,7 @@ def _policy_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[
     if not 0.0 < low <= high:
         yield f"{path}.limits_m_s is [{low:g}, {high:g}], must be two numbers above 0, the second not below the first"
         return
-    told = set()
+    reported = set()
     for entry in scenario.robots:
         speed = model_of(scenario, entry.vehicle).speed if entry.speed_m_s is None else entry.speed_m_s
         for name in names_of(entry):
@@ -77,8 +77,8 @@ def _policy_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[
             except OptimizationError as error:
                 problems.append(str(error))
             for problem in problems:
-                if (problem, interest) not in told:
-                    told.add((problem, interest))
+                if (problem, interest) not in reported:
+                    reported.add((problem, interest))
                     yield f"{path}.interests of '{name}': {problem}"
 
 
@@ -93,7 +93,7 @@ def _map_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str
         return
     most = _most_shapes(len(scenario.choices))
     bumps = bumps_in(choice, scenario.bounds_m)
-    # shapes are fewer than bumps, and take long to find where there are very many
+    # the basis is smaller than the number of bumps, but slow to compute for very many
     shapes = bumps if bumps > _MANY * most else basis_of(choice, scenario.bounds_m).size
     if shapes > most:
         yield (
@@ -124,13 +124,13 @@ _PROBLEMS = {"policy": _policy_problems, "map": _map_problems, "power": _power_p
 
 
 def _most_shapes(count: int) -> int:
-    """Return of how many shapes a map may be made where there are so many choices."""
+    """Return the largest basis of a map that fits into a frame shared by `count` choices."""
     room = room_for(count)
     return max(size for size in range(1, room) if offers_in(room, size, MAPPING) >= 1)
 
 
 def _reference_problems(scenario: Scenario) -> Iterator[str]:
-    """The mission and the expectations must name choices of the right kind."""
+    """Check that the mission and the expectations name choices of the right kind."""
     mission, expect = scenario.mission, scenario.expect
     policies = [choice.name for choice in scenario.choices if choice.kind == "policy"]
     maps = [choice.name for choice in scenario.choices if choice.kind == "map"]

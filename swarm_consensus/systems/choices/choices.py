@@ -1,9 +1,9 @@
-"""The choices that a robot makes with the swarm: its own interest, what it hears, what it holds best, and what it says.
+"""Distributed optimisation on one robot: runs every choice of the scenario by consensus ADMM.
 
-A choice is a part of one frame message, `swarm_consensus.network.frame.Choices`, an entry each in the order of the
-scenario. All are settled by consensus ADMM (`swarm_consensus.optimization.negotiator`), a round a tick: a frame that is
-lost or late costs time and nothing else, robots and links come and go, and what is damaged counts as not said. What
-does not fit into a frame takes turns: a message makes offers to as many neighbours as there is room for.
+Each choice is one entry of the frame's `swarm_consensus.network.frame.Choices` message, in scenario order, and does one
+ADMM round per tick (`swarm_consensus.optimization.negotiator`). Packet loss and latency only slow convergence, robots
+and links may come and go, and a malformed entry is ignored. If the offers to all neighbours do not fit into one frame,
+the neighbours take turns.
 """
 
 from __future__ import annotations
@@ -24,31 +24,31 @@ from swarm_consensus.robot.state import Odometry, Value
 from swarm_consensus.systems.choices.power import Power, RunningPower, read_share
 from swarm_consensus.systems.choices.settling import ChoiceInput, RunningChoice, Settling, read_offer
 
-MOST = 2  # choices
+MOST = 2  # choices per scenario
 ROOM = 600  # bytes of a frame for all choices
-_AROUND = 12  # bytes of the message beside its entries
+_AROUND = 12  # bytes of message overhead
 
 
 @dataclass(frozen=True, slots=True)
 class Policy:
-    """One number, or a few, that all are to choose alike, as one robot is told of it."""
+    """One robot's configuration for a small parameter vector on which all robots must agree."""
 
     name: str
-    term: Term  # what it wants; may have one unknown more than the policy, by which they are fair
-    start: Array  # (d,) or (d + 1,) where it begins: its own wish
+    term: Term  # its cost; a max-min fair policy has one auxiliary variable
+    start: Array  # (d,) or (d + 1,), initial point: the robot's own optimum
     size: int  # d
     settings: NegotiatorSettings
 
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """A field over the plane that all are to map together, as one robot is told of it."""
+    """One robot's configuration for jointly mapping a scalar field in the plane."""
 
     name: str
     basis: Basis
-    ridge: float  # of this robot
-    every: float  # m, way between two measurements
-    reading: int  # place among the readings of the stimulus
+    ridge: float  # this robot's regularisation weight
+    every: float  # m between two measurements
+    reading: int  # index among the tick's sensor readings
     settings: NegotiatorSettings
 
 
@@ -56,14 +56,9 @@ Choice: TypeAlias = Policy | Chart | Power
 
 
 class Surveyor:
-    """When a robot measures: at its first reading, and whenever it has gone some way since.
+    """Samples a field at the first reading, and again whenever the robot has moved far enough.
 
-    So a robot that stands still says no more than it knows, and the map settles when all have arrived.
-
-    Parameters
-    ----------
-    chart
-        Which field.
+    A stationary robot therefore gains no extra weight, and the map converges once all robots have arrived.
     """
 
     def __init__(self, chart: Chart) -> None:
@@ -72,7 +67,7 @@ class Surveyor:
         self._last: Array | None = None
 
     def look(self, odometry: Odometry | None, readings: Sequence[float]) -> bool:
-        """Measure if it is time to, and tell whether it was."""
+        """Take a measurement if one is due; return whether it was."""
         at = self._chart.reading
         if odometry is None or at >= len(readings) or not np.isfinite(readings[at]):
             return False
@@ -92,7 +87,7 @@ class RunningPolicy(Settling):
         self._size = orders.size
 
     def value(self) -> Array:
-        """Return the policy, without what makes it fair."""
+        """Return the policy without the auxiliary fairness variable."""
         return self.negotiator.point[: self._size]
 
 
@@ -109,49 +104,41 @@ class RunningMap(Settling):
         super().__init__(orders.name, Negotiator(own, term, start, orders.settings), room, patience)
 
     def tick(self, now: ChoiceInput) -> Raw:
-        """Measure if it is time to, and do a round."""
+        """Take a measurement if one is due, and do one round."""
         if self._surveyor.look(now.odometry, now.readings):
             self.negotiator.replace(self._surveyor.survey.term())
-        said = super().tick(now)
+        offer_entry = super().tick(now)
         if self._peak is None or now.tick >= self._due:
-            self._peak, self._due = self._basis.peak(self.negotiator.point, steps=_CLIMB), now.tick + _LOOK
-        return said
+            self._peak, self._due = self._basis.peak(self.negotiator.point, steps=_CLIMB), now.tick + _PEAK_PERIOD
+        return offer_entry
 
     def value(self) -> Array:
-        """Return the place of the map's maximum, (2,) m."""
+        """Return the position of the map's maximum, (2,) m."""
         return np.full(2, np.nan) if self._peak is None else self._peak
 
 
-_CLIMB = 40  # steps to the peak of a map
-_LOOK = 10  # ticks between two looks for it
+_CLIMB = 40  # ascent steps to find a map's maximum
+_PEAK_PERIOD = 10  # ticks between two such searches
 
 
 class Chooser:
-    """All choices of one robot.
+    """All choices of robot `own`, listed in `orders` in the same order on all robots.
 
-    Parameters
-    ----------
-    own
-        Roster index.
-    orders
-        The choices, in the same order in the whole swarm.
-    fresh
-        Ticks for which one who was heard counts as a neighbour.
-    patience
-        Ticks of silence after which a neighbour's last word counts no more.
+    A robot counts as a neighbour for `fresh` ticks after its last frame, and its last offer expires after `patience`
+    ticks.
     """
 
     def __init__(self, own: int, orders: Sequence[Choice], fresh: int, patience: int) -> None:
         self._parts = [_part(own, each, room_for(len(orders)), patience) for each in orders]
         self._by_name = {part.name: part for part in self._parts}
         self._fresh = fresh
-        self._heard: dict[int, int] = {}  # tick at which each was last heard
+        self._last_seen: dict[int, int] = {}  # tick of each robot's last frame
         self._lost: tuple[int, ...] = ()
-        self._news: set[int] = set()  # who was heard since the last tick
+        self._senders: set[int] = set()  # senders since the last tick
 
     def take_offers(self, sender: int, message: Choices) -> None:
-        """Take in what the newest frame of a sender says."""
-        self._news.add(sender)
+        """Handle the offers in a sender's latest frame."""
+        self._senders.add(sender)
         for part, entry in zip(self._parts, message.entries, strict=False):
             part.take_offer(sender, entry)
 
@@ -163,35 +150,25 @@ class Chooser:
         lost: tuple[int, ...],
         charge: float | None = None,
     ) -> Raw:
-        """Do a round of all choices, and return the message for the frame.
+        """Do one round of every choice, and return the message for the frame.
 
-        Parameters
-        ----------
-        tick
-            The present one.
-        odometry
-            Own place.
-        readings
-            What the sensors say, NaN or missing where one is silent.
-        lost
-            Roster indexes of those presumed dead.
-        charge
-            Of the battery, as a share of its capacity; None: it is not known.
+        `readings` are the sensor values, NaN or missing if unavailable. `lost` lists the indexes of lost robots, and
+        `charge` is the state of charge, if known.
         """
-        self._heard.update(dict.fromkeys(self._news, tick))
-        self._news.clear()
+        self._last_seen.update(dict.fromkeys(self._senders, tick))
+        self._senders.clear()
         if lost != self._lost:
             for robot in set(lost) - set(self._lost):
-                self._heard.pop(robot, None)
+                self._last_seen.pop(robot, None)
                 for part in self._parts:
                     part.forget(robot)
             self._lost = lost
-        near = sorted([robot for robot, at in self._heard.items() if at >= tick - self._fresh])
+        near = sorted([robot for robot, at in self._last_seen.items() if at >= tick - self._fresh])
         now = ChoiceInput(tick, near, odometry, readings, charge)
         return packed(Choices(tuple([part.tick(now) for part in self._parts])))
 
     def value(self, name: str) -> Array | None:
-        """Return the robot's present choice, (d,), of a field the place of its peak, m; None if there is none yet."""
+        """Return the current value of a choice, (d,); for a map its maximum's position, m; None if there is none."""
         part = self._by_name.get(name)
         if part is None:
             return None
@@ -199,17 +176,17 @@ class Chooser:
         return value if np.isfinite(value).all() else None
 
     def settled(self, name: str) -> bool:
-        """Tell whether all robots agreed on a choice once; they may go on from there when somebody comes or goes."""
+        """Return whether all robots have converged on a choice once; it may move again if the swarm changes."""
         part = self._by_name.get(name)
         return isinstance(part, Settling) and part.settled
 
     def status(self) -> tuple[Value, ...]:
-        """Return the robot's choices, and how far those about it are from them."""
+        """Return each choice's value and its distance from the neighbours' values."""
         return tuple([Value(part.name, part.value(), part.spread()) for part in self._parts])
 
 
 def room_for(count: int) -> int:
-    """Return how many bytes of a frame each of so many choices has."""
+    """Return the bytes of a frame available to each of `count` choices."""
     return (ROOM - _AROUND) // max(count, 1)
 
 
@@ -222,14 +199,14 @@ def _part(own: int, orders: Choice, room: int, patience: int) -> RunningChoice:
 
 
 def chosen_in(messages: Iterable[Message], orders: Sequence[Choice]) -> tuple[tuple[float, ...], ...] | None:
-    """Return the points that messages tell, one for each choice, empty where there is none; None if nothing of them."""
+    """Return each choice's point in a frame's messages, empty if it has none; None without a `Choices` message."""
     for message in messages:
         if isinstance(message, Choices):
-            return tuple(_told(entry, each) for entry, each in zip(message.entries, orders, strict=False))
+            return tuple(_point_in(entry, each) for entry, each in zip(message.entries, orders, strict=False))
     return None
 
 
-def _told(entry: Raw, orders: Choice) -> tuple[float, ...]:
+def _point_in(entry: Raw, orders: Choice) -> tuple[float, ...]:
     if isinstance(orders, Power):
         share = read_share(entry)
         return () if share is None else (share.draw,)

@@ -1,7 +1,7 @@
-"""The charger of a world: it gives each robot within reach what that robot's frame says that it draws, and no more.
+"""Simulated devices for choices: a shared charger, field sensors, and a recorder for the evaluator.
 
-It has no say in who draws how much, and no way to refuse: if all together draw more than its limit, it is overloaded,
-which the verdict sees.
+The charger supplies each robot in range with the power that its frame announces. It neither allocates nor refuses: if
+the total exceeds its limit, it is overloaded, and the verdict reports that.
 """
 
 from __future__ import annotations
@@ -26,47 +26,27 @@ from swarm_consensus.systems.estimates.configuration import strength
 
 
 class Charger(Device):
-    """One charger.
-
-    Parameters
-    ----------
-    choice
-        Of kind power.
-    place
-        Of it among the choices of the scenario.
-    most
-        The most that a robot's battery takes, W.
-    ears
-        Open what robots seal.
-    """
+    """The charger of the power choice at index `place`. A battery accepts at most `most` W; `ears` verifies frames."""
 
     def __init__(self, choice: Choice, place: int, most: float, ears: FrameVerifier) -> None:
-        self._ears = ears
+        self._verifier = ears
         self._at = np.array(choice.charger_m)
         self._reach = choice.reach_m
         self._place = place
         self._most = most
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Give each robot what it says that it draws."""
+        """Supply each robot with the power that it announces."""
         self.power = self.give(frames, now.position)
 
     def seen(self) -> Mapping[str, Any]:
-        """Return the power to each."""
+        """Return the power supplied to each robot."""
         return {"drawn": self.power}
 
     def give(self, frames: Sequence[bytes | None], position: Array) -> Array:
-        """Return the power to each robot in the present period, shape (n,), W.
-
-        Parameters
-        ----------
-        frames
-            What each robot says in this tick; None: it has no power.
-        position
-            Where they are, shape (n, 3), m.
-        """
-        heard = [None if packet is None else self._ears.frame(packet) for packet in frames]
-        drawn = np.array([0.0 if frame is None else self._drawn(frame) for frame in heard])
+        """Return each robot's power for this tick, (n,) W, from its frame (None if off) and position, (n, 3) m."""
+        decoded = [None if packet is None else self._verifier.frame(packet) for packet in frames]
+        drawn = np.array([0.0 if frame is None else self._drawn(frame) for frame in decoded])
         there = length(position[:, :2] - self._at) <= self._reach
         return np.where(there, np.minimum(drawn, self._most), 0.0)
 
@@ -79,51 +59,37 @@ class Charger(Device):
 
 
 class FieldSensors(Device):
-    """Sensors of mapped fields on all robots, each with white noise.
-
-    Parameters
-    ----------
-    mapped
-        Choices of kind map, at least one.
-    rng
-        Its own source of randomness; the same number of values is drawn every tick.
-    """
+    """All robots' sensors for the mapped fields, with white noise. Every tick draws equally many values from `rng`."""
 
     def __init__(self, mapped: Sequence[Choice], rng: np.random.Generator) -> None:
         self._fields = [choice.field for choice in mapped if choice.field is not None]
         self._noise, self._rng = np.array([choice.noise_std for choice in mapped]), rng
 
     def sense(self, position: Array) -> Array:
-        """Return a number for each field."""
+        """Return each robot's reading of each field."""
         true = np.stack([strength(field, position) for field in self._fields], axis=1)
         return np.asarray(true + self._noise * self._rng.standard_normal(true.shape))
 
 
 class SaidChoices(Device):
-    """Notes for the judges what each robot says of choices in its own frame.
-
-    Parameters
-    ----------
-    orders
-        What any robot is told of them.
-    """
+    """Records for the evaluator the choices that each robot broadcasts; `orders` is any robot's configuration."""
 
     def __init__(self, orders: Sequence[Chosen]) -> None:
         self._orders = orders
         self._choices: tuple[Any, ...] = ()
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Take what each robot sends."""
-        told = [told_in(frame) for frame in frames]
-        self._choices = tuple([None if each is None else chosen_in(each, self._orders) for each in told])
+        """Decode this tick's frames."""
+        messages = [told_in(frame) for frame in frames]
+        self._choices = tuple([None if each is None else chosen_in(each, self._orders) for each in messages])
 
     def seen(self) -> Mapping[str, Any]:
-        """Return the choices of each robot; None for one that said nothing."""
+        """Return each robot's choices; None for a robot that sent none."""
         return {"choices": self._choices}
 
 
 def devices(site: Site) -> Iterator[Device]:
-    """Return the charger and the sensors of a scenario, and who listens."""
+    """Yield the scenario's field sensors, charger and recorder."""
     scenario, robots = site.scenario, site.robots
     mapped = [choice for choice in scenario.choices if choice.kind == "map"]
     if mapped:

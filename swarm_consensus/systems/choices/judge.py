@@ -1,7 +1,7 @@
-"""What became of the choices: how far each robot's is from the central optimum, and what was done with it.
+"""Evaluator for choices: each robot's distance from the centralised optimum, and the resulting behaviour.
 
-The optimum is computed here by other means than on robots, from everyone's interest, or from everyone's measurements
-put together; robots' choices are those that they tell in their own frames; speeds and fields are the true ones.
+The optimum is computed independently of the robots' algorithm, from all cost functions or all measurements. A robot's
+choice is the one in its own frame; speeds and fields are ground truth.
 """
 
 from __future__ import annotations
@@ -25,40 +25,32 @@ from swarm_consensus.systems.choices.configuration import choices_of, cruise_of,
 from swarm_consensus.systems.choices.power import Power
 from swarm_consensus.systems.estimates.configuration import strength
 
-_ROUND_OFF = 1e-12  # relative, of a sum at its limit
-SAMPLES = 24  # of a map along its longer side
+_ROUND_OFF = 1e-12  # relative tolerance for a sum at its limit
+SAMPLES = 24  # grid points along the longer side of a map
 
 
 @dataclass(slots=True)
 class ChoiceTrack:
-    """One choice, tick by tick."""
+    """The history of one choice, per tick."""
 
     name: str
-    value: list[Array] = field(default_factory=list)  # (n, k) what robots hold, NaN for the dead
-    best: list[Array] = field(default_factory=list)  # (k,) central optimum of the living
-    error: list[float] = field(default_factory=list)  # largest distance of a living robot's choice from that
+    value: list[Array] = field(default_factory=list)  # (n, k) robots' values, NaN if failed
+    best: list[Array] = field(default_factory=list)  # (k,) centralised optimum for the running robots
+    error: list[float] = field(default_factory=list)  # largest distance of a running robot's value from it
 
 
 class PolicyJudge:
-    """A common speed: its optimum by a search on the sum, or on the largest regret, of all costs.
-
-    Parameters
-    ----------
-    choice
-        Which.
-    robots
-        The roster.
-    """
+    """Evaluates a common speed against a scalar search that minimises the total or the largest regret."""
 
     def __init__(self, choice: Choice, robots: Sequence[PlacedRobot]) -> None:
         self.choice = choice
         self.cruises: list[Cruise] = [cruise_of(choice, robot.name, robot.speed) for robot in robots]
         self._weights = [interest_of(choice, robot.name).weight for robot in robots]
-        self._best: dict[bytes, float] = {}  # by who lives
+        self._best: dict[bytes, float] = {}  # by mask of running robots
         self.track = ChoiceTrack(choice.name)
 
     def best(self, alive: NDArray[np.bool_]) -> float:
-        """Return the best speed for the living, m/s."""
+        """Return the optimal speed for the running robots, m/s."""
         key = alive.tobytes()
         if key not in self._best:
             self._best[key] = self._search(np.flatnonzero(alive).tolist())
@@ -78,21 +70,21 @@ class PolicyJudge:
         return min((low, float(found.x), high), key=cost)
 
     def loss(self, robot: int, speed: float) -> float:
-        """Return what agreeing costs a robot: its cost at a speed less that at its own best."""
+        """Return a robot's regret: its cost at a speed minus the cost at its own optimum."""
         cruise = self.cruises[robot]
         price, energy = cruise.hurry, cruise.energy
         return price / speed + energy * speed**2 - price / cruise.best - energy * cruise.best**2
 
-    def look(self, record: TickRecord, told: Sequence[tuple[float, ...]]) -> None:
-        """Take one tick."""
-        value = np.array([each[0] if each else np.nan for each in told])
+    def look(self, record: TickRecord, reported: Sequence[tuple[float, ...]]) -> None:
+        """Record one tick."""
+        value = np.array([each[0] if each else np.nan for each in reported])
         best = self.best(record.alive)
         self.track.value.append(value[:, None])
         self.track.best.append(np.array([best]))
         self.track.error.append(float(np.max(abs(value - best)[record.alive], initial=0.0)))
 
     def series(self) -> dict[str, Array]:
-        """Return what the report draws beside the track: what each would choose alone, and loses by agreeing."""
+        """Return each robot's own optimum and regret, for the report."""
         last = self.track.best[-1][0] if self.track.best else np.nan
         count = len(self.cruises)
         return {
@@ -102,18 +94,9 @@ class PolicyJudge:
 
 
 class MapJudge:
-    """A field: its optimum by least squares on the measurements of all living robots, taken anew from what they read.
+    """Evaluates a map against a least-squares fit to the readings of all running robots.
 
-    Parameters
-    ----------
-    choice
-        Which.
-    orders
-        What robots are told of it.
-    bounds
-        West, south, east and north of the fence, m.
-    count
-        Robots.
+    `bounds` are the west, south, east and north limits of the geofence, m, and `count` is the number of robots.
     """
 
     def __init__(self, choice: Choice, orders: Chart, bounds: Array, count: int) -> None:
@@ -132,12 +115,12 @@ class MapJudge:
         self._last: Array = np.zeros((count, len(self._central)))
         self.track = ChoiceTrack(choice.name)
 
-    def look(self, record: TickRecord, told: Sequence[tuple[float, ...]]) -> None:
-        """Take one tick."""
+    def look(self, record: TickRecord, reported: Sequence[tuple[float, ...]]) -> None:
+        """Record one tick."""
         if self._measure(record):
             self._central = self._solve()
         size = len(self._central)
-        value = np.array([each if len(each) == size else (np.nan,) * size for each in told])
+        value = np.array([each if len(each) == size else (np.nan,) * size for each in reported])
         off = self._features @ (value - self._central).T
         self._last = value
         peaks = [self.places.reshape(-1, 2)[(self._features @ row).argmax()] for row in value]
@@ -146,7 +129,7 @@ class MapJudge:
         self.track.error.append(float(np.max(abs(off[:, record.alive]), initial=0.0)))
 
     def _measure(self, record: TickRecord) -> bool:
-        """Measure as the robots do; tell whether any has, or died."""
+        """Sample as the robots do; return whether any robot has measured or failed."""
         new = False
         for i, alive in enumerate(record.alive):
             if not alive:
@@ -167,12 +150,12 @@ class MapJudge:
         return np.asarray(np.linalg.solve(matrix, -vector))
 
     def error_to_truth(self, alive: NDArray[np.bool_]) -> float:
-        """Return the largest root mean square error of a living robot's map against the true field."""
+        """Return the largest RMS error of a running robot's map against the true field."""
         off = self._features @ self._last[alive].T - self.true[:, None]
         return float(np.sqrt((off * off).mean(axis=0)).max()) if alive.any() else np.nan
 
     def series(self) -> dict[str, Array]:
-        """Return what the report draws beside the track: the true field, and the map at the end, with their places."""
+        """Return the grid, the true field and the final map, for the report."""
         known = np.isfinite(self._last).all(axis=1)
         drawn = self._features @ self._last[known].mean(axis=0) if known.any() else self.true * np.nan
         shape = self.places.shape[:2]
@@ -184,25 +167,17 @@ class MapJudge:
 
 
 class PowerJudge:
-    """Power from one charger: its optimum by the price at which all that want it draw the limit.
-
-    Parameters
-    ----------
-    choice
-        Which.
-    orders
-        What each robot is told of it.
-    """
+    """Evaluates a power allocation against the market-clearing price, at which demand equals the charger's limit."""
 
     def __init__(self, choice: Choice, orders: Sequence[Power]) -> None:
         self.choice = choice
         self._orders = tuple(orders)
         self.track = ChoiceTrack(choice.name)
         self.total: list[float] = []  # W
-        self.over: tuple[float, float] | None = None  # when the limit was first exceeded, s, and the most, W
+        self.over: tuple[float, float] | None = None  # time of the first overload, s, and the peak, W
 
-    def look(self, record: TickRecord, told: Sequence[tuple[float, ...]]) -> None:
-        """Take one tick; what is given stays the same for all its physics steps."""
+    def look(self, record: TickRecord, reported: Sequence[tuple[float, ...]]) -> None:
+        """Record one tick; the power is constant over its physics steps."""
         assert record.drawn is not None, "a world with a charger gives power"
         total, limit = float(record.drawn.sum()), self.choice.limit_w or 0.0
         self.total.append(total)
@@ -214,7 +189,7 @@ class PowerJudge:
         self.track.error.append(float(np.max(abs(record.drawn - best)[record.alive], initial=0.0)))
 
     def _best(self, record: TickRecord) -> Array:
-        """Return the best draws, (n,) W: what the dead own is nobody's."""
+        """Return the optimal draws, (n,) W. The shares of failed robots are not redistributed."""
         charge = np.ones(len(self._orders)) if record.charge is None else record.charge
         terms = [
             order.term(odometry, float(left)) if alive else None
@@ -232,7 +207,7 @@ class PowerJudge:
         return drawn(float(price))
 
     def series(self) -> dict[str, Array]:
-        """Return what the report draws beside the track: the sum of all draws, W."""
+        """Return the total power per tick, W, for the report."""
         return {f"total_{self.choice.name}": np.array(self.total)}
 
 
@@ -240,15 +215,7 @@ AnyChoice: TypeAlias = PolicyJudge | MapJudge | PowerJudge
 
 
 class ChoiceJudge(Judge):
-    """Watches the choices of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with choices.
-    robots
-        The roster.
-    """
+    """Tracks all choices of a run."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
@@ -256,8 +223,10 @@ class ChoiceJudge(Judge):
         self._time: list[float] = []
         self._alive: list[NDArray[np.bool_]] = []
         self._position: list[Array] = []
-        self._errand: list[list[bool]] = []  # whether each robot is on one, for which it goes at its own speed
-        self._told: list[tuple[tuple[float, ...], ...] | None] = [None] * len(robots)  # by the living, last
+        self._on_task: list[list[bool]] = []  # whether each robot is on a task, which it does at its own speed
+        self._reported: list[tuple[tuple[float, ...], ...] | None] = [None] * len(
+            robots
+        )  # latest of each running robot
         orders = [choices_of(scenario, robot, len(robots)) for robot in robots]
         corners = np.array([corner[:2] for corner in scenario.bounds_m])
         bounds = np.concatenate((corners.min(axis=0), corners.max(axis=0)))
@@ -271,21 +240,19 @@ class ChoiceJudge(Judge):
                 self.judges.append(PowerJudge(choice, [order for order in each if isinstance(order, Power)]))
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._time.append(record.time)
         self._alive.append(record.alive)
         self._position.append(record.truth.position)
-        self._errand.append([status is not None and bool(status.errand) for status in record.status])
-        self._told = [
+        self._on_task.append([status is not None and bool(status.errand) for status in record.status])
+        self._reported = [
             (old if each is None else each) if alive else None
-            for each, old, alive in zip(record.choices, self._told, record.alive.tolist(), strict=True)
+            for each, old, alive in zip(record.choices, self._reported, record.alive.tolist(), strict=True)
         ]
         for place, judge in enumerate(self.judges):
-            told = [() if each is None or place >= len(each) else each[place] for each in self._told]
-            judge.look(record, told)
+            reported = [() if each is None or place >= len(each) else each[place] for each in self._reported]
+            judge.look(record, reported)
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of choices."""
         expect, late = self._scenario.expect, self._late()
         for judge in self.judges:
             name, unit = judge.choice.name, f" {judge.choice.unit}".rstrip()
@@ -302,7 +269,7 @@ class ChoiceJudge(Judge):
                 yield self._flown(judge, expect.flown_within_m_s, late)
 
     def _late(self) -> NDArray[np.bool_]:
-        """Tell the ticks that are judged: long enough after the start and after each crash and return, or the last."""
+        """Return a mask of the ticks long enough after the start and each crash or restart; at least the last tick."""
         wait = self._scenario.expect.chosen_after_s
         late = np.zeros(len(self._time), dtype=bool)
         since, before = 0.0, self._alive[0] if self._alive else np.zeros(0, dtype=bool)
@@ -334,7 +301,7 @@ class ChoiceJudge(Judge):
         return Expectation("overloaded", bound, value, (over is not None) == wanted, detail)
 
     def _flown(self, judge: AnyChoice, bound: float, late: NDArray[np.bool_]) -> Expectation:
-        """Judge each living robot's top speed over a second, but for errands, against the best common one of then."""
+        """Compare each running robot's top speed over 1 s, outside tasks, with the optimal common speed at the time."""
         name, words = "flown_within_m_s", f"top speed at most {bound:g} m/s from the best common one"
         span = self._scenario.control.rate_hz
         rows = np.flatnonzero(late)
@@ -344,16 +311,16 @@ class ChoiceJudge(Judge):
             return Expectation(name, words, "nobody flew", False, "")
         path, best = np.array(self._position), np.array(judge.track.best)[:, :1]
         over = length(path[rows] - path[rows - span]) - best[rows]
-        errands = np.cumsum(self._errand, axis=0)
-        over[(errands[rows] > errands[rows - span]) | np.array(self._errand)[rows - span]] = -np.inf
+        tasks = np.cumsum(self._on_task, axis=0)
+        over[(tasks[rows] > tasks[rows - span]) | np.array(self._on_task)[rows - span]] = -np.inf
         over = over[:, alive].max(axis=0)
-        over[np.isinf(over)] = 0.0  # it was on errands all the time
+        over[np.isinf(over)] = 0.0  # on a task throughout
         worst = int(abs(over).argmax())
         who = np.array(self._names)[alive][worst]
         return Expectation(name, words, f"{over[worst]:+.3f} m/s", bool(abs(over[worst]) <= bound), str(who))
 
     def metrics(self) -> dict[str, Any]:
-        """Return the last errors, and what agreeing costs each robot."""
+        """Return the final errors and each robot's regret."""
         found: dict[str, Any] = {
             "choice_error_end": {judge.choice.name: judge.track.error[-1] for judge in self.judges if judge.track.error}
         }
@@ -364,7 +331,7 @@ class ChoiceJudge(Judge):
         return found
 
     def series(self) -> dict[str, Array]:
-        """Arrays for ``series.npz``, by choice: choice (t, n, k), best (t, k), choice_error (t,), and those drawn."""
+        """Return, per choice, choice (t, n, k), best (t, k), choice_error (t,) and its plot data for ``series.npz``."""
         found: dict[str, Array] = {}
         for judge in self.judges:
             name = judge.choice.name
@@ -376,6 +343,6 @@ class ChoiceJudge(Judge):
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has choices."""
     if scenario.choices:
         yield ChoiceJudge(scenario, robots)

@@ -1,4 +1,4 @@
-"""One choice on one robot: offers in, a round, an offer out, whatever is chosen."""
+"""The ADMM loop that all kinds of choice share: receive offers, do one round, send an offer."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ _offer_decoder = msgspec.msgpack.Decoder(Offer)
 
 @dataclass(frozen=True, slots=True)
 class ChoiceInput:
-    """What a robot knows in a tick, beside what it heard of choices."""
+    """A robot's local inputs in one tick."""
 
     tick: int
-    near: Sequence[int]  # roster indexes of whom it heard of late
+    near: Sequence[int]  # indexes of the robots heard from recently
     odometry: Odometry | None
     readings: Sequence[float]
-    charge: float | None = None  # share of the battery's capacity; None: not known
+    charge: float | None = None  # state of charge; None if unknown
 
 
 class RunningChoice(Protocol):
@@ -35,83 +35,73 @@ class RunningChoice(Protocol):
     name: str
 
     def take_offer(self, sender: int, entry: Raw) -> None:
-        """Take in what a neighbour said of it."""
+        """Handle a neighbour's entry."""
 
     def tick(self, now: ChoiceInput) -> Raw:
-        """Do a round, and return what to say."""
+        """Do one round, and return the entry to send."""
 
     def forget(self, robot: int) -> None:
-        """Take a robot for dead."""
+        """Remove a lost robot."""
 
     def value(self) -> Array:
-        """Return what people are shown of the present choice, (d,)."""
+        """Return the current value for display, (d,)."""
 
     def spread(self) -> float:
-        """Return how far the neighbours' newest choices are from the own one, in any coordinate."""
+        """Return the largest coordinate difference between this robot's value and a neighbour's."""
 
 
 class Settling:
-    """A choice that is settled by offers.
+    """A choice solved by a `Negotiator`.
 
-    Parameters
-    ----------
-    name
-        Of the choice.
-    negotiator
-        What settles it.
-    room
-        Bytes for its entry.
-    patience
-        Ticks of silence after which a neighbour's offers count no more.
-    beside
-        Bytes that go with each offer.
+    Its frame entry may take `room` bytes, of which each offer needs `beside` extra. A neighbour's offers expire after
+    `patience` ticks without a message.
     """
 
     def __init__(self, name: str, negotiator: Negotiator, room: int, patience: int, beside: int = 0) -> None:
         self.name = name
         self.negotiator = negotiator
-        self.settled = False  # whether all were content, once: whoever hears of it goes on telling it
+        self.settled = False  # whether all robots have converged once; every receiver relays this flag
         self._patience = patience
         self._begun: int | None = None  # tick of the first round
         negotiator.most = max(offers_in(room, negotiator.term.size, negotiator.settings, beside), 1)
 
     def take_offer(self, sender: int, entry: Raw) -> None:
-        """Take in an offer."""
+        """Handle a neighbour's offer."""
         offer = read_offer(entry)
         if offer is not None:
             self.settled = self.settled or offer.settled
             self.negotiator.step(sender, offer)
 
     def tick(self, now: ChoiceInput) -> Raw:
-        """Do a round."""
+        """Do one round, and return the encoded offer."""
         return Raw(_encoder.encode(self.round(now)))
 
     def round(self, now: ChoiceInput) -> Offer:
-        """Do a round, and return the offer."""
-        if not self.negotiator.calm:  # at rest who is silent holds up nothing, and to drop it would stir up all
+        """Do one round, and return the offer."""
+        if not self.negotiator.calm:  # at convergence a silent neighbour is harmless, and dropping it disturbs all
             self.negotiator.expire(now.tick - self._patience)
-        said = self.negotiator.tick(now.tick, now.near)
+        offer = self.negotiator.tick(now.tick, now.near)
         self._begun = now.tick if self._begun is None else self._begun
-        # over a slow radio nobody is heard at first, and who is alone agrees with everybody
+        # on a slow radio there are no neighbours at first, and a lone robot trivially converges
         alone = self.negotiator.settings.robots > 1 and not now.near and now.tick - self._begun <= self._patience
         self.settled = self.settled or (self.negotiator.done and not alone)
-        return msgspec.structs.replace(said, settled=True) if self.settled else said
+        return msgspec.structs.replace(offer, settled=True) if self.settled else offer
 
     def forget(self, robot: int) -> None:
-        """Take a robot for dead: the others go on to what is best for the rest."""
+        """Remove a lost robot, so that the others converge to the optimum without it."""
         self.negotiator.forget(robot)
 
     def value(self) -> Array:
-        """Return the present choice."""
+        """Return the current value."""
         return self.negotiator.point
 
     def spread(self) -> float:
-        """Return how far the neighbours are from it."""
+        """Return its distance from the neighbours' values."""
         return self.negotiator.apart
 
 
 def read_offer(entry: Raw) -> Offer | None:
-    """Return the offer in an entry, or None if it is none."""
+    """Decode an offer; return None if it is malformed."""
     try:
         return _offer_decoder.decode(entry)
     except UNREADABLE:

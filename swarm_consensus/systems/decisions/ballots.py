@@ -1,7 +1,7 @@
-"""What the robots of a run kept of decisions among liars, read from their disks: ``swarm decisions``.
+"""``swarm decisions``: list the Byzantine decisions and equivocation proofs that the robots of a run stored.
 
-Everything is checked anew, by the public keys of the members alone: a decision that no quorum signed and a proof that
-proves nothing are told as such. Whoever reads this need trust none of the robots.
+Everything is verified again using only the members' public keys, so the reader need not trust any robot. A decision
+without a quorum of signatures, or an invalid proof, is marked as such.
 """
 
 from __future__ import annotations
@@ -28,23 +28,23 @@ from swarm_consensus.systems.decisions.replicas import DecisionConfig, VotingRec
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One thing that a robot keeps of a decision."""
+    """A decided value or an equivocation proof that a robot stores."""
 
     decision: str
-    robot: str  # who keeps it
-    what: str  # in words
-    sound: bool  # it proves what it says
+    robot: str
+    what: str  # description
+    sound: bool  # whether it verifies
 
 
 def read_decisions(folder: str | Path) -> list[Row]:
-    """Return what the robots of a run folder keep: for each decision and robot the value, then who lied.
+    """Return, for each decision and robot of a run folder, the decided value and then the equivocation proofs.
 
     Raises
     ------
     InputError
-        If it is no run folder, or its robots decided nothing.
+        If `folder` is not a run folder, or its world has no decisions.
     StorageError
-        If a robot's file is not what it wrote.
+        If a robot's file is corrupt.
     """
     folder = Path(folder)
     if not (folder / "world.yaml").is_file():
@@ -68,14 +68,14 @@ def read_decisions(folder: str | Path) -> list[Row]:
 
 @dataclass(frozen=True, slots=True)
 class BallotReader:
-    """Checks what robots keep of one decision, and says it in words."""
+    """Verifies and describes the robots' records of one decision."""
 
     question: DecisionConfig
     ring: KeyRing
     names: list[str]  # the roster
 
     def rows(self, robot: str, ballot: VotingRecord) -> Iterator[Row]:
-        """Return what a robot keeps."""
+        """Yield the rows for one robot's record."""
         name, decision = self.question.name, ballot.saved.decision
         if decision is None:
             yield Row(name, robot, f"nothing decided, in view {ballot.saved.view}", True)
@@ -88,25 +88,25 @@ class BallotReader:
             yield Row(name, robot, self.lie(conflict), is_proof(conflict, self.ring))
 
     def is_signed_by_quorum(self, decision: ProvenDecision) -> bool:
-        """Tell whether a decision proves itself."""
+        """Return whether a decision has valid signatures from a quorum."""
         question, count = self.question, len(self.question.members)
         is_sound = Poll(question.instance, self.ring).is_sound
         return Rules(count, byzantine_quorum(count, question.liars), is_sound).is_decision(decision)
 
     def lie(self, conflict: Conflict) -> str:
-        """Say what two votes prove."""
+        """Describe an equivocation."""
         one, other = conflict.one, conflict.other
         what = f"two {one.kind} votes in view {one.view}"
         return f"{self.member(one)} signed {what}, for {one.digest.hex()[:8]} and {other.digest.hex()[:8]}"
 
     def member(self, vote: SignedVote) -> str:
-        """Return the name of who signed a vote, as it says."""
+        """Return the name of a vote's claimed signer."""
         known = vote.member < len(self.question.members)
         return self.names[self.question.members[vote.member]] if known else f"member {vote.member}"
 
 
 def decisions_table(rows: list[Row]) -> Table:
-    """Return one row for each thing that is kept."""
+    """Format the rows as a table."""
     shown = Table("decision", "kept by", "what", "")
     for row in rows:
         shown.add_row(

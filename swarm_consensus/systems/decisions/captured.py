@@ -1,7 +1,7 @@
-"""Captured robots: what they do in place of what a robot should, with their own keys and nobody else's.
+"""Simulated Byzantine members, which equivocate in decisions but have only their own keys.
 
-The robot's code has no line that lies. What takes a captured robot's part in a decision is put into its orders from
-here; in all else, and in how it moves, it is a robot like any other.
+The robot's code contains no malicious behaviour. The simulator injects this participant through a compromised robot's
+configuration; in everything else, including motion, that robot is normal.
 """
 
 from __future__ import annotations
@@ -24,42 +24,42 @@ from swarm_consensus.systems.decisions.replicas import (
 
 @dataclass(frozen=True, slots=True)
 class Plot:
-    """What captured robots are up to, all of one mind."""
+    """The plan that all compromised robots share."""
 
     values: tuple[bytes, ...]  # one for each side
-    side: Mapping[int, int]  # of each honest member, by place in the roster
+    side: Mapping[int, int]  # of each honest member, by robot index
 
 
 class Traitor:
-    """Two members with one key, each for its own value, of which each honest robot hears one only.
+    """Two replicas with one key that propose different values; each honest robot hears only one of them.
 
-    Neither of the two knows of the value of the other: so both sides get a vote for theirs from every captured robot.
-    After S. Bano et al., "Twins: BFT systems made robust", OPODIS 2021; see `test/support/simulator/liars.py`. It
-    forgets in a crash what it said.
+    Neither twin sees the other's value, so both sides get a vote for their value from every compromised robot. A crash
+    erases its state. After S. Bano et al., "Twins: BFT systems made robust", OPODIS 2021; see
+    `test/support/simulator/liars.py`.
     """
 
     def __init__(self, plot: Plot, chair: ReplicaConfig) -> None:
         self._plot, self._roster = plot, chair.question.members
-        self._faces = [decider(chair, value, None) for value in plot.values]
+        self._twins = [decider(chair, value, None) for value in plot.values]
         self._digests = [digest_of(value) for value in plot.values]
 
     @property
     def conflicts(self) -> Mapping[int, Conflict]:
-        """None: it tells on nobody."""
+        """Always empty: it accuses no member."""
         return {}
 
     @property
     def decision(self) -> ProvenDecision | None:
-        """What one of the two knows of."""
-        return next((face.decision for face in self._faces if face.decision), None)
+        """The decision of either twin."""
+        return next((twin.decision for twin in self._twins if twin.decision), None)
 
     @property
     def view(self) -> int:
-        """The newest view."""
-        return max(face.view for face in self._faces)
+        """The higher view of the twins."""
+        return max(twin.view for twin in self._twins)
 
     def step(self, origin: int, word: Word) -> None:
-        """Let those hear it who should."""
+        """Deliver a message to each twin, unless it is about the other's value."""
         if isinstance(word, DecisionRequest | Witness):
             return
         about = (
@@ -69,21 +69,21 @@ class Traitor:
             if isinstance(word, Prepare | Proposal)
             else b""
         )
-        for number, face in enumerate(self._faces):
+        for number, twin in enumerate(self._twins):
             if about not in self._digests or about == self._digests[number]:
-                face.step(word)
+                twin.step(word)
 
     def tick(self) -> None:
-        """Let time pass for both."""
-        for face in self._faces:
-            face.tick()
+        """Advance both twins by one tick."""
+        for twin in self._twins:
+            twin.tick()
 
     def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
-        """Return what each says to its side, and to the accomplices."""
-        said: list[DecodedFrame] = []
-        for number, face in enumerate(self._faces):
-            for letter in face.ready()[1]:
+        """Return each twin's messages to its side and to the other compromised robots."""
+        outgoing: list[DecodedFrame] = []
+        for number, twin in enumerate(self._twins):
+            for letter in twin.ready()[1]:
                 to = self._roster[letter.to]
                 if self._plot.side.get(to, number) == number:
-                    said.append(((to,), letter.message))
-        return None, said
+                    outgoing.append(((to,), letter.message))
+        return None, outgoing

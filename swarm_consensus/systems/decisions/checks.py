@@ -1,4 +1,4 @@
-"""Decisions among liars: that they bear who is captured, and that what they decide is asked for."""
+"""World-file validation of Byzantine decisions: fault tolerance, required fields, and expectations."""
 
 from __future__ import annotations
 
@@ -14,12 +14,11 @@ from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import liars_of, members_of, named
 
-MOST = 10  # members: messages grow as n^2, and 10 bear three liars
+MOST = 10  # members: messages grow as n^2, and 10 tolerate three Byzantine faults
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the decisions, and with what is expected of them."""
     names, expect = robot_names(scenario), scenario.expect
     seen: dict[str, int] = {}
     for index, decision in enumerate(scenario.decisions):
@@ -48,34 +47,34 @@ def _label_problems(path: str, decision: DecisionSpec, names: Sequence[str]) -> 
 
 
 def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) -> Iterator[str]:
-    """Who votes, and how many of them lie: n >= 3f + 1, or the honest may be parted."""
+    """Check the members and n >= 3f + 1, without which honest robots may disagree."""
     members = members_of(decision, names)
-    count, borne = len(members), liars_tolerated(len(members))
+    count, tolerated = len(members), liars_tolerated(len(members))
     if count > MOST:
         yield f"{path}.members are {count} robots, must be at most {MOST}; the others take what these can prove"
     for field in ("abort", "captured"):
         for name in named(getattr(decision, field), names):
             if name not in members:
                 yield f"{path}.{field} has '{name}', which is no member: it has no vote"
-    if decision.liars is not None and decision.liars > borne:
+    if decision.liars is not None and decision.liars > tolerated:
         yield (
             f"{path}.liars is {decision.liars}, but {count} members can't stand {decision.liars} liars; "
-            f"they stand {borne} (n >= 3f + 1)"
+            f"they stand {tolerated} (n >= 3f + 1)"
         )
         return
-    captured, bears = len(named(decision.captured, names)), liars_of(decision, names)
-    if captured > bears and not decision.unsafe:
-        why = f"they stand {borne} (n >= 3f + 1)" if bears == borne else f"liars is {bears}"
+    captured, configured = len(named(decision.captured, names)), liars_of(decision, names)
+    if captured > configured and not decision.unsafe:
+        why = f"they stand {tolerated} (n >= 3f + 1)" if configured == tolerated else f"liars is {configured}"
         yield (
             f"{path}.captured names {captured} of {count} members, but {count} members can't stand {captured} liars; "
             f"{why}; unsafe: true runs it all the same, without a promise"
         )
-    if captured <= bears and decision.unsafe:
-        yield f"{path}.unsafe is given, but no more robots are captured than the {bears} that are borne"
+    if captured <= configured and decision.unsafe:
+        yield f"{path}.unsafe is given, but no more robots are captured than the {configured} that are borne"
 
 
 def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> Iterator[str]:
-    """Name what is missing, and what nobody reads."""
+    """Check for missing and unused fields."""
     if decision.about == "mission":
         if decision.lures_m:
             yield f"{path}.lures_m is given, but about the mission captured robots say commit and abort"
@@ -103,14 +102,14 @@ def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> It
 
 
 def notes(scenario: Scenario) -> Iterator[str]:
-    """Say which decisions of a scenario nothing is promised of."""
+    """Yield a warning for each decision that has more compromised members than it tolerates."""
     names = robot_names(scenario)
     for decision in scenario.decisions:
         captured, members = len(named(decision.captured, names)), len(members_of(decision, names))
-        borne = liars_of(decision, names)
+        tolerated = liars_of(decision, names)
         if decision.unsafe:
             yield (
-                f"decision '{decision.name}' is unsafe: {captured} of {members} members are captured, {borne} "
+                f"decision '{decision.name}' is unsafe: {captured} of {members} members are captured, {tolerated} "
                 "are borne; that the honest decide alike was not guaranteed"
             )
 

@@ -1,8 +1,7 @@
-"""A robot's part in decisions that must survive captured robots: where to meet, whether to go on with the mission.
+"""Byzantine fault-tolerant decisions on one robot: where to meet, and whether to continue the mission.
 
-Members vote over the mesh, beside the log and independent of it (`agreement.byzantine`). Until it knows what was
-decided a robot holds still: nothing that moves it rests on a message arriving. Votes that convict somebody of lying
-go to the disk at once.
+Members vote over the mesh (`agreement.byzantine`), independently of the replicated log. A robot holds its position
+until it knows the decision, so a lost message never causes motion. Proofs of equivocation are stored at once.
 """
 
 from __future__ import annotations
@@ -40,13 +39,13 @@ from swarm_consensus.systems.decisions.replicas import (
     spell,
 )
 
-WAITING = 256  # sheets that wait for the mesh; more push out the oldest, which are said again
+WAITING = 256  # fragments queued for the mesh; the oldest are dropped, and retransmitted later
 
 
 class _DecisionMessage(msgspec.Struct, array_like=True, frozen=True):
-    """What goes over the mesh."""
+    """The envelope of a message on the mesh."""
 
-    question: int  # place among the questions
+    question: int  # index of the decision
     word: Word
 
 
@@ -57,48 +56,46 @@ _ballot_decoder = msgspec.msgpack.Decoder(VotingRecord)
 
 @dataclass(frozen=True, slots=True)
 class DecisionTask:
-    """What one robot is told of one decision."""
+    """One robot's configuration for one decision."""
 
     question: DecisionConfig
     timing: Timing = Timing()
-    value: bytes | None = None  # what it proposes; None: the place where it is
-    member: Callable[[ReplicaConfig], Participant] = (
-        VotingReplica  # what it is as a member; a captured robot is something else
-    )
+    value: bytes | None = None  # its proposal; None proposes its position
+    member: Callable[[ReplicaConfig], Participant] = VotingReplica  # a compromised robot has another implementation
 
 
 @dataclass(frozen=True, slots=True)
 class DecisionsConfig:
-    """What one robot is told of decisions."""
+    """One robot's configuration for all decisions."""
 
     parts: tuple[DecisionTask, ...]  # in the same order on all robots
-    mesh: MeshSettings = MeshSettings()  # over which they are told, if the robot shares no log
+    mesh: MeshSettings = MeshSettings()  # used if there is no replicated log
 
 
 @dataclass(frozen=True, slots=True)
 class Keys:
-    """By what votes are signed and checked."""
+    """The keys for signing and verifying votes."""
 
     own: PrivateKey
     roster: tuple[PublicKey, ...]  # of all robots
 
     def ring(self, members: Sequence[int]) -> KeyRing:
-        """Return the keys of some robots, in their order."""
+        """Return the keys of the given robots, in that order."""
         return KeyRing(tuple(self.roster[robot] for robot in members))
 
 
 def file_of(name: str) -> str:
-    """Return the name of the file in which a robot keeps what it said in a decision, and proofs of lies."""
+    """Return the name of the file that stores a robot's votes and equivocation proofs for a decision."""
     return f"decision_{name}"
 
 
 def read_ballot(data: bytes | None) -> VotingRecord | None:
-    """Return what such a file says.
+    """Decode such a file.
 
     Raises
     ------
     StorageError
-        If it says nothing: a member that forgot what it said must not vote.
+        If it is corrupt: a member that has forgotten its votes must not vote again.
     """
     if data is None:
         return None
@@ -109,24 +106,10 @@ def read_ballot(data: bytes | None) -> VotingRecord | None:
 
 
 class Decisions:
-    """All decisions that one robot takes part in.
+    """All decisions in which robot `own` takes part.
 
-    Each tick: `start` once it is known where the robot is, `hear` for each message of the mesh, then `act`.
-
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    orders
-        Its own.
-    keys
-        Its own and the others'.
-    mesh
-        Shared with whatever else the robot says to robots that are no neighbours.
-    disk
-        Its disk.
-    fence, obstacles
-        What a place must respect: (m, 2) m, and prisms.
+    In each tick call `start` once the robot's position is known, `take_in` for every message from the mesh, then `act`.
+    The mesh is shared with other systems. A meeting point must be inside `fence`, (m, 2) m, and outside `obstacles`.
     """
 
     def __init__(
@@ -139,30 +122,30 @@ class Decisions:
         fence: Array,
         obstacles: tuple[Prism, ...],
     ) -> None:
-        self.stopped = ""  # why this robot takes no part any more
-        self.faults = 0  # letters that are none
+        self.stopped = ""  # why this robot has stopped taking part, or ''
+        self.faults = 0  # malformed messages
         self._own, self._orders, self._keys, self._mesh, self._disk = own, orders, keys, mesh, disk
         self._valid = {
             about: judge_of(about, fence, obstacles) for about in {part.question.about for part in orders.parts}
         }
-        self._desk = FragmentInbox()
-        self._seats: list[Participant] = []
-        self._waiting: dict[bytes, set[int]] = {}  # sheets for the mesh, and for whom
-        self._last: int | None = None  # number of the sheet that the mesh got last
+        self._inbox = FragmentInbox()
+        self._replicas: list[Participant] = []
+        self._waiting: dict[bytes, set[int]] = {}  # queued fragments, with their recipients
+        self._last: int | None = None  # mesh number of the last fragment sent
 
     def start(self, position: Array) -> None:
-        """Take the seats, proposing this place where one is asked for; only the first call does something."""
-        if self._seats or self.stopped:
+        """Create the replicas, proposing `position` for meeting points. Only the first call has an effect."""
+        if self._replicas or self.stopped:
             return
         try:
-            self._seats = [self._seat(part, position) for part in self._orders.parts]
+            self._replicas = [self._create_replica(part, position) for part in self._orders.parts]
         except StorageError as error:
             self._stop(error)
 
-    def _seat(self, part: DecisionTask, position: Array) -> Participant:
+    def _create_replica(self, part: DecisionTask, position: Array) -> Participant:
         question = part.question
         here = pack_place(float(position[0]), float(position[1]))
-        chair = ReplicaConfig(
+        config = ReplicaConfig(
             question=question,
             own=self._own,
             value=here if part.value is None else part.value,
@@ -172,68 +155,68 @@ class Decisions:
             timing=part.timing,
             ballot=read_ballot(self._disk.load(file_of(question.name))),
         )
-        return part.member(chair) if self._own in question.members else ObservingReplica(chair)
+        return part.member(config) if self._own in question.members else ObservingReplica(config)
 
     def take_in(self, origin: int, payload: bytes) -> bool:
-        """Take in a message of the mesh; False if it is for somebody else on this robot."""
-        sheet = read(payload)
-        if sheet is None:
+        """Handle a message from the mesh; return False if it belongs to another system."""
+        fragment = read(payload)
+        if fragment is None:
             return False
-        data = self._desk.add(origin, sheet)
-        letter = None if data is None else _read(data)
-        if letter is not None and letter.question < len(self._seats):
-            self._seats[letter.question].step(origin, letter.word)
+        data = self._inbox.add(origin, fragment)
+        message = None if data is None else _read(data)
+        if message is not None and message.question < len(self._replicas):
+            self._replicas[message.question].step(origin, message.word)
         elif data is not None:
             self.faults += 1
         return True
 
     def act(self) -> None:
-        """Let a tick pass: store, then say."""
+        """Advance one tick. State is stored before any message is sent."""
         try:
-            for number, seat in enumerate(self._seats):
-                seat.tick()
-                ballot, said = seat.ready()
+            for number, replica in enumerate(self._replicas):
+                replica.tick()
+                ballot, outgoing = replica.ready()
                 if ballot is not None:
                     self._disk.save(file_of(self._orders.parts[number].question.name), _encoder.encode(ballot))
-                for robots, word in said:
+                for robots, word in outgoing:
                     self._post(robots, _encoder.encode(_DecisionMessage(number, word)))
         except StorageError as error:
             self._stop(error)
         self._send()
 
     def _stop(self, error: StorageError) -> None:
-        """Say nothing more: what was not stored must not be said."""
+        """Stop taking part: a vote that was not stored must not be sent."""
         self.stopped = str(error)
-        self._seats, self._waiting = [], {}
+        self._replicas, self._waiting = [], {}
 
-    def _post(self, robots: Sequence[int], letter: bytes) -> None:
-        for sheet in cut(letter):
-            self._waiting.setdefault(sheet, set()).update(robots)
+    def _post(self, robots: Sequence[int], message: bytes) -> None:
+        for fragment in cut(message):
+            self._waiting.setdefault(fragment, set()).update(robots)
         while len(self._waiting) > WAITING:
             del self._waiting[next(iter(self._waiting))]
 
     def _send(self) -> None:
-        """Hand sheets to the mesh, one as soon as the one before was said: the log may have something to say always."""
+        """Send the next fragment once the previous one is out; the mesh may never be idle, because of the log."""
         if self._waiting and (self._last is None or not self._mesh.holds_back(self._last)):
-            sheet = next(iter(self._waiting))
-            self._last = self._mesh.send(self._waiting.pop(sheet), sheet)
+            fragment = next(iter(self._waiting))
+            self._last = self._mesh.send(self._waiting.pop(fragment), fragment)
 
-    # what was decided
+    # results
 
     def _values(self) -> list[tuple[DecisionConfig, bytes | None]]:
-        """Return each question with the decided value, or None where nothing is known."""
-        values = [seat.decision.value if seat.decision else None for seat in self._seats]
+        """Return each decision's configuration with its value, or None if that is not known yet."""
+        values = [replica.decision.value if replica.decision else None for replica in self._replicas]
         return list(zip_longest([part.question for part in self._orders.parts], values))
 
     @property
     def place(self) -> Array | None:
-        """The place to meet, (2,) m, of the last question that asks for one; None: not decided, or not asked."""
+        """The last meeting-point decision's result, (2,) m; None if it is undecided or there is none."""
         values = [value for question, value in self._values() if question.about == "meeting_point"]
         place = read_place(values[-1]) if values and values[-1] is not None else None
         return None if place is None else np.array(place)
 
     def reason_to_hold(self) -> str | None:
-        """Return why the robot must hold still, or None."""
+        """Return why the robot must hold its position, or None."""
         for question, value in self._values():
             if value is None:
                 return f"waits for decision {question.name}" + (f": {self.stopped}" if self.stopped else "")
@@ -242,23 +225,23 @@ class Decisions:
         return None
 
     def status(self, names: Sequence[str]) -> tuple[Decided, ...]:
-        """Return how the decisions stand, in the names of the roster."""
-        if not self._seats:
+        """Return the status of each decision, with robot names."""
+        if not self._replicas:
             return tuple(Decided(part.question.name) for part in self._orders.parts)
         return tuple(
             Decided(
                 name=question.name,
-                value=spell(seat.decision.value) if seat.decision else "",
-                view=seat.view,
-                liars=tuple(names[question.members[member]] for member in sorted(seat.conflicts)),
+                value=spell(replica.decision.value) if replica.decision else "",
+                view=replica.view,
+                liars=tuple(names[question.members[member]] for member in sorted(replica.conflicts)),
             )
-            for question, seat in zip([part.question for part in self._orders.parts], self._seats, strict=True)
+            for question, replica in zip([part.question for part in self._orders.parts], self._replicas, strict=True)
         )
 
 
 def _read(data: bytes) -> _DecisionMessage | None:
     try:
-        letter = _decoder.decode(data)
+        message = _decoder.decode(data)
     except UNREADABLE:
         return None
-    return letter if letter.question >= 0 else None
+    return message if message.question >= 0 else None

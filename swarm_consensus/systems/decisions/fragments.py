@@ -1,8 +1,7 @@
-"""Letters longer than what the mesh carries in one message, cut into sheets and put together again.
+"""Fragmentation and reassembly of messages that exceed the mesh's maximum size.
 
-A letter is known by a hash of all of it. So one that is sent again, because nobody answered, fills in the sheets that
-were lost of the first, and sheets of different letters never mix. Nothing else is proven: what a letter says must
-prove itself.
+A message is identified by its hash, so a retransmission fills in the lost fragments, and fragments of different
+messages never mix. There is no authentication here: the content must carry its own signatures.
 """
 
 from __future__ import annotations
@@ -16,17 +15,17 @@ from msgspec import Meta
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.mesh_parts import LARGEST
 
-AROUND = 40  # bytes of a sheet beside its data, at most
-SHEET = LARGEST - AROUND  # bytes of a letter on one sheet
-SHEETS = 32  # of one letter at most
-UNFINISHED = 4  # letters of one origin of which not all sheets are here
+AROUND = 40  # maximum overhead of a fragment, bytes
+SHEET = LARGEST - AROUND  # payload of a fragment, bytes
+SHEETS = 32  # maximum fragments per message
+UNFINISHED = 4  # incomplete messages kept per sender
 _NAME = 8  # bytes of the hash
 
 
 class Fragment(msgspec.Struct, array_like=True, frozen=True, tag="sheet"):
-    """One part of a letter."""
+    """One part of a message."""
 
-    letter: Annotated[bytes, Meta(min_length=_NAME, max_length=_NAME)]  # begin of the hash of all of it
+    letter: Annotated[bytes, Meta(min_length=_NAME, max_length=_NAME)]  # hash of the whole message
     part: Annotated[int, Meta(ge=0, lt=SHEETS)]
     parts: Annotated[int, Meta(ge=1, le=SHEETS)]
     data: Annotated[bytes, Meta(max_length=SHEET)]
@@ -37,12 +36,12 @@ _decoder = msgspec.msgpack.Decoder(Fragment)
 
 
 def name_of(letter: bytes) -> bytes:
-    """Return what its sheets have in common."""
+    """Return the hash that identifies a message."""
     return blake2b(letter, digest_size=_NAME).digest()
 
 
 def cut(letter: bytes) -> list[bytes]:
-    """Return the sheets of a letter of at most `SHEET` x `SHEETS` bytes as messages for the mesh; none if longer."""
+    """Split a message into encoded fragments; return none if it exceeds `SHEET` x `SHEETS` bytes."""
     pieces = [letter[begin : begin + SHEET] for begin in range(0, len(letter), SHEET)]
     if len(pieces) > SHEETS:
         return []
@@ -51,43 +50,42 @@ def cut(letter: bytes) -> list[bytes]:
 
 
 def read(payload: bytes) -> Fragment | None:
-    """Return a sheet, or None if it is none."""
+    """Decode a fragment; return None if it is malformed."""
     try:
-        sheet = _decoder.decode(payload)
+        fragment = _decoder.decode(payload)
     except UNREADABLE:
         return None
-    return sheet if sheet.part < sheet.parts else None
+    return fragment if fragment.part < fragment.parts else None
 
 
 class FragmentInbox:
-    """Letters of which not all sheets are here yet.
-
-    Of each origin at most `UNFINISHED`, of `SHEETS` sheets each: a new one pushes out the one that began first.
-    """
+    """Reassembles messages. It keeps at most `UNFINISHED` incomplete ones per sender, and evicts the oldest."""
 
     def __init__(self) -> None:
-        self._waiting: dict[int, dict[tuple[bytes, int], dict[int, bytes]]] = {}  # by origin, then letter and parts
+        self._waiting: dict[int, dict[tuple[bytes, int], dict[int, bytes]]] = {}  # by sender, then hash and part count
 
-    def add(self, origin: int, sheet: Fragment) -> bytes | None:
-        """Take in a sheet; return the letter once it is whole and what its name says."""
-        if sheet.parts == 1:
-            return _checked(sheet, sheet.data)
+    def add(self, origin: int, fragment: Fragment) -> bytes | None:
+        """Add a fragment; return the message once it is complete and matches its hash."""
+        if fragment.parts == 1:
+            return _checked(fragment, fragment.data)
         mine = self._waiting.setdefault(origin, {})
-        key = (sheet.letter, sheet.parts)
-        sheets = mine.setdefault(key, {})
-        sheets[sheet.part] = sheet.data
-        if len(sheets) == sheet.parts:
+        key = (fragment.letter, fragment.parts)
+        fragments = mine.setdefault(key, {})
+        fragments[fragment.part] = fragment.data
+        if len(fragments) == fragment.parts:
             del mine[key]
-            return _checked(sheet, b"".join(data for _, data in sorted(sheets.items())))
+            return _checked(fragment, b"".join(data for _, data in sorted(fragments.items())))
         if len(mine) > UNFINISHED:
             del mine[next(iter(mine))]
         return None
 
     @property
     def held(self) -> int:
-        """Bytes that wait."""
-        return sum(len(data) for mine in self._waiting.values() for sheets in mine.values() for data in sheets.values())
+        """Buffered bytes."""
+        return sum(
+            len(data) for mine in self._waiting.values() for fragments in mine.values() for data in fragments.values()
+        )
 
 
-def _checked(sheet: Fragment, letter: bytes) -> bytes | None:
-    return letter if name_of(letter) == sheet.letter else None
+def _checked(fragment: Fragment, letter: bytes) -> bytes | None:
+    return letter if name_of(letter) == fragment.letter else None

@@ -1,7 +1,7 @@
-"""What became of decisions among liars, judged from outside: alike or not, in time or not, and who was found out.
+"""Evaluator for Byzantine decisions: agreement, timeliness, and detected equivocation.
 
-Who is captured is known from the scenario, where robots stand from the physics. What a robot decided it tells itself,
-in its status; the honest ones are judged on that.
+The scenario defines which robots are compromised, and positions are ground truth. Honest robots are evaluated on the
+decisions in their status.
 """
 
 from __future__ import annotations
@@ -22,17 +22,7 @@ _ROUND_OFF = 1e-9
 
 
 class DecisionsJudge(Judge):
-    """Watches the decisions of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with decisions.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks the decisions of a run, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._scenario, self._tell = scenario, tell
@@ -41,29 +31,29 @@ class DecisionsJudge(Judge):
         self._honest = [index for index, name in enumerate(self._names) if name not in captured]
         self._known: dict[
             tuple[str, int], tuple[float, str]
-        ] = {}  # by decision and honest robot: first when, s, and what
-        self._now: dict[tuple[str, int], str] = {}  # what each knows at present: who crashed knows nothing
-        self._first: dict[str, str] = {}  # by decision: the value that was known first
-        self.proven: dict[tuple[str, str], dict[str, None]] = {}  # by decision and liar: who has a proof, in order
-        self.wrong = ""  # first thing that should never be
+        ] = {}  # by decision and honest robot: first time, s, and value
+        self._now: dict[tuple[str, int], str] = {}  # current values; a crashed robot has none
+        self._first: dict[str, str] = {}  # by decision: the first value decided
+        # by decision and accused: holders of a proof, in order
+        self.proven: dict[tuple[str, str], dict[str, None]] = {}
+        self.wrong = ""  # the first safety violation
         self._alive = np.ones(len(robots), dtype=bool)
-        # s, m, who, and what holds it up by its own account: the farthest honest robot from the place, each tick
+        # per tick, for the honest robot farthest from the meeting point: time, s, distance, m, name, and what blocks it
         self._apart: list[tuple[float, float, str, str]] = []
         points = [decision.name for decision in scenario.decisions if decision.about == "meeting_point"]
         self._point = points[-1] if points else ""
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._alive = record.alive
         self._now = {key: value for key, value in self._now.items() if record.alive[key[1]]}
         for robot in self._honest:
             status = record.status[robot]
-            for told in status.decisions if status is not None and record.alive[robot] else ():
-                self._now[told.name, robot] = told.value
-                if told.value:
-                    self._note_value(record.time, robot, told.name, told.value)
-                for liar in told.liars:
-                    self._note_proof(record.time, told.name, liar, self._names[robot])
+            for reported in status.decisions if status is not None and record.alive[robot] else ():
+                self._now[reported.name, robot] = reported.value
+                if reported.value:
+                    self._note_value(record.time, robot, reported.name, reported.value)
+                for liar in reported.liars:
+                    self._note_proof(record.time, reported.name, liar, self._names[robot])
         if self._point:
             self._measure(record)
 
@@ -86,7 +76,7 @@ class DecisionsJudge(Judge):
             self.wrong = self.wrong or f"at {time:.2f} s {holder} shows honest {liar} to lie in decision '{decision}'"
 
     def _measure(self, record: TickRecord) -> None:
-        """Keep how far the farthest honest robot is from the place, in the plane."""
+        """Record the largest horizontal distance of an honest robot from the meeting point."""
         place = self._first.get(self._point)
         living = [robot for robot in self._honest if record.alive[robot]]
         if place is None or not living:
@@ -98,10 +88,9 @@ class DecisionsJudge(Judge):
         why = "" if status is None else status.held_up_by
         self._apart.append((record.time, float(distance[worst]), self._names[living[worst]], why))
 
-    # the verdict
+    # verdict
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of decisions."""
         expect = self._scenario.expect
         if expect.decided_alike is not None:
             yield self._alike(expect.decided_alike)
@@ -123,10 +112,10 @@ class DecisionsJudge(Judge):
                 if self._alive[robot] and (time > self._by() or not self._now.get((decision.name, robot))):
                     late.append(f"{self._names[robot]} of '{decision.name}'")
         found = not self.wrong and not late
-        told = "; ".join(f"{value} by {len(who)} of {len(self._honest)}" for value, who in values.items())
+        reported = "; ".join(f"{value} by {len(who)} of {len(self._honest)}" for value, who in values.items())
         detail = self.wrong or (f"not in time: {', '.join(late)}" if late else "")
         bound = f"the honest decide alike by {self._by():g} s" if wanted else "the honest do not decide alike"
-        return Expectation("decided_alike", bound, told or "nothing", found == wanted, detail)
+        return Expectation("decided_alike", bound, reported or "nothing", found == wanted, detail)
 
     def _met(self, within: float) -> Expectation:
         judged = [each for each in self._apart if each[0] >= self._by() - _ROUND_OFF] or self._apart[-1:]
@@ -137,7 +126,7 @@ class DecisionsJudge(Judge):
         return Expectation("met_within_m", bound, f"{distance:.3f} m", held, detail)
 
     def notes(self) -> Iterator[str]:
-        """Say who was found out, and by whom: what a person should know of."""
+        """Yield which robots were caught equivocating, and which hold the proof."""
         for (decision, liar), holders in sorted(self.proven.items()):
             yield (
                 f"{liar} signed votes that exclude each other in decision '{decision}'; "
@@ -145,7 +134,6 @@ class DecisionsJudge(Judge):
             )
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of decisions."""
         slowest = max((time for time, _ in self._known.values()), default=math.nan)
         return {
             "decisions": "; ".join(f"{name} {value}" for name, value in sorted(self._first.items())),
@@ -155,6 +143,6 @@ class DecisionsJudge(Judge):
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has decisions."""
     if scenario.decisions:
         yield DecisionsJudge(scenario, robots, tell)

@@ -1,6 +1,6 @@
-"""One robot's part in one decision among liars: a member votes, an outsider asks members for the decided value.
+"""The two roles in a Byzantine decision: a member votes, and an observer asks the members for the result.
 
-Both hold to one rule: what a seat has to store is stored before what it has to say is said.
+For both, the caller must store the record that `ready` returns before it sends the messages.
 """
 
 from __future__ import annotations
@@ -28,21 +28,21 @@ Subject = Literal["meeting_point", "mission"]
 
 
 class DecisionRequest(msgspec.Struct, array_like=True, frozen=True, tag="ba"):
-    """Somebody wants to know what was decided."""
+    """An observer's request for the decided value."""
 
 
 class Witness(msgspec.Struct, array_like=True, frozen=True, tag="bw"):
-    """A member that knows what was decided tells what others voted: who told others something else is found out."""
+    """The votes that a member received, shared after the decision so that equivocation is detected."""
 
     votes: Annotated[tuple[SignedVote, ...], Meta(max_length=64)]
 
 
 Word: TypeAlias = Message | DecisionRequest | Witness
-DecodedFrame: TypeAlias = tuple[tuple[int, ...], Word]  # to whom, by place in the roster, and what
+DecodedFrame: TypeAlias = tuple[tuple[int, ...], Word]  # recipients' robot indexes, and the message
 
 
 class VotingRecord(msgspec.Struct, array_like=True, frozen=True):
-    """What must survive a crash: what a member said, and proofs of others' lies, which nobody says twice."""
+    """State that must survive a crash: a member's votes, and equivocation proofs, which are never resent."""
 
     saved: DecisionState
     conflicts: tuple[Conflict, ...] = ()
@@ -50,56 +50,56 @@ class VotingRecord(msgspec.Struct, array_like=True, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class DecisionConfig:
-    """One decision, as all robots are told of it."""
+    """Configuration of one decision; identical on all robots."""
 
     name: str
     about: Subject
-    instance: bytes  # up to 32 bytes, never used twice
-    members: tuple[int, ...]  # places in the roster of who decides: in this order they are primaries
-    liars: int  # f: so many are borne
+    instance: bytes  # up to 32 bytes, never reused
+    members: tuple[int, ...]  # robot indexes, in the order in which they become primary
+    liars: int  # f, the number of Byzantine faults tolerated
 
 
 class Participant(Protocol):
-    """What a robot does about one decision."""
+    """One robot's role in one decision."""
 
     @property
     def conflicts(self) -> Mapping[int, Conflict]:
-        """Proofs of lies, by place among the members."""
+        """Equivocation proofs, by member index."""
 
     @property
     def decision(self) -> ProvenDecision | None:
-        """The decided value with its proof; None so far."""
+        """The decided value with its certificate; None until it is known."""
 
     @property
     def view(self) -> int:
-        """The present view."""
+        """The current view."""
 
     def step(self, origin: int, word: Word) -> None:
-        """Take in what a robot said."""
+        """Handle a message."""
 
     def tick(self) -> None:
-        """Let a tick pass."""
+        """Advance one tick."""
 
     def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
-        """Return what is to be stored, or None, and what is to be said after that."""
+        """Return the record to store, or None, and the messages to send afterwards."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReplicaConfig:
-    """What a seat is made from."""
+    """Everything needed to create a `Participant`."""
 
     question: DecisionConfig
-    own: int  # place in the roster
-    value: bytes  # what this robot proposes
+    own: int  # robot index
+    value: bytes  # this robot's proposal
     is_valid: Callable[[bytes], bool]
     signer: Signer  # of its own votes
-    ring: Ring  # of the members' keys, in their order
+    ring: Ring  # the members' public keys, in member order
     timing: Timing
-    ballot: VotingRecord | None = None  # what it stored before a crash
+    ballot: VotingRecord | None = None  # stored before a crash
 
 
 def decider(chair: ReplicaConfig, value: bytes, saved: DecisionState | None) -> Decider:
-    """Return the machine of a member that proposes a value."""
+    """Return the consensus state machine of a member that proposes `value`."""
     question = chair.question
     return Decider(
         own=question.members.index(chair.own),
@@ -116,7 +116,7 @@ def decider(chair: ReplicaConfig, value: bytes, saved: DecisionState | None) -> 
 
 
 class VotingReplica:
-    """A robot that decides with others, by the rules."""
+    """An honest member."""
 
     def __init__(self, chair: ReplicaConfig) -> None:
         ballot = chair.ballot
@@ -130,21 +130,21 @@ class VotingReplica:
 
     @property
     def conflicts(self) -> Mapping[int, Conflict]:
-        """Proofs of lies, by place among the members."""
+        """Equivocation proofs, by member index."""
         return self._conflicts
 
     @property
     def decision(self) -> ProvenDecision | None:
-        """The decided value with its proof; None so far."""
+        """The decided value with its certificate; None until it is known."""
         return self._decider.decision
 
     @property
     def view(self) -> int:
-        """The present view."""
+        """The current view."""
         return self._decider.view
 
     def step(self, origin: int, word: Word) -> None:
-        """Take in what a robot said: votes carry their own proof, whoever brings them."""
+        """Handle a message. Votes are signed, so `origin` is not trusted for them."""
         if isinstance(word, DecisionRequest):
             self._asked.add(origin)
         elif isinstance(word, Witness):
@@ -153,30 +153,30 @@ class VotingReplica:
             self._decider.step(word)
 
     def tick(self) -> None:
-        """Let a tick pass."""
+        """Advance one tick."""
         self._decider.tick()
         self._decided_for += self.decision is not None
 
     def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
-        """Return what is to be stored, or None, and what is to be said after that."""
+        """Return the record to store, or None, and the messages to send afterwards."""
         saved, letters = self._decider.ready()
-        said: list[DecodedFrame] = [((self._roster[letter.to],), letter.message) for letter in letters]
+        outgoing: list[DecodedFrame] = [((self._roster[letter.to],), letter.message) for letter in letters]
         if self.decision is not None and self._asked:
-            said.append((tuple(sorted(self._asked)), self.decision))
+            outgoing.append((tuple(sorted(self._asked)), self.decision))
         self._asked = set()
-        if self.decision is not None and self._decided_for in (self._again, 3 * self._again):  # twice: radios lose
+        if self.decision is not None and self._decided_for in (self._again, 3 * self._again):  # twice, for packet loss
             others = tuple(robot for robot in self._roster if robot != self._own)
-            said.append((others, Witness(self._decider.votes)))
+            outgoing.append((others, Witness(self._decider.votes)))
         known = len(self._conflicts)
         for member, conflict in self._decider.conflicts.items():
             self._conflicts.setdefault(member, conflict)
         self._saved = saved or self._saved
-        is_news = saved is not None or len(self._conflicts) > known
-        return VotingRecord(self._saved, tuple(self._conflicts.values())) if is_news else None, said
+        changed = saved is not None or len(self._conflicts) > known
+        return VotingRecord(self._saved, tuple(self._conflicts.values())) if changed else None, outgoing
 
 
 class ObservingReplica:
-    """A robot that has no vote, and takes the decided value from whoever can prove it."""
+    """A robot without a vote, which accepts the decided value from any sender with a valid certificate."""
 
     def __init__(self, chair: ReplicaConfig) -> None:
         question = chair.question
@@ -186,36 +186,36 @@ class ObservingReplica:
         self._rules = Rules(len(question.members), quorum, Poll(question.instance, chair.ring).is_sound)
         self._again = chair.timing.again
         self._wait = chair.own % self._again
-        self._is_news = False
+        self._changed = False
 
     @property
     def conflicts(self) -> Mapping[int, Conflict]:
-        """None: it hears no votes."""
+        """Always empty: an observer receives no votes."""
         return {}
 
     @property
     def decision(self) -> ProvenDecision | None:
-        """The decided value with its proof; None so far."""
+        """The decided value with its certificate; None until it is known."""
         return self._decision
 
     @property
     def view(self) -> int:
-        """The view in which it was decided."""
+        """The view in which the value was decided."""
         return self._decision.votes[0].view if self._decision else 0
 
     def step(self, origin: int, word: Word) -> None:
-        """Take in what a robot said."""
+        """Handle a message."""
         if self._decision is None and isinstance(word, ProvenDecision) and self._rules.is_decision(word):
-            self._decision, self._is_news = word, True
+            self._decision, self._changed = word, True
 
     def tick(self) -> None:
-        """Let a tick pass."""
+        """Advance one tick."""
         self._wait -= 1
 
     def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
-        """Return what is to be stored, or None, and what is to be said after that."""
-        ballot = VotingRecord(DecisionState(decision=self.decision)) if self._is_news else None
-        self._is_news = False
+        """Return the record to store, or None, and the messages to send afterwards."""
+        ballot = VotingRecord(DecisionState(decision=self.decision)) if self._changed else None
+        self._changed = False
         if self.decision is not None or self._wait > 0:
             return ballot, []
         self._wait = self._again
@@ -226,12 +226,12 @@ class ObservingReplica:
 
 
 def pack_place(x: float, y: float) -> bytes:
-    """Return a place, m, as a value."""
+    """Encode a position, m, as a value."""
     return _PLACE.pack(x, y)
 
 
 def read_place(value: bytes) -> tuple[float, float] | None:
-    """Return the place, m, that a value stands for; None if it is none."""
+    """Decode a position, m; return None if the value is not one."""
     if len(value) != _PLACE.size:
         return None
     x, y = _PLACE.unpack(value)
@@ -239,7 +239,7 @@ def read_place(value: bytes) -> tuple[float, float] | None:
 
 
 def spell(value: bytes) -> str:
-    """Spell a value for people."""
+    """Format a value for display."""
     if value in (COMMIT, ABORT):
         return value.decode()
     place = read_place(value)
@@ -247,16 +247,9 @@ def spell(value: bytes) -> str:
 
 
 def judge_of(about: Subject, fence: Array, obstacles: tuple[Prism, ...]) -> Callable[[bytes], bool]:
-    """Return what tells whether a value makes sense: a place where robots can stand, or whether to go on.
+    """Return the validity predicate for values: commit or abort, or a point in the geofence and outside obstacles.
 
-    Parameters
-    ----------
-    about
-        What is decided.
-    fence
-        (m, 2) m; (0, 2): there is none.
-    obstacles
-        Nobody meets inside of one.
+    `fence` has shape (m, 2), m, or (0, 2) if there is none.
     """
     if about == "mission":
         return lambda value: value in (COMMIT, ABORT)

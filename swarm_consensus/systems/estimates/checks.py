@@ -1,4 +1,4 @@
-"""Quantities: that each has what its law and its source need, and that its law is stable in this swarm."""
+"""World-file validation of quantities: the fields that their algorithm and source need, and stability of the gains."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from swarm_consensus.systems.estimates.lie_checks import lie_problems, named_pro
 from swarm_consensus.systems.estimates.quantities import MOST
 
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
-_READERS = {  # laws and sources that read a field; a field that is not listed is read by all
+_READERS = {  # algorithms and sources that use each field; all use the fields that are not listed
     "field": ("field",),
     "values": ("values",),
     "noise_std": ("field", "altitude"),
@@ -30,7 +30,7 @@ _READERS = {  # laws and sources that read a field; a field that is not listed i
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the quantities, apart from whether the start bears their liars."""
+    """Check the quantities, except for the robustness of the initial network."""
     names = robot_names(scenario)
     count = len(scenario.quantities)
     if count > MOST:
@@ -67,7 +67,7 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _field_problems(path: str, quantity: Quantity) -> Iterator[str]:
-    """Name the fields that are missing, and those that mean nothing here."""
+    """Check for missing and unused fields."""
     for field in msgspec.structs.fields(Quantity):
         readers = _READERS.get(field.name)
         default = {} if field.default is msgspec.NODEFAULT else field.default
@@ -99,7 +99,7 @@ def _law_problems(path: str, quantity: Quantity, scenario: Scenario) -> Iterator
     if quantity.law == "tracking" and (quantity.leak_1_s or 0.0) >= rate:
         yield f"{path}.leak_1_s is {quantity.leak_1_s:g}, must be below control.rate_hz, which is {rate}"
     if quantity.law in ("proportional", "integral"):
-        # no network of n robots has a Laplacian with an eigenvalue above n, however its links change
+        # the Laplacian of n robots has no eigenvalue above n, whatever the topology
         problem = objection(gains_of(quantity, rate), max(len(robot_names(scenario)), 1))
         if problem is not None:
             yield f"{path} is not stable when all robots hear each other: {problem}"

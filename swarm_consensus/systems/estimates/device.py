@@ -1,4 +1,4 @@
-"""Quantities in a simulated world: their sensors on robots, who lies about them, and what robots say of them."""
+"""Simulated devices for quantities: sensors, Byzantine senders, and a recorder for the evaluator."""
 
 from __future__ import annotations
 
@@ -18,17 +18,7 @@ from swarm_consensus.systems.estimates.quantities import values_in
 
 
 class QuantitySensors(Device):
-    """Those of all robots, each with white noise and a constant bias.
-
-    Parameters
-    ----------
-    sensed
-        What they read, at least one.
-    robots
-        The roster.
-    rng
-        Its own source of randomness; the same number of values is drawn every tick.
-    """
+    """All robots' sensors, with white noise and a constant bias. Every tick draws equally many values from `rng`."""
 
     def __init__(self, sensed: Sequence[Quantity], robots: Sequence[PlacedRobot], rng: np.random.Generator) -> None:
         self._sensed, self._robots, self._rng = sensed, tuple(robots), rng
@@ -36,36 +26,30 @@ class QuantitySensors(Device):
         self._bias = np.array([[of(quantity.biases, robot) for quantity in sensed] for robot in robots])
 
     def sense(self, position: Array) -> Array:
-        """Return a number for each quantity."""
+        """Return each robot's reading of each quantity."""
         true = np.hstack([inputs(quantity, self._robots, position) for quantity in self._sensed])
         return np.asarray(true + self._bias + self._noise * self._rng.standard_normal(true.shape))
 
 
 class SaidValues(Device):
-    """Notes for the judges what each robot says of quantities in its own frame, before the air is lied into.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    """
+    """Records for the evaluator the values that each robot broadcasts, before `Liars` alters them."""
 
     def __init__(self, scenario: Scenario) -> None:
         self._sizes = sizes(scenario)
         self._values: tuple[Any, ...] = ()
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Take what each robot sends."""
-        told = [told_in(frame) for frame in frames]
-        self._values = tuple([None if each is None else values_in(each, self._sizes) for each in told])
+        """Decode this tick's frames."""
+        messages = [told_in(frame) for frame in frames]
+        self._values = tuple([None if each is None else values_in(each, self._sizes) for each in messages])
 
     def seen(self) -> Mapping[str, Any]:
-        """Return the values of each robot; None for one that said nothing."""
+        """Return each robot's values; None for a robot that sent none."""
         return {"values": self._values}
 
 
 def devices(site: Site) -> Iterator[Device]:
-    """Return all of them."""
+    """Yield the devices that the scenario needs."""
     scenario = site.scenario
     sensed = [quantity for quantity in scenario.quantities if quantity.source in SENSED]
     if sensed:

@@ -1,7 +1,7 @@
-"""What became of the quantities: how far the honest are from each other and from the truth, and whether they stayed in.
+"""Evaluator for quantities: the honest robots' spread and error, and whether they stay in their initial range.
 
-Values are those that robots tell in their own frames, which is what they believe; a liar's frame is changed on the way
-to the others, and it is not judged on what it lies about. The truth is computed from where robots really are.
+A robot's estimate is the value in its own frame, before any alteration. A Byzantine robot is excluded for the quantity
+that it falsifies. True values are computed from the robots' true positions.
 """
 
 from __future__ import annotations
@@ -21,36 +21,28 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.estimates.configuration import inputs, sizes
 
-AT_START = ("average", "resilient")  # laws that agree on the inputs of the start; the others follow them
-_ROUND_OFF = 1e-9  # of a value at the edge of the box
+AT_START = ("average", "resilient")  # algorithms that agree on the initial inputs; the others track them
+_ROUND_OFF = 1e-9  # tolerance at the edge of the honest range
 
 
 @dataclass(slots=True)
 class EstimateHistory:
-    """One quantity, tick by tick."""
+    """The history of one quantity, per tick."""
 
     quantity: Quantity
-    honest: NDArray[np.bool_]  # (n,) who does not lie about it
-    value: list[Array] = field(default_factory=list)  # (n, d) what robots believe, NaN for the dead
-    spread: list[float] = field(default_factory=list)  # largest difference of two honest values in any coordinate
-    mean: list[Array] = field(default_factory=list)  # (d,) mean of the true inputs of the living who are honest
-    error: list[float] = field(default_factory=list)  # largest distance of an honest value to that
-    low: Array | None = None  # (d,) smallest of the honest values at the start, and of those who came back
+    honest: NDArray[np.bool_]  # (n,) robots that do not falsify it
+    value: list[Array] = field(default_factory=list)  # (n, d) estimates, NaN for failed robots
+    spread: list[float] = field(default_factory=list)  # largest coordinate difference between honest estimates
+    mean: list[Array] = field(default_factory=list)  # (d,) mean true input of the running honest robots
+    error: list[float] = field(default_factory=list)  # largest distance of an honest estimate from that mean
+    low: Array | None = None  # (d,) smallest honest estimate at a start or restart
     high: Array | None = None
-    left: tuple[float, str] | None = None  # when the first honest value left the box, s, and whose
-    farthest: float = 0.0  # how far one was outside
+    left: tuple[float, str] | None = None  # time, s, and robot of the first excursion from the range
+    farthest: float = 0.0  # largest excursion
 
 
 class EstimatesJudge(Judge):
-    """Watches the quantities of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with quantities.
-    robots
-        The roster.
-    """
+    """Tracks all quantities of a run."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
@@ -66,19 +58,18 @@ class EstimatesJudge(Judge):
         ]
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
-        told = np.full(self._before.shape, np.nan)
-        for row, old, values, alive in zip(told, self._before, record.values, record.alive.tolist(), strict=True):
+        reported = np.full(self._before.shape, np.nan)
+        for row, old, values, alive in zip(reported, self._before, record.values, record.alive.tolist(), strict=True):
             if values is not None:
                 row[:] = [number for value in values for number in value]
             elif alive:
-                row[:] = old  # who sends no frame in a tick still believes what it last said
-        self._digest.update(told.tobytes())
+                row[:] = old  # a robot that sent no frame keeps its last value
+        self._digest.update(reported.tobytes())
         self._time.append(record.time)
         edges = np.cumsum([0, *self._sizes])
         for course, start, end in zip(self.courses, edges[:-1], edges[1:], strict=True):
-            self._note(course, told[:, start:end], np.isnan(self._before[:, start]), record)
-        self._before = told
+            self._note(course, reported[:, start:end], np.isnan(self._before[:, start]), record)
+        self._before = reported
 
     def _note(self, course: EstimateHistory, value: Array, new: NDArray[np.bool_], record: TickRecord) -> None:
         judged = course.honest & record.alive & np.isfinite(value).all(axis=1)
@@ -95,7 +86,7 @@ class EstimatesJudge(Judge):
     def _box(
         self, course: EstimateHistory, value: Array, judged: NDArray[np.bool_], first: NDArray[np.bool_], time: float
     ) -> None:
-        """Widen the box by those who tell their first value, and look who is outside."""
+        """Extend the honest range by the robots' first values, and record excursions from it."""
         if first.any():
             low, high = value[first].min(axis=0), value[first].max(axis=0)
             course.low = low if course.low is None else np.minimum(low, course.low)
@@ -111,7 +102,6 @@ class EstimatesJudge(Judge):
                 course.left = (time, self._robots[worst].name)
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of quantities."""
         expect = self._scenario.expect
         for course in self.courses:
             name, unit = course.quantity.name, f" {course.quantity.unit}".rstrip()
@@ -130,7 +120,7 @@ class EstimatesJudge(Judge):
                 yield Expectation(f"honest_range {name}", bound, value, course.left is None, detail)
 
     def _judged(self, series: Sequence[float]) -> tuple[Array, Array]:
-        """Times and values from `by_s` on, and the last one."""
+        """Return the times and values from `by_s` on, and at least the last one."""
         by = self._scenario.expect.by_s
         times = np.array(self._time)
         late = times >= (self._scenario.duration_s if by is None else by) - 1e-9
@@ -142,7 +132,7 @@ class EstimatesJudge(Judge):
         return words + ("" if by is None else f" from {by:g} s on")
 
     def _compared(self, name: str, bound: float, series: Sequence[float], unit: str, *, most: bool) -> Expectation:
-        """Judge a series by a bound from above or, if not ``most``, from below."""
+        """Check a series against an upper bound, or a lower one if `most` is False."""
         times, values = self._judged(series)
         words = self._bound(f"at {'most' if most else 'least'} {bound:g}{unit}")
         if np.isnan(values).any() or not len(values):
@@ -153,7 +143,7 @@ class EstimatesJudge(Judge):
         return Expectation(name, words, f"{values[worst]:.3g}{unit}", held, detail)
 
     def metrics(self) -> dict[str, Any]:
-        """Return the last spreads and errors, and a digest of all values: equal only if they are, to the bit."""
+        """Return the final spreads and errors, and a digest of all values for bit-exact comparison."""
         names = [course.quantity.name for course in self.courses]
         return {
             "spread_end": dict(zip(names, [_last(course.spread) for course in self.courses], strict=True)),
@@ -162,7 +152,7 @@ class EstimatesJudge(Judge):
         }
 
     def series(self) -> dict[str, Array]:
-        """Arrays for ``series.npz``: for each quantity value (t, n, d), spread (t,), mean (t, d) and honest (n,)."""
+        """Return, per quantity, value (t, n, d), spread (t,), mean (t, d) and honest (n,) for ``series.npz``."""
         found: dict[str, Array] = {}
         for course in self.courses:
             name, size = course.quantity.name, self._sizes[self.courses.index(course)]
@@ -178,6 +168,6 @@ def _last(series: Sequence[float]) -> float | None:
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has quantities."""
     if scenario.quantities:
         yield EstimatesJudge(scenario, robots)

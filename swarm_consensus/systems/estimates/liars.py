@@ -1,8 +1,8 @@
-"""Liars: what robots that lie about a quantity put on the air in place of what they believe.
+"""Simulated Byzantine robots, which broadcast false values of a quantity.
 
-The robots themselves are honest; their frames are changed on the way, for each receiver by itself. So the robot's code
-has no line that lies, a liar moves as safely as any other, and one that tells each receiver something else needs no
-radio that can do so: on one shared medium it would have to aim at each receiver.
+The robots themselves run honest code; the simulator alters their frames in transit, separately for each receiver. A
+Byzantine robot therefore moves as safely as any other, and can send each receiver a different value, which on a real
+shared medium would need directional transmission.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _SILENCE = Raw(b"\xc0")  # nil
 
 
 def adversary(lie: Lie, rate: int) -> Adversary:
-    """Return the liar of a lie; its rounds are ticks, so many a second."""
+    """Return the adversary for a `Lie`; it does one round per tick, at `rate` ticks per second."""
     value = np.array(lie.value)
     match lie.kind:
         case "constant":
@@ -45,17 +45,7 @@ def adversary(lie: Lie, rate: int) -> Adversary:
 
 
 class Liars(Device):
-    """All lies of a scenario.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster.
-    rng
-        Source of what liars draw.
-    """
+    """Applies all lies of a scenario to the frames in transit."""
 
     alters = True
 
@@ -64,18 +54,18 @@ class Liars(Device):
         names = [quantity.name for quantity in scenario.quantities]
         self._rng = rng
         self._sizes = sizes(scenario)
-        self._lies: dict[int, dict[int, Adversary]] = {}  # by roster index and place of the quantity
+        self._lies: dict[int, dict[int, Adversary]] = {}  # by robot index and quantity index
         for lie in scenario.lies:
-            said = self._lies.setdefault(index[lie.robot], {})
-            said[names.index(lie.quantity)] = adversary(lie, scenario.control.rate_hz)
+            forged = self._lies.setdefault(index[lie.robot], {})
+            forged[names.index(lie.quantity)] = adversary(lie, scenario.control.rate_hz)
         self._prove = {robot: proof_of(scenario, robots[robot].name) for robot in self._lies}
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
-        """Tell lies to each robot in the place of values."""
+        """Falsify the frames that each robot receives, in place."""
         heard[:] = self.spoil(heard)
 
     def spoil(self, heard: Sequence[Sequence[bytes]]) -> list[list[bytes]]:
-        """Return what each robot hears, with the lies told to it in the place of values."""
+        """Return each robot's received frames with the false values inserted."""
         return [[self._spoilt(data, receiver) for data in frames] for receiver, frames in enumerate(heard)]
 
     def _spoilt(self, data: bytes, receiver: int) -> bytes:
@@ -88,15 +78,15 @@ class Liars(Device):
             return data
         messages = tuple([packed(self._lied(message, lies, frame, receiver)) for message in messages_of(frame)])
         lied, prove = encode(msgspec.structs.replace(frame, messages=messages)), self._prove[frame.sender]
-        return lied if prove is None else with_other(data, lied, prove)  # a liar has its own key
+        return lied if prove is None else with_other(data, lied, prove)  # authenticated with the sender's own key
 
     def _lied(self, message: Message, lies: dict[int, Adversary], frame: Frame, receiver: int) -> Message:
         if not isinstance(message, Values):
             return message
         entries = list(message.entries)
         for place, lie in lies.items():
-            said = lie(frame.tick - 1, receiver, self._rng)
+            forged = lie(frame.tick - 1, receiver, self._rng)
             true = read(entries[place], self._sizes[place])
             degree = 0 if true is None else true.degree
-            entries[place] = _SILENCE if said is None else write(ToldValue(tuple(said.tolist()), degree))
+            entries[place] = _SILENCE if forged is None else write(ToldValue(tuple(forged.tolist()), degree))
         return Values(tuple(entries))

@@ -1,4 +1,4 @@
-"""Lies: that each is about a quantity there is, has what its kind needs, and is one that the law is said to bear."""
+"""World-file validation of lies: an existing quantity, the required fields, and the algorithm's fault model."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.scenario import Lie, Quantity, Scenario
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.estimates.configuration import size
 
-SAME_TO_ALL = ("constant", "ramp", "oscillating", "silent")  # kinds that tell all receivers the same
+SAME_TO_ALL = ("constant", "ramp", "oscillating", "silent")  # kinds that send all receivers the same value
 _NEEDS = {
     "constant": ("value",),
     "ramp": ("value", "rate_per_s"),
@@ -23,7 +23,7 @@ _NEEDS = {
 
 
 def lie_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the lies, and which quantity is lied about by more robots than it bears."""
+    """Check the lies, and that no quantity has more Byzantine robots than it tolerates."""
     names = robot_names(scenario)
     quantities = {quantity.name: quantity for quantity in scenario.quantities}
     seen: dict[tuple[str, str], int] = {}
@@ -65,7 +65,7 @@ def _lie_problems(path: str, lie: Lie, quantity: Quantity) -> Iterator[str]:
 
 
 def named_problems(path: str, name: str, scenario: Scenario) -> Iterator[str]:
-    """A name must stand for a quantity."""
+    """Check that a name refers to a quantity."""
     known = [quantity.name for quantity in scenario.quantities]
     if name not in known:
         yield f"{path} has {name!r}, there is no such quantity{nearest(name, known)}"

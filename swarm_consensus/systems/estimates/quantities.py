@@ -1,9 +1,8 @@
-"""The quantities that a robot agrees on with the swarm: its own input, what it hears, its value, and what it says.
+"""Distributed estimation on one robot: runs the consensus algorithm of every quantity.
 
-Values ride on the frame, one entry for each quantity in the order of the scenario. Nothing that a neighbour says can
-stop a tick or leave a number that is none: an entry that can't be a value counts as NaN, the word of a proven liar,
-and laws pass over it (W-MSR counts its sender among the F). A number may be false all the same; only the law
-``resilient`` bears that.
+The frame carries one entry per quantity, in scenario order. No received data can raise an exception or make an estimate
+non-finite: a malformed entry is read as NaN, which marks its sender as Byzantine, and the algorithms skip it (W-MSR
+counts it among the F). A well-formed value may still be false; only the ``resilient`` algorithm tolerates that.
 """
 
 from __future__ import annotations
@@ -23,21 +22,21 @@ from swarm_consensus.network.frame import Index, Message, Values, packed
 from swarm_consensus.robot.state import Value
 from swarm_consensus.systems.estimates.rounds import LAWS, AveragingRounds, HeardValues, QuantityConfig
 
-MOST = 3  # quantities
-ROOM = 274  # bytes of a frame for all quantities: beacon, sightings and the longest note leave that
-_AROUND = 9  # bytes of the message beside its entries
-_ENTRY = 7  # bytes of an entry beside its value and what is passed on, at most
-_INPUT = 9  # bytes of an input beside its numbers, at most, as ages are below 2^32 ticks
+MOST = 3  # quantities per scenario
+ROOM = 274  # bytes of a frame for all quantities, after the beacon, relayed states and the longest note
+_AROUND = 9  # bytes of message overhead
+_ENTRY = 7  # maximum overhead of an entry, bytes
+_INPUT = 9  # maximum overhead of a relayed input, bytes, for ages below 2^32 ticks
 _NUMBER = 9  # bytes
 _NOTHING = Raw(b"\xc0")  # nil: no value yet
 
 
 class ToldValue(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """What a robot says of one quantity."""
+    """A robot's frame entry for one quantity."""
 
     value: tuple[Amount, ...]
-    degree: Index  # how many others the sender heard of late: of it weights are made that both ends agree on
-    inputs: tuple[Input, ...] = ()  # law mean: what is passed on
+    degree: Index  # the sender's number of neighbours, from which both ends derive the same weight
+    inputs: tuple[Input, ...] = ()  # relayed inputs, for the algorithm `mean`
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -45,7 +44,7 @@ _decoder: msgspec.msgpack.Decoder[ToldValue | None] = msgspec.msgpack.Decoder(To
 
 
 def read(raw: Raw, size: int) -> ToldValue | None:
-    """Return what an entry says, with a value of NaN if that can't be one; None if it says nothing."""
+    """Decode an entry; a malformed one has the value NaN, and an empty one gives None."""
     try:
         entry = _decoder.decode(raw)
     except UNREADABLE:
@@ -54,100 +53,83 @@ def read(raw: Raw, size: int) -> ToldValue | None:
 
 
 def write(told: ToldValue) -> Raw:
-    """Return an entry as it rides in `Values`."""
+    """Encode an entry for `Values`."""
     return Raw(_encoder.encode(told))
 
 
 def values_in(messages: Iterable[Message], sizes: Sequence[int]) -> tuple[tuple[float, ...], ...]:
-    """Return the values that messages tell, one for each quantity of the given size, NaN where they tell none."""
-    spoken = [message.entries for message in messages if isinstance(message, Values)]
-    entries = spoken[0] if spoken and len(spoken[0]) == len(sizes) else (_NOTHING,) * len(sizes)
+    """Return the value of each quantity in a frame's messages, given their sizes; NaN where there is none."""
+    candidates = [message.entries for message in messages if isinstance(message, Values)]
+    entries = candidates[0] if candidates and len(candidates[0]) == len(sizes) else (_NOTHING,) * len(sizes)
     found = [read(raw, size) for raw, size in zip(entries, sizes, strict=True)]
     return tuple((math.nan,) * size if one is None else one.value for one, size in zip(found, sizes, strict=True))
 
 
 def _sound(value: Sequence[float]) -> bool:
-    return all(-LARGEST <= number <= LARGEST for number in value)  # a NaN is not
+    return all(-LARGEST <= number <= LARGEST for number in value)  # False for NaN
 
 
 @dataclass(slots=True)
-class _One:
-    """One quantity on this robot."""
+class _QuantityState:
+    """The state of one quantity on this robot."""
 
     orders: QuantityConfig
-    most: int  # mean: so many inputs are passed on in one frame
-    source: Array | None = None  # (d,) newest input that was sound
-    rounds: AveragingRounds | None = None  # from the first input on
-    degree: int = 0  # as told last
-    spread: float = 0.0  # largest difference of two values, in any coordinate, among the robot and whom it heard
+    most: int  # mean: inputs relayed per frame
+    source: Array | None = None  # (d,) latest valid input
+    rounds: AveragingRounds | None = None  # created at the first input
+    degree: int = 0  # as last broadcast
+    spread: float = 0.0  # largest coordinate difference among the robot and its neighbours
 
 
 class Quantities:
-    """All quantities of one robot.
+    """All quantities of robot `own`, listed in `orders` in the same order on all robots.
 
-    Parameters
-    ----------
-    own
-        Roster index.
-    orders
-        The quantities, in the same order in the whole swarm.
-    fresh
-        Ticks for which one who was heard counts as a neighbour.
-    silence
-        Ticks after which one of whom nothing new is heard, also from others, is none of the swarm.
+    A robot counts as a neighbour for `fresh` ticks after its last frame, and as a swarm member for `silence` ticks
+    after its last direct or relayed update.
     """
 
     def __init__(self, own: int, orders: Sequence[QuantityConfig], fresh: int, silence: int) -> None:
         self._own = own
         self._fresh, self._silence = fresh, silence
-        self._all = [_One(each, _inputs(each.size, len(orders))) for each in orders]
-        self._heard: dict[int, int] = {}  # tick at which each was last heard
-        self._news: dict[int, tuple[int, Sequence[Raw]]] = {}  # of each frame's tick and entries, since the last tick
+        self._all = [_QuantityState(each, _inputs(each.size, len(orders))) for each in orders]
+        self._last_seen: dict[int, int] = {}  # tick of each robot's last frame
+        self._inbox: dict[int, tuple[int, Sequence[Raw]]] = {}  # by sender: tick and entries of its new frame
 
     def take_values(self, sender: int, tick: int, message: Values) -> None:
-        """Take in what the newest frame of a sender, of a tick, says."""
-        self._news[sender] = (tick, message.entries)
+        """Store the values in a sender's latest frame, which has the given tick."""
+        self._inbox[sender] = (tick, message.entries)
 
     def value(self, name: str) -> Array | None:
-        """Return the robot's present value of a quantity, shape (d,); None before its first input."""
+        """Return the robot's estimate of a quantity, (d,); None before its first input."""
         return next((one.rounds.value for one in self._all if one.orders.name == name and one.rounds), None)
 
     def status(self) -> tuple[Value, ...]:
-        """Return the robot's values, and how far those about it are from each other."""
+        """Return each estimate and its spread in the robot's neighbourhood."""
         return tuple([Value(one.orders.name, _shown(one), one.spread) for one in self._all])
 
     def tick(self, tick: int, readings: Sequence[float], position: Array, lost: tuple[int, ...]) -> Raw:
-        """Do a round of all quantities, and return the message for the frame.
+        """Do one round of every quantity, and return the message for the frame.
 
-        Parameters
-        ----------
-        tick
-            The present one.
-        readings
-            What the sensors say, NaN or missing where one is silent.
-        position
-            Own place, shape (3,), m.
-        lost
-            Roster indexes of those presumed dead.
+        `readings` are the sensor values, NaN or missing if unavailable. `position` is the robot's own, (3,) m, and
+        `lost` lists the indexes of lost robots.
         """
-        for robot in self._news:
-            self._heard[robot] = tick
-        near = [robot for robot, at in self._heard.items() if at >= tick - self._fresh and robot not in lost]
+        for robot in self._inbox:
+            self._last_seen[robot] = tick
+        near = [robot for robot, at in self._last_seen.items() if at >= tick - self._fresh and robot not in lost]
         entries = []
         for place, one in enumerate(self._all):
             _sense(one, readings, position)
             entries.append(self._round(place, one, tick, near))
-        self._news.clear()
+        self._inbox.clear()
         return packed(Values(tuple(entries)))
 
-    def _round(self, place: int, one: _One, tick: int, near: Sequence[int]) -> Raw:
-        """Do a round of one quantity."""
+    def _round(self, place: int, one: _QuantityState, tick: int, near: Sequence[int]) -> Raw:
         if one.source is None:
             return _NOTHING
         if one.rounds is None:
             one.rounds = LAWS[one.orders.law](self._own, one.orders, one.source)
-        told = self._told(place, one)
-        news = HeardValues(
+        told = self._received(place, one)
+        neighbour_values = HeardValues(
             said=np.array([each.value for _, each in told]).reshape(-1, one.orders.size),
             degree=np.array([each.degree for _, each in told], dtype=float),
             mask=np.ones(len(told), dtype=bool),
@@ -156,25 +138,25 @@ class Quantities:
             most=one.most,
             silence=self._silence,
         )
-        passed_on = one.rounds.step(tick, one.source, news)
+        passed_on = one.rounds.step(tick, one.source, neighbour_values)
         one.degree = len(near)
         value = one.rounds.value.tolist()
-        if not _sound(value):  # the law ran away: it begins anew
+        if not _sound(value):  # diverged: restart
             one.rounds = None
             return _NOTHING
         columns = zip(value, *[each.value for _, each in told if each.value[0] == each.value[0]], strict=True)
         one.spread = max([max(column) - min(column) for column in columns])
         return write(ToldValue(tuple(value), one.degree, passed_on))
 
-    def _told(self, place: int, one: _One) -> list[tuple[int, ToldValue]]:
-        """Read what was heard of one quantity, and at which tick it was said: a frame's is the one after."""
-        entries = [(tick - 1, entries[place]) for tick, entries in self._news.values() if place < len(entries)]
+    def _received(self, place: int, one: _QuantityState) -> list[tuple[int, ToldValue]]:
+        """Return the received entries of one quantity, each with the tick of its round: one before its frame's."""
+        entries = [(tick - 1, entries[place]) for tick, entries in self._inbox.values() if place < len(entries)]
         told = [(tick, read(raw, one.orders.size)) for tick, raw in entries]
         return [(tick, each) for tick, each in told if each is not None]
 
 
-def _sense(one: _One, readings: Sequence[float], position: Array) -> None:
-    """Take the newest input; one that can't be a value is none."""
+def _sense(one: _QuantityState, readings: Sequence[float], position: Array) -> None:
+    """Update the input; an invalid reading is ignored."""
     orders = one.orders
     if orders.reading is not None:
         if orders.reading < len(readings) and _sound(readings[orders.reading : orders.reading + 1]):
@@ -185,11 +167,11 @@ def _sense(one: _One, readings: Sequence[float], position: Array) -> None:
         one.source = position[:2].copy()
 
 
-def _shown(one: _One) -> Array:
+def _shown(one: _QuantityState) -> Array:
     return np.full(one.orders.size, np.nan) if one.rounds is None else one.rounds.value
 
 
 def _inputs(size: int, quantities: int) -> int:
-    """Return how many inputs a quantity's part of the room in a frame has place for."""
+    """Return how many relayed inputs fit into one quantity's share of a frame."""
     room = (ROOM - _AROUND) // quantities - _ENTRY - _NUMBER * size
     return room // (_INPUT + _NUMBER * size)

@@ -1,7 +1,7 @@
-"""One robot's round of each law of `consensus`, behind one interface: what it remembers and what it makes of news.
+"""A common interface for one robot's round of each algorithm in `consensus`.
 
-A round is a tick. Who counts as a neighbour is who was heard, over the radio that motion uses; weights need no more of
-the network than the sender's number of neighbours, which comes with each value.
+One round takes one tick. The neighbours are the robots heard on the radio that motion control uses. The weights need
+only each sender's degree, which comes with its value.
 """
 
 from __future__ import annotations
@@ -21,36 +21,36 @@ from swarm_consensus.network.frame import ROBOTS
 
 @dataclass(frozen=True, slots=True)
 class QuantityConfig:
-    """One quantity on which the swarm agrees, as one robot is told of it."""
+    """One robot's configuration for a quantity."""
 
     name: str
     law: str  # one of `LAWS`
-    size: int  # d, numbers in a value
-    reading: int | None = None  # place among the readings of the stimulus from which its values come; size is 1
-    constant: Array | None = None  # (d,) its value, if it is no reading; without either it is the own place (x, y), m
+    size: int  # d, dimension of a value
+    reading: int | None = None  # index of the sensor reading that is the input; size is then 1
+    constant: Array | None = None  # (d,) constant input; with neither, the input is the position (x, y), m
     liars: int = 0  # resilient: F
     gains: integral.Gains | None = None  # proportional and integral
-    leak: float = 0.0  # tracking: share of the error that is forgotten each round
-    robots: int = ROBOTS  # mean: in the roster
+    leak: float = 0.0  # tracking: fraction of the error that is forgotten each round
+    robots: int = ROBOTS  # mean: size of the roster
 
 
 @dataclass(frozen=True, slots=True)
 class HeardValues:
-    """What was heard of one quantity since the round before."""
+    """The neighbours' values of one quantity, received since the previous round."""
 
-    said: Array  # (k, d), NaN where somebody said what can't be a value
-    degree: Array  # (k,) how many neighbours each of them has
+    said: Array  # (k, d), NaN for malformed values
+    degree: Array  # (k,) each sender's degree
     mask: NDArray[np.bool_]  # (k,) all true
-    own_degree: int  # how many the robot itself had, as it told them a round ago
-    inputs: Sequence[tuple[int, Sequence[Input]]] = ()  # mean: what was passed on, and at which tick
-    most: int = 1  # mean: so many inputs fit into what is said
-    silence: int = 0  # mean: ticks after which who says nothing new does not count
+    own_degree: int  # this robot's degree, as broadcast in the previous round
+    inputs: Sequence[tuple[int, Sequence[Input]]] = ()  # mean: relayed inputs, with their ticks
+    most: int = 1  # mean: inputs that fit into a frame
+    silence: int = 0  # mean: ticks without an update after which a robot is excluded
 
     def metropolis(self) -> Array:
-        """Weights 1 / (1 + max(d_i, d_j)), (k,): the same at both ends of a link, and at most 1 in sum.
+        """Return the Metropolis weights 1 / (1 + max(d_i, d_j)), (k,), which are symmetric and sum to at most 1.
 
-        One who had heard nobody does not mix, nor do others with it. Where a robot hears more than it had told, it
-        counts them instead, and both ends differ for that round.
+        A link has weight 0 if either end announced degree 0. A robot that hears more neighbours than it announced uses
+        the larger number, so the weights are asymmetric for that round.
         """
         own = max(self.own_degree, len(self.mask) - 1)
         both = (self.degree > 0) & (self.own_degree > 0)
@@ -58,37 +58,22 @@ class HeardValues:
 
 
 class AveragingRounds(Protocol):
-    """One law on one robot."""
+    """One algorithm on one robot."""
 
-    value: Array  # (d,) of the present round
+    value: Array  # (d,) current estimate
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Do a round.
-
-        Parameters
-        ----------
-        tick
-            The present one.
-        source
-            The robot's own input now, shape (d,).
-        news
-            What was heard since the last round.
-
-        Returns
-        -------
-        tuple of Input
-            What to pass on beside the value.
-        """
+        """Do one round with the robot's current input `source`, (d,); return the inputs to relay."""
 
 
 Maker: TypeAlias = Callable[
     [int, QuantityConfig, Array], AveragingRounds
-]  # from the own roster index, the orders and the first input
+]  # takes the robot index, the configuration and the first input
 
 
 @dataclass(slots=True)
 class _Mixing:
-    """A law that goes by values alone."""
+    """Base of the algorithms that exchange only values."""
 
     own: int
     orders: QuantityConfig
@@ -96,19 +81,19 @@ class _Mixing:
 
 
 class Average(_Mixing):
-    """Plain averaging of the inputs at the start. A lost or late message moves the average for good."""
+    """Average consensus on the initial inputs. A lost or late message biases the average permanently."""
 
     __slots__ = ()
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Mix."""
+        """Take the weighted average."""
         self.value = average.mix(self.value, news.said, news.metropolis(), news.mask)
         return ()
 
 
 @dataclass(slots=True)
 class Tracking(_Mixing):
-    """Dynamic averaging of inputs that change; what a lost message took away is forgotten by the leak."""
+    """Dynamic average consensus on changing inputs; the leak removes the bias from lost messages."""
 
     before: Array = field(init=False)
 
@@ -116,7 +101,7 @@ class Tracking(_Mixing):
         self.before = self.value
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Mix, and follow the own input."""
+        """Take the weighted average, and add the change of the input."""
         mixed = average.mix(self.value, news.said, news.metropolis(), news.mask)
         self.value = tracking.step(mixed, source, self.before, self.orders.leak)
         self.before = source
@@ -125,7 +110,7 @@ class Tracking(_Mixing):
 
 @dataclass(slots=True)
 class Integrating(_Mixing):
-    """A value that moves towards those of the neighbours and, by the leak, towards the own input."""
+    """Proportional or PI consensus: the estimate moves towards the neighbours and, by the leak, the own input."""
 
     learnt: Array = field(init=False)
 
@@ -133,7 +118,7 @@ class Integrating(_Mixing):
         self.learnt = np.zeros_like(self.value)
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """One Euler step of the tick's length."""
+        """Take one Euler step of one tick."""
         gains = self.orders.gains
         assert gains is not None, "the law has gains"
         pulled = average.pull(self.value, news.said, np.ones(len(news.mask)), news.mask)
@@ -144,49 +129,49 @@ class Integrating(_Mixing):
 
 
 class Resilient(_Mixing):
-    """W-MSR on the inputs at the start."""
+    """W-MSR on the initial inputs."""
 
     __slots__ = ()
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Put the extremes aside and mix the rest."""
+        """Discard the extreme values and average the rest."""
         self.value = resilient.step(self.value, news.said, news.mask, self.orders.liars)
         return ()
 
 
 class Maximum(_Mixing):
-    """The largest input that anybody ever had."""
+    """Max-consensus: the largest input that any robot has had."""
 
     __slots__ = ()
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Take the largest."""
+        """Take the maximum."""
         self.value = extremes.maximum(np.maximum(self.value, source), news.said, news.mask)
         return ()
 
 
 class Minimum(_Mixing):
-    """The smallest input that anybody ever had."""
+    """Min-consensus: the smallest input that any robot has had."""
 
     __slots__ = ()
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Take the smallest."""
+        """Take the minimum."""
         self.value = extremes.minimum(np.minimum(self.value, source), news.said, news.mask)
         return ()
 
 
 class Mean:
-    """The mean of the present inputs, over any links: everyone's newest one is passed on."""
+    """The mean of the current inputs on any topology, by flooding each robot's latest input."""
 
     def __init__(self, own: int, orders: QuantityConfig, first: Array) -> None:
         self.value = first
         self._census = Census(own, orders.size, orders.robots)
 
     def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
-        """Take in what was passed on, and pass it on."""
-        for told_at, inputs in news.inputs:
-            self._census.step(told_at, inputs)
+        """Merge the relayed inputs, and select those to relay."""
+        for sent_at, inputs in news.inputs:
+            self._census.step(sent_at, inputs)
         said = self._census.tick(tick, source, news.most, news.silence)
         self.value = self._census.mean()
         return said

@@ -1,4 +1,4 @@
-"""The bundle: that it has a source and a log, and that its pieces fit into frames."""
+"""World-file validation of the bundle: its source, signer and log, and that its chunks fit into frames."""
 
 from __future__ import annotations
 
@@ -17,18 +17,17 @@ from swarm_consensus.systems.files.configuration import AROUND, SIGNING
 from swarm_consensus.systems.files.distribution import TOPIC
 from swarm_consensus.systems.shared_log.log_node import SESSION
 
-ROOM = 1000  # bytes of a frame that the message of a chunk may need, the rest is for the beacon
+ROOM = 1000  # maximum bytes of a chunk message; the rest of a frame is for the beacon
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 
 
 def announcement(bundle: Bundle, count: int) -> int:
-    """Return the bytes of the entry by which the log is told of a bundle for so many robots."""
+    """Return the size of the log entry that announces a bundle to `count` robots, bytes."""
     manifest = Manifest(bundle.name, 1, bundle.bytes, bundle.chunk_bytes, bytes(32), bytes(32), bytes(64))
     return len(machines.pack(TOPIC, activation.pack(Announce(manifest, tuple(range(count)), count, 2**40)))) + SESSION
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the bundle, and with what is expected of it."""
     bundle, expect, names = scenario.bundle, scenario.expect, robot_names(scenario)
     if bundle is None:
         if expect.active_by_s is not None:
@@ -63,7 +62,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _signature_problems(scenario: Scenario, bundle: Bundle) -> Iterator[str]:
-    """A bundle whose root no commander signed is taken by nobody."""
+    """Check that a commander signs the bundle; robots accept no other."""
     roles = {operator.name: operator.role for operator in scenario.operators}
     if bundle.signed_by is None:
         yield "bundle.signed_by is missing: nobody takes a bundle whose root no commander signed"

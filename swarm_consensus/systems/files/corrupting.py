@@ -1,4 +1,4 @@
-"""Robots that spread altered files, in place of what a robot should do; in all else they are robots like any other."""
+"""Simulated Byzantine robots that forward corrupted chunks, and otherwise behave normally."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from swarm_consensus.network.gossip import FileChunk, Message, Transfer
 
 
 class Corrupter(Transfer):
-    """Spreads a bundle, with one bit of each chunk altered."""
+    """Distributes a bundle with one bit of each chunk flipped."""
 
     def tick(self, serves: bool = True) -> list[Message]:
-        """Let a tick pass; return what is to be sent."""
+        """Advance one tick; return the messages to send."""
         return [_altered(message) if isinstance(message, FileChunk) else message for message in super().tick(serves)]
 
 

@@ -1,7 +1,7 @@
-"""A robot's part in the spreading of a mission bundle, and when it begins to go by it.
+"""Distribution and activation of a mission bundle on one robot.
 
-Chunks ride on frames from neighbour to neighbour, within a budget of their own (`network.spreading`). The log says
-from which entry on the bundle counts, for all (`agreement.activation`).
+Chunks travel between neighbours in frames, within their own byte budget (`network.spreading`). The replicated log
+determines the entry from which the bundle is active on all robots (`agreement.activation`).
 """
 
 from __future__ import annotations
@@ -21,44 +21,30 @@ from swarm_consensus.network.manifest import BundleFault, Manifest, check
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.state import BundleStatus
 
-TOPIC = "bundle"  # of the notes that carry it; also the machine's name
-REFUSED = 64  # manifests that were refused last, which are not looked at again
-OUTBOX = 8  # messages that wait for room in a frame
-DEAF = 40  # ticks of silence after which a neighbour is not asked any more
-REPORT_S = 30  # s, between two reports of what was refused
-WAITING = 8  # such reports that wait
+TOPIC = "bundle"  # of the notes, and name of the state machine
+REFUSED = 64  # rejected manifests that are remembered, so that they are not verified again
+OUTBOX = 8  # messages that wait for space in a frame
+NEIGHBOUR_TIMEOUT = 40  # ticks without a message after which no more chunks are requested from a neighbour
+REPORT_S = 30  # s between two reports of rejected manifests
+WAITING = 8  # maximum pending reports
 
 
 @dataclass(frozen=True, slots=True)
 class FileConfig:
-    """What one robot is told of bundles."""
+    """One robot's configuration for bundles."""
 
     pace: Pace
-    bytes_s: int  # that a robot may send for it, a second
-    manifest: Manifest | None = None  # where it comes from: of what it has
-    data: bytes | None = None  # and the whole of it
-    transfer: Callable[..., Transfer] = Transfer  # what spreads it; a corrupting robot has something else
+    bytes_s: int  # byte budget per second
+    manifest: Manifest | None = None  # set only on the source robot
+    data: bytes | None = None  # the bundle's content, on the source robot
+    transfer: Callable[..., Transfer] = Transfer  # a corrupting robot has another implementation
 
 
 class FileDistribution:
-    """One robot's bundle: what of it is here, and whether it counts.
+    """The bundle on robot `own` of `count`: its chunks, and whether it is active.
 
-    Each tick: `hear` for each note, `act`, then `take` for the own frame.
-
-    Parameters
-    ----------
-    own, count
-        Place in the roster, and its size.
-    orders
-        Its own.
-    rate
-        Ticks a second.
-    disk
-        Its disk.
-    activations
-        The machine behind the log on this robot.
-    ask
-        Takes what is to be said in the log.
+    In each tick call `take_note` for every note, `act`, then `take` for the robot's frame. `rate` is in ticks per
+    second, `activations` is the local state machine, and `ask` proposes a command to the log.
     """
 
     def __init__(
@@ -72,25 +58,25 @@ class FileDistribution:
         ask: Callable[[bytes], bool],
     ) -> None:
         self.sent = 0  # bytes
-        self.refusals: dict[Manifest, str] = {}  # the last ones that were not taken, and why
+        self.refusals: dict[Manifest, str] = {}  # recently rejected manifests, with the reason
         self.transfer: Transfer | None = None
-        self.resumed = 0  # chunks that were on the disk already
+        self.resumed = 0  # chunks that were already on the disk
         self._own, self._count, self._orders, self._rate = own, count, orders, rate
         self._disk, self._activations, self._ask = disk, activations, ask
         self._credit = 0  # bytes times rate
         self._out: list[Message] = []
-        self._heard: dict[int, int] = {}  # by neighbour: tick of its last word
+        self._last_seen: dict[int, int] = {}  # by neighbour: tick of its last message
         self._tick = 0
         self._asked = -rate
-        self._announced = 0  # tick at which the log was told of the own bundle first
-        self._reports: list[Manifest] = []  # for which nobody vouches, and that the log is to be told of
+        self._announced = 0  # tick at which this robot first announced its bundle
+        self._reports: list[Manifest] = []  # manifests without a valid signature, to be reported to the log
         self._reported = -REPORT_S * rate
         self._digest = ""
-        self._commanders: frozenset[bytes] | None = None  # who may vouch for a bundle, when that was looked at last
+        self._commanders: frozenset[bytes] | None = None  # authorised signers at the last check
         self._reconsider()
 
     def _reconsider(self) -> None:
-        """Look anew at what was refused where others command now: a new log knows neither people nor the time."""
+        """Forget rejections if the commanders have changed; a new log starts without operators or a clock."""
         commanders = frozenset(key.raw for key in self._activations.commanders())
         if commanders == self._commanders:
             return
@@ -99,7 +85,7 @@ class FileDistribution:
             self._adopt(self._orders.manifest, self._orders.data)
 
     def _adopt(self, manifest: Manifest, data: bytes | None = None) -> None:
-        """Begin with a bundle, with what of it is on the disk."""
+        """Start transferring a bundle, resuming from the chunks on the disk."""
         try:
             if not self._is_announced(manifest):
                 check(manifest, self._activations.commanders())
@@ -114,7 +100,7 @@ class FileDistribution:
         self._out, self._digest = [], ""
 
     def _is_announced(self, manifest: Manifest) -> bool:
-        """Tell whether the log took a bundle in, as it did if its commander was one then."""
+        """Return whether the log has accepted a bundle, which means that its signer was a commander then."""
         each = (self._activations.active.get(manifest.name), self._activations.coming.get(manifest.name))
         return manifest in [found.manifest for found in each if found is not None]
 
@@ -124,18 +110,18 @@ class FileDistribution:
             del self.refusals[next(iter(self.refusals))]
 
     def take_note(self, sender: int, note: Note) -> None:
-        """Take in what a neighbour says."""
+        """Handle a neighbour's note."""
         try:
             message = unpack(bytes(note.words))
         except BundleFault:
             return
-        self._heard[sender] = self._tick
+        self._last_seen[sender] = self._tick
         if isinstance(message, FileOffer) and self._is_newer(message.manifest):
             self._adopt(message.manifest)
         if self.transfer is not None:
             try:
                 self.transfer.step(sender, message)
-            except BundleFault as fault:  # the disk refuses: what is here is here, and goes with the process
+            except BundleFault as fault:  # disk failure: received chunks stay in memory only
                 self._refuse(self.transfer.manifest, str(fault))
 
     def _is_newer(self, manifest: Manifest) -> bool:
@@ -145,7 +131,7 @@ class FileDistribution:
         return own is None or (manifest.name == own.name and manifest.number > own.number)
 
     def act(self, tick: int) -> None:
-        """Go on to a tick, and say in the log what is to be said there."""
+        """Advance to a tick, and propose any due command to the log."""
         passed = max(tick - self._tick, 0)
         self._credit = min(self._credit + passed * self._orders.bytes_s, MTU * self._rate)
         is_next_second = tick // self._rate != self._tick // self._rate
@@ -156,8 +142,8 @@ class FileDistribution:
         transfer = self.transfer
         if transfer is None:
             return
-        for neighbour in [robot for robot, heard in self._heard.items() if heard < tick - DEAF]:
-            del self._heard[neighbour]
+        for neighbour in [robot for robot, seen in self._last_seen.items() if seen < tick - NEIGHBOUR_TIMEOUT]:
+            del self._last_seen[neighbour]
             transfer.forget(neighbour)
         if transfer.is_whole and not self._digest:
             self._digest = digest_of(transfer.data())
@@ -167,18 +153,18 @@ class FileDistribution:
                 self._asked = tick
 
     def _report(self) -> None:
-        """Have the log rule on a manifest that was refused, so that the journal tells of it; seldom, lest it fills."""
+        """Propose a rejected manifest so that the journal records it; rate-limited to keep the journal from filling."""
         if self._reports and self._tick - self._reported >= REPORT_S * self._rate:
             announced = Announce(self._reports.pop(0), (), self._own, self._tick)
             if self._ask(pack(announced)):
                 self._reported = self._tick
 
     def _request(self, manifest: Manifest) -> Announce | Whole | None:
-        """Return what the log lacks: that there is a bundle, or that this robot has the whole of it."""
+        """Return the command that the log lacks: the announcement, or that this robot has the complete bundle."""
         machine, name = self._activations, manifest.name
         known = [each[name].manifest.number for each in (machine.active, machine.coming) if name in each]
         if self._orders.manifest == manifest and max(known, default=-1) < manifest.number:
-            self._announced = self._announced or self._tick  # the same words each time: one that waits is enough
+            self._announced = self._announced or self._tick  # identical retries are deduplicated
             return Announce(manifest, tuple(range(self._count)), self._own, self._announced)
         coming = machine.coming.get(name)
         if coming is None or coming.manifest.number != manifest.number or self._own not in coming.missing:
@@ -186,13 +172,13 @@ class FileDistribution:
         return Whole(name, manifest.number, self._own) if self._digest else None
 
     def take(self, room: int) -> tuple[Raw, ...]:
-        """Return what is to be said in this tick's frame as messages, in at most `room` bytes, within the budget."""
+        """Return the messages for this tick's frame, within `room` bytes and the byte budget."""
         if self.transfer is None:
             return ()
         serves = not any(isinstance(message, FileChunk) for message in self._out)
         self._out = [*self._out, *self.transfer.tick(serves)][-OUTBOX:]
         room = min(room, self._credit // self._rate)
-        said: list[Raw] = []
+        notes: list[Raw] = []
         for message in list(self._out):
             note = packed(Note(TOPIC, Raw(pack_message(message))))
             if len(note) <= room:
@@ -200,11 +186,11 @@ class FileDistribution:
                 self._out.remove(message)
                 self._credit -= len(note) * self._rate
                 self.sent += len(note)
-                said.append(note)
-        return tuple(said)
+                notes.append(note)
+        return tuple(notes)
 
     def status(self, names: Sequence[str]) -> BundleStatus | None:
-        """Return how the bundle stands, in the names of the roster; None: this robot knows of none."""
+        """Return the bundle's status, with robot names; None if this robot knows of no bundle."""
         transfer = self.transfer
         if transfer is None:
             return None
@@ -223,5 +209,5 @@ class FileDistribution:
 
 
 def digest_of(data: bytes) -> str:
-    """Return by what bundles are compared from outside: BLAKE2b, hexadecimal."""
+    """Return the hexadecimal BLAKE2b digest by which the evaluator compares bundles."""
     return blake2b(data, digest_size=16).hexdigest()

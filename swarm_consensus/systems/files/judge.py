@@ -1,4 +1,4 @@
-"""What became of a bundle, judged from outside: the same bytes on all robots, and one index from which on it counts."""
+"""Evaluator for bundles: all robots hold the same bytes and activate them at the same log index."""
 
 from __future__ import annotations
 
@@ -19,17 +19,7 @@ from swarm_consensus.systems.files.distribution import digest_of
 
 
 class BundleJudge(Judge):
-    """Watches the bundle of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with a bundle.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks the bundle of a run, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         assert scenario.bundle is not None
@@ -37,40 +27,39 @@ class BundleJudge(Judge):
         self._names = tuple(robot.name for robot in robots)
         self._corrupting = set(named(scenario.bundle.corrupting, self._names))
         self._digest = digest_of(data_of(scenario.bundle))
-        self._last: dict[int, BundleStatus] = {}  # as each robot told last
-        self._since: dict[int, float] = {}  # s, at which each robot first went by it
-        self._whole: dict[int, float] = {}  # s, from which on each robot had all of it
-        self.named: dict[str, dict[str, None]] = {}  # by liar: who named it, in order
-        self.altered = ""  # who held altered bytes first
-        self.misnamed = ""  # who was first taken for a liar and is none
+        self._last: dict[int, BundleStatus] = {}  # as each robot last reported
+        self._since: dict[int, float] = {}  # s, when each robot first activated it
+        self._whole: dict[int, float] = {}  # s, when each robot first had all chunks
+        self.named: dict[str, dict[str, None]] = {}  # by accused robot: its accusers, in order
+        self.altered = ""  # first case of a robot holding corrupted bytes
+        self.misnamed = ""  # first false accusation
         self._alive: NDArray[np.bool_] = np.ones(len(robots), dtype=bool)
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         for robot, status in enumerate(record.status):
             if status is None or not record.alive[robot]:
                 continue
             if status.cargo is not None:
                 self._note(record.time, robot, status.cargo)
         for robot in np.flatnonzero(self._alive & ~record.alive).tolist():
-            self._last.pop(robot, None)  # what it says when it is back counts
+            self._last.pop(robot, None)  # only its status after a restart counts
         self._alive = record.alive
 
     def _note(self, time: float, robot: int, cargo: BundleStatus) -> None:
-        name, went = self._names[robot], self._goes(robot)
+        name, was_active = self._names[robot], self._is_active(robot)
         self._last[robot] = cargo
         if cargo.digest and cargo.digest != self._digest:
             self.altered = self.altered or f"at {time:.2f} s {name} holds altered bytes"
         if cargo.digest and robot not in self._whole:
             self._whole[robot] = time
-        if self._goes(robot) and not went:
+        if self._is_active(robot) and not was_active:
             self._since.setdefault(robot, time)
             self._tell(time, f"{name} goes by bundle '{cargo.name}' from entry {cargo.index} on")
         for liar in cargo.named:
             self._note_named(time, liar, name)
 
-    def _goes(self, robot: int) -> bool:
-        """Tell whether a robot has all of it and goes by it, as it told last."""
+    def _is_active(self, robot: int) -> bool:
+        """Return whether a robot last reported the bundle as complete and active."""
         cargo = self._last.get(robot)
         return cargo is not None and bool(cargo.digest and cargo.index)
 
@@ -85,12 +74,11 @@ class BundleJudge(Judge):
             self.misnamed = self.misnamed or f"at {time:.2f} s {by} names {liar}, which alters nothing"
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of the bundle."""
         by = self._scenario.expect.active_by_s
         if by is None:
             return
         living = np.flatnonzero(self._alive).tolist()
-        late = [self._names[robot] for robot in living if not self._goes(robot) or self._since[robot] > by]
+        late = [self._names[robot] for robot in living if not self._is_active(robot) or self._since[robot] > by]
         indexes = sorted({cargo.index for robot, cargo in self._last.items() if cargo.index})
         wrong = self.altered or self.misnamed
         found = bool(living) and not wrong and not late and len(indexes) == 1
@@ -100,18 +88,17 @@ class BundleJudge(Judge):
         yield Expectation("active_by_s", bound, value, found, detail)
 
     def _held_up(self) -> str:
-        """Say who holds all others up for good: it counts once everybody has it."""
+        """Name the failed robots that block activation, which needs every robot to have the bundle."""
         names = [name for robot, name in enumerate(self._names) if not self._alive[robot] and robot not in self._whole]
         return f"; held up by {', '.join(names)}, dead without it" if names and not self._since else ""
 
     def notes(self) -> Iterator[str]:
-        """Say who was found out, and by whom."""
+        """Yield which robots were caught corrupting chunks, and by which."""
         assert self._scenario.bundle is not None
         for liar, by in sorted(self.named.items()):
             yield f"{liar} handed on altered chunks of bundle '{self._scenario.bundle.name}'; named by {', '.join(by)}"
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of the bundle."""
         return {
             "bundle_whole": len(self._whole),
             "bundle_slowest_s": round(max(self._whole.values(), default=np.nan), 3),
@@ -122,6 +109,6 @@ class BundleJudge(Judge):
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has a bundle."""
     if scenario.bundle is not None:
         yield BundleJudge(scenario, robots, tell)

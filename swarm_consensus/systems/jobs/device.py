@@ -1,4 +1,4 @@
-"""Where jobs take effect: it does what it is told once, and answers; both ways messages get lost, as frames do."""
+"""Simulated job executor: executes each occurrence at most once and replies, with packet loss in both directions."""
 
 from __future__ import annotations
 
@@ -18,58 +18,49 @@ from swarm_consensus.systems.jobs.worker import JOBS, read_effort
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """An attempt as the executor saw it."""
+    """An attempt as the executor received it."""
 
-    robot: int  # who made it
+    robot: int
     job: str
     number: int  # the occurrence
     token: int
-    verdict: Literal["go", "done", "stale"]  # go: it took effect
+    verdict: Literal["go", "done", "stale"]  # go: it was executed
 
 
 class JobExecutor(Device):
-    """The executor of all jobs of a scenario; its memory outlives everything.
+    """The executor of all jobs of a scenario; it never loses its state.
 
-    Parameters
-    ----------
-    ears
-        Open what robots seal.
-    rng
-        Decides what is lost.
-    loss
-        Share of what it is told, and of what it answers, that is lost.
-    voice
-        Signs what it answers.
+    `ears` verifies frames and `voice` signs replies. Each request and reply is lost with probability `loss`.
     """
 
     def __init__(self, ears: FrameVerifier, rng: np.random.Generator, loss: float, voice: Voice = plain) -> None:
         self.executor = Executor()
-        self._ears = ears
+        self._verifier = ears
         self._rng = rng
         self._loss = loss
         self._voice = voice
         self._answers: list[JobRuling] = []  # for the next tick
-        self._effects: tuple[Effect, ...] = ()  # of this one
+        self._effects: tuple[Effect, ...] = ()  # of this tick
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
-        """Answer what was said in the tick before."""
+        """Deliver the replies to the previous tick's requests."""
         for robot, answers in enumerate(self.answers(len(heard))):
             heard[robot] += answers
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Do what robots say."""
+        """Execute this tick's requests."""
         self._effects = self.execute(frames)
 
     def seen(self) -> Mapping[str, Any]:
-        """Return each attempt."""
+        """Return this tick's attempts."""
         return {"effects": self._effects}
 
     def execute(self, frames: Sequence[bytes | None]) -> tuple[Effect, ...]:
-        """Take this tick's frames, one for each robot, and return what came of them."""
+        """Process one frame per robot, and return the attempts."""
         found = []
         self._answers = []
         for robot, packet in enumerate(frames):
-            frame = None if packet is None else self._ears.frame(packet)
+            frame = None if packet is None else self._verifier.frame(packet)
             for note in [] if frame is None else notes_of(frame, JOBS):
                 effort = read_effort(note)
                 if effort is not None and effort.attempt.robot == robot and not self._is_lost():
@@ -80,7 +71,7 @@ class JobExecutor(Device):
         return tuple(found)
 
     def answers(self, count: int) -> list[tuple[bytes, ...]]:
-        """Return what reaches each of so many robots of what was answered in the tick before."""
+        """Return the replies to the previous tick that reach each of `count` robots."""
         found: list[tuple[bytes, ...]] = [()] * count
         for ruling in self._answers:
             if not self._is_lost():

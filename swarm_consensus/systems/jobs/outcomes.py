@@ -1,4 +1,4 @@
-"""What became of the jobs of a swarm, by the log of a run folder or as one robot told it: ``swarm jobs``."""
+"""``swarm jobs``: list job attempts and outcomes from the log of a run folder or of a running robot."""
 
 from __future__ import annotations
 
@@ -20,32 +20,23 @@ from swarm_consensus.systems.shared_log.reading import SharedLog, read_log, when
 
 
 def read_jobs(folder: str | Path, robot: str | None = None) -> tuple[SharedLog, dict[str, tuple[str, JobState]]]:
-    """Return the log of a run folder, and of each job when it is due and what the settled part of the log says of it.
+    """Return the log of a run folder, and each job's schedule and committed state.
 
-    Where squads have a log each it is that of a robot's squad, or of the first.
+    With squads, the log is that of `robot`'s squad, or else of the first squad.
 
     Raises
     ------
     InputError
-        If it is no run folder, or its world has no jobs.
+        If `folder` is not a run folder, or its world has no jobs.
     StorageError
-        If a robot's file is not what it wrote.
+        If a robot's file is corrupt.
     """
     log = read_log(folder, robot)
     return log, jobs_of(log, load(Path(folder) / "world.yaml"), folder)
 
 
 def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, tuple[str, JobState]]:
-    """Return of each job when it is due and what the settled part of a log says of it.
-
-    Parameters
-    ----------
-    log
-        Of a run, or as one robot told it.
-    scenario
-        Its world.
-    where
-        Run folder or file, for the error.
+    """Return each job's schedule and committed state. `where` names the source in error messages.
 
     Raises
     ------
@@ -60,9 +51,9 @@ def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, 
 
 
 def carried_out(log: SharedLog, names: list[str]) -> dict[str, JobState]:
-    """Return the jobs after everything that is settled, carried out in order."""
+    """Replay the committed entries, and return the state of each job."""
     triggers = Triggers(names)
-    # of those who hold all that is settled: whose log goes furthest, by the rule by which voters choose
+    # the most up-to-date log, by Raft's election rule, has all committed entries
     robot = max(log.saved, key=lambda name: (_last_term(log, name), log.last(name)))
     machines = log.layout.reached(robot, {JOBS: triggers})
     sessions, snapshot = Sessions(Machines(machines)), log.saved[robot].snapshot
@@ -77,7 +68,7 @@ def carried_out(log: SharedLog, names: list[str]) -> dict[str, JobState]:
 
 
 def jobs_table(log: SharedLog, jobs: dict[str, tuple[str, JobState]]) -> Table:
-    """Return one row for each attempt that is remembered, the newest of each job last."""
+    """Return one row per retained attempt, with each job's newest last."""
     shown = Table("job", "due", "done up to", "attempt", "at occurrence", "by", "outcome")
     for name, (due, job) in jobs.items():
         first = (escape(name), escape(due), when(job.done) if job.done else "nothing yet")
@@ -85,8 +76,8 @@ def jobs_table(log: SharedLog, jobs: dict[str, tuple[str, JobState]]) -> Table:
             shown.add_row(*first, "", "", "", "")
         for place, attempt in enumerate(job.attempts):
             robot = log.names[attempt.robot] if attempt.robot < len(log.names) else f"robot {attempt.robot}"
-            told = (str(attempt.token), when(attempt.number), escape(robot), attempt.outcome)
-            shown.add_row(*(first if place == 0 else ("", "", "")), *told)
+            cells = (str(attempt.token), when(attempt.number), escape(robot), attempt.outcome)
+            shown.add_row(*(first if place == 0 else ("", "", "")), *cells)
     return shown
 
 

@@ -1,7 +1,7 @@
-"""A robot's part in the jobs of its swarm: what it has begun, does, and notices.
+"""Scheduled and conditional jobs on one robot: detects due occurrences, executes attempts, and records outcomes.
 
-It does what it has begun by telling the executor, again and again until the executor answers: only the executor knows
-whether something took effect, and its answers may be lost like anything on the air. Then it says so in the log.
+A robot repeats its request until the executor replies, since only the executor knows whether the job took effect and
+its replies may be lost. The robot then records the outcome in the log.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.devices import EXECUTOR, Devices
 
-JOBS = "job"  # topic of the note by which a robot does a job; also the machine's name
-AGAIN_S = 0.5  # s, after which the executor is told again
-Values = Callable[[str], Array | None]  # a robot's present value of a quantity
+JOBS = "job"  # topic of requests to the executor, and name of the state machine
+AGAIN_S = 0.5  # retransmission interval
+Values = Callable[[str], Array | None]  # returns the robot's current estimate of a quantity
 
 
 class Effort(msgspec.Struct, array_like=True, frozen=True):
-    """What a robot tells the executor of a job."""
+    """A request to the executor."""
 
     job: str
     attempt: Attempt
@@ -37,30 +37,26 @@ _decoder = msgspec.msgpack.Decoder(Effort)
 
 @dataclass(frozen=True, slots=True)
 class Condition:
-    """When a job by condition is due: while a robot's value of a quantity is above a bound, every so often."""
+    """The trigger of a conditional job: it is due while a robot's estimate of a quantity exceeds a threshold."""
 
     quantity: str
     above: float  # in the quantity's unit
-    quiet: int  # ticks without another occurrence after one was noticed
+    quiet: int  # minimum ticks between two occurrences
 
 
 class Jobs:
-    """What one robot does about jobs, in each tick.
+    """The job worker of robot `own`.
 
     Parameters
     ----------
-    own
-        Place in the roster.
-    schedules, conditions
-        When each job is due; the same for all robots.
+    schedules, conditions, missed
+        When each job is due, and the policy for missed occurrences; identical on all robots.
     rate
-        Ticks a second.
+        Ticks per second.
     patience
-        Ticks after which another attempt follows one without an outcome.
+        Ticks after which an attempt without an outcome is superseded.
     devices
-        Tell what the executor said from what others say in its name.
-    missed
-        What becomes of occurrences that are late; the same for all robots.
+        Authenticates the executor's replies.
     """
 
     def __init__(
@@ -78,32 +74,32 @@ class Jobs:
         self._conditions = dict(conditions)
         times = dict(schedules)
         self.triggers = Triggers([*times, *self._conditions])
-        self.is_ours: Callable[[str], bool] = lambda _: True  # whether a job is this log's business
+        self.is_ours: Callable[[str], bool] = lambda _: True  # whether this log is responsible for a job
         self._foreman = Foreman(own, times, since=0, patience=patience, missed=dict(missed))
         self._rate = rate
         self._patience = patience
-        self._told: dict[str, tuple[int, int]] = {}  # by job: token of which the executor was told last, and when
-        self._ruled: dict[str, int] = {}  # by job: token of which the executor said that it took effect
-        self._rulings: list[JobRuling] = []  # heard since the last tick
-        self._noticed: dict[str, tuple[int, int]] = {}  # by job: newest occurrence, and since when it is the newest
-        self._asked: dict[str, int] = {}  # by job: when it was last said to be due, tick
-        self._efforts: dict[str, Effort] = {}  # by job: what the executor is still to be told
+        self._sent: dict[str, tuple[int, int]] = {}  # by job: token and tick of the last request
+        self._ruled: dict[str, int] = {}  # by job: token that the executor confirmed
+        self._rulings: list[JobRuling] = []  # received since the last tick
+        self._noticed: dict[str, tuple[int, int]] = {}  # by job: newest occurrence, and the tick it was first seen
+        self._asked: dict[str, int] = {}  # by job: tick at which it was last proposed as due
+        self._efforts: dict[str, Effort] = {}  # by job: unsent request
 
     def start(self, tick: int, *, was_set: bool = False) -> None:
-        """Take note of when this robot was switched on, or its clock was set: nothing was due before."""
+        """Record when the robot started or its clock was set; it treats nothing as due before that."""
         self._foreman.since = tick // self._rate
         if was_set:
             self._foreman.skipped = self._foreman.since - 1
 
     def take_ruling(self, packet: bytes, now: int = 0) -> None:
-        """Take in what an executor says, at a second of this robot's clock."""
+        """Handle a reply of the executor; `now` is this robot's clock, s."""
         answer = self._devices.heard(EXECUTOR, packet, now)
         ruling = None if answer is None else trigger.read_ruling(answer)
         if ruling is not None and ruling.robot == self._own:
             self._rulings.append(ruling)
 
     def act(self, tick: int, leads: bool, values: Values) -> list[bytes]:
-        """Return what is to be written into the log."""
+        """Return the commands to propose in this tick."""
         wanted: list[trigger.Request] = [*self._ends(), *self._notices(tick, values)]
         ours = {name: job for name, job in self.triggers.jobs.items() if self.is_ours(name)}
         wanted += self._foreman.due(ours, tick // self._rate, tick, leads)
@@ -111,22 +107,22 @@ class Jobs:
         return [trigger.pack(each) for each in wanted]
 
     def efforts(self, room: int) -> tuple[Raw, ...]:
-        """Return what is to be said to executors in this tick's frame, as messages in at most `room` bytes.
+        """Return this tick's requests to executors, at most `room` bytes.
 
-        The rest waits for the next one: who starts again tells of all that it has begun, at once.
+        The rest wait for the next frame; a restarted robot has requests for all of its open attempts at once.
         """
-        said = []
+        messages = []
         for name, effort in list(self._efforts.items()):
             message = packed(Note(JOBS, Raw(_encoder.encode(effort))))
             room -= len(message)
             if room < 0:
                 break
-            said.append(message)
+            messages.append(message)
             del self._efforts[name]
-        return tuple(said)
+        return tuple(messages)
 
     def _ends(self) -> list[End]:
-        """Say of what took effect that it did, once for each attempt."""
+        """Return one `End` for each attempt that the executor has confirmed."""
         found = []
         for ruling in self._rulings:
             job = self.triggers.jobs.get(ruling.job)
@@ -139,19 +135,19 @@ class Jobs:
         return found
 
     def _do(self, tick: int) -> None:
-        """Tell the executor of what this robot has begun, until it has answered."""
+        """Queue a request for each of this robot's open attempts, until the executor replies."""
         for name, job in self.triggers.jobs.items():
             attempt = job.open
             if attempt is None or attempt.robot != self._own or self._ruled.get(name, 0) >= attempt.token:
                 continue
-            token, when = self._told.get(name, (0, 0))
+            token, when = self._sent.get(name, (0, 0))
             again = attempt.token > token or tick - when >= AGAIN_S * self._rate
             if again and not self._foreman.is_late(name, job, attempt.number, tick // self._rate):
-                self._told[name] = (attempt.token, tick)
+                self._sent[name] = (attempt.token, tick)
                 self._efforts[name] = Effort(name, attempt)
 
     def _notices(self, tick: int, values: Values) -> list[Notice]:
-        """Say that a job is due whose condition holds; all who see it name the same occurrence."""
+        """Return a notice for each job whose condition holds; all robots that see it name the same occurrence."""
         found = []
         for name, condition in self._conditions.items():
             if not self.is_ours(name):
@@ -173,11 +169,11 @@ class Jobs:
 
 
 def nothing(_: str) -> None:
-    """Return that there is no value of any quantity."""
+    """Return no value for any quantity."""
 
 
 def read_effort(note: Note) -> Effort | None:
-    """Return what a note tells an executor, or None if it is nothing."""
+    """Decode a request to the executor; return None if it is malformed."""
     try:
         return _decoder.decode(note.words)
     except UNREADABLE:

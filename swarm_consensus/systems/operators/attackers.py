@@ -1,7 +1,7 @@
-"""Radios of strangers: they record what they hear, and send it again, altered, or in the name of others.
+"""Simulated attackers: radios without a swarm key that replay, alter or forge the packets they record.
 
-What they send is heard by every robot in range, before anything else in the tick and without loss: the worst case for
-the swarm. They have no key of the swarm's. Everything is drawn from the seed.
+Every robot in range receives their packets without loss and before any other packet of the tick, which is the worst
+case for the swarm. All random draws derive from the seed.
 """
 
 from __future__ import annotations
@@ -26,33 +26,23 @@ from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
 from swarm_consensus.systems.jobs.worker import JOBS, read_effort
 
-MEMORY = 2000  # packets that one remembers
-FAR = 4.0  # m, by which a forged beacon is off
+MEMORY = 2000  # packets that each attacker stores
+FAR = 4.0  # m, position error of a forged beacon
 
 
 class Attackers(Device):
-    """All strangers of a scenario.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster.
-    rng
-        Source of what they draw.
-    """
+    """All attackers of a scenario."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], rng: np.random.Generator) -> None:
         self._radios = [_Radio(scenario, each, len(robots), rng) for each in scenario.attackers]
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Hear what robots send."""
+        """Record the frames that robots send."""
         for radio in self._radios:
             radio.listen(frames, now.position)
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
-        """Put packets before what each robot hears."""
+        """Prepend the attackers' packets to those that each robot receives."""
         for radio in self._radios:
             packets = radio.speak(now.time, now.tick)
             for robot in np.flatnonzero(radio.reaches(now.position) & now.alive).tolist() if packets else ():
@@ -60,8 +50,6 @@ class Attackers(Device):
 
 
 class _Radio:
-    """One of them."""
-
     def __init__(self, scenario: Scenario, attacker: Attacker, count: int, rng: np.random.Generator) -> None:
         self._attacker, self._count, self._rng = attacker, count, rng
         self._range = scenario.radio.range_m if attacker.range_m is None else attacker.range_m
@@ -75,7 +63,7 @@ class _Radio:
         self._prove = by_identity(key, swarm) if kind == "identity" else by_group(key.public.raw, swarm)
         self._voice = voice(key, swarm) if self._sealed else plain
         self._sealers = [Sealer(sender, 2**31, kind, self._prove) for sender in range(min(count + 1, 256))]
-        self._ways: dict[str, Callable[[int], bytes | None]] = {
+        self._attacks: dict[str, Callable[[int], bytes | None]] = {
             "replay": self._replay,
             "garbage": self._garbage,
             "alter": self._alter,
@@ -85,7 +73,7 @@ class _Radio:
         }
 
     def reaches(self, position: Array) -> NDArray[np.bool_]:
-        """Tell which robots are in range, (n,)."""
+        """Return a mask of the robots in range, (n,)."""
         return np.asarray(np.linalg.norm(position - self._place, axis=1) <= self._range)
 
     def listen(self, packets: Sequence[bytes | None], position: Array) -> None:
@@ -100,15 +88,15 @@ class _Radio:
         until = np.inf if attacker.until_s is None else attacker.until_s
         if not attacker.from_s <= time < until:
             return []
-        found = [self._ways[way](tick) for way in attacker.does for _ in range(attacker.packets)]
+        found = [self._attacks[attack](tick) for attack in attacker.does for _ in range(attacker.packets)]
         return [packet for packet in found if packet is not None]
 
     def _replay(self, _: int) -> bytes | None:
-        """Send again what was heard, newer or older; its own sender hears it, too."""
+        """Return a random recorded packet; its original sender receives it too."""
         return self._kept[int(self._rng.integers(len(self._kept)))] if self._kept else None
 
     def _garbage(self, _: int) -> bytes:
-        """Send noise that may begin like ours, or bits of what was heard."""
+        """Return noise, which may start with a valid header, or a truncated recorded packet."""
         noise = self._rng.bytes(int(self._rng.integers(1, MTU + 100)))
         match int(self._rng.integers(4)):
             case 0:
@@ -121,8 +109,8 @@ class _Radio:
         return noise if kept is None else kept[: int(self._rng.integers(len(kept)))]
 
     def _alter(self, tick: int) -> bytes | None:
-        """Send what was heard last of a robot with another position, under the proof that it had."""
-        packet = self._of_somebody()
+        """Return a robot's latest frame with another position and the original authentication tag."""
+        packet = self._random_latest()
         frame = None if packet is None else self._moved(packet, tick)
         if packet is None or frame is None:
             return None
@@ -132,16 +120,16 @@ class _Radio:
         return with_other(packet, frame, lambda _: proof)
 
     def _forge(self, tick: int) -> bytes | None:
-        """Send a beacon in the name of a robot, sealed with an own key if frames are sealed."""
-        packet = self._of_somebody()
+        """Return a beacon in a robot's name, authenticated with the attacker's key if frames are authenticated."""
+        packet = self._random_latest()
         frame = None if packet is None else self._moved(packet, tick)
         if frame is None:
             return None
-        sender = decode(frame).sender if self._rng.random() < 0.9 else self._count  # or one that there is not
+        sender = decode(frame).sender if self._rng.random() < 0.9 else self._count  # or a nonexistent robot
         return self._sealers[min(sender, 255)].seal(frame) if self._sealed else frame
 
     def _done(self, _: int) -> bytes | None:
-        """Answer in the name of the executor that what a robot is about to do is done already."""
+        """Impersonate the executor and report that the job a robot is attempting is already done."""
         for robot in sorted(self._newest):
             try:
                 frame = decode(inside(self._newest[robot]))
@@ -154,7 +142,7 @@ class _Radio:
         return None
 
     def _grant(self, _: int) -> bytes | None:
-        """Answer in the name of a dock that a robot which asks for a place, one at random, has it."""
+        """Impersonate a dock and grant the claim of a randomly chosen robot."""
         asked = []
         for robot in sorted(self._newest):
             try:
@@ -168,13 +156,13 @@ class _Radio:
         free = (Held(),) * what.place
         return self._voice(pack_answer(dock, (*free, Held(what.version + 1, what.asked, what.robot))))
 
-    def _of_somebody(self) -> bytes | None:
+    def _random_latest(self) -> bytes | None:
         if not self._newest:
             return None
         return self._newest[sorted(self._newest)[int(self._rng.integers(len(self._newest)))]]
 
     def _moved(self, packet: bytes, tick: int) -> bytes | None:
-        """Return the newest frame that a robot could have sent, from somewhere else."""
+        """Return the newest frame that a robot could have sent, with a false position."""
         try:
             frame: Frame = decode(inside(packet))
         except FrameError:
@@ -182,5 +170,5 @@ class _Radio:
         x, y, z = frame.position
         turn = self._rng.random() * 2 * np.pi
         place = (x + FAR * float(np.cos(turn)), y + FAR * float(np.sin(turn)), z)
-        # a sequence ahead of the true one, so that who believes it hears the true sender no more
+        # the sequence number is ahead, so a receiver that accepts it rejects the genuine frames
         return encode(replace(frame, tick=tick + 2, sequence=tick + 2, position=place, messages=()))

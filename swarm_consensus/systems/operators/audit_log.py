@@ -1,8 +1,7 @@
-"""A robot's minutes: the journal of what people asked for, on its disk, with a signed head after each addition.
+"""A robot's audit log: the journal of operator requests on its disk, with a signed head after each append.
 
-The lines of rulings are the same on all robots. A head is a line, too: it vouches, by the robot's signature, for all
-lines before it. So who alters, leaves out or moves a line has to forge a signature of that robot, and is contradicted
-by all others.
+The ruling lines are identical on all robots. A head is a line too, and its signature covers all lines before it. To
+alter, omit or move a line an attacker must forge that robot's signature, and the other robots' journals still differ.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ PURPOSE = b"swarm journal"
 
 
 class Signed(msgspec.Struct, array_like=True, frozen=True, tag="head"):
-    """A head, and who vouches for it."""
+    """A journal head with the robot's signature."""
 
     head: Head
     signature: bytes
@@ -33,7 +32,7 @@ _signed_decoder = msgspec.msgpack.Decoder(Signed)
 
 
 def read_head(line: bytes) -> Signed | None:
-    """Return a signed head, or None if a line is none."""
+    """Decode a signed head; return None for any other line."""
     try:
         return _signed_decoder.decode(line)
     except UNREADABLE:
@@ -45,28 +44,18 @@ def _covered(swarm: bytes, head: Head) -> bytes:
 
 
 class AuditLog:
-    """One robot's minutes.
-
-    Parameters
-    ----------
-    shelf
-        Its disk.
-    key
-        Signs heads.
-    swarm
-        For which swarm.
-    """
+    """One robot's audit log, stored on `shelf`, with heads signed by `key` for `swarm`."""
 
     def __init__(self, shelf: JournalShelf, key: PrivateKey, swarm: bytes) -> None:
         self._key, self._swarm = key, swarm
-        self.lines = list(shelf.journal())  # on the disk: rulings and heads
+        self.lines = list(shelf.journal())  # as stored: rulings and heads
         self._kept = sum(read_line(line) is not None for line in self.lines)
-        self._signed = not self.lines or read_head(self.lines[-1]) is not None  # no: the power went in between
+        self._signed = not self.lines or read_head(self.lines[-1]) is not None  # False: power failed before signing
         self._journal = Journal(shelf)
-        self.stopped = ""  # why nothing is written any more
+        self.stopped = ""  # why writing has stopped, or ''
 
     def keep(self, lines: Sequence[bytes]) -> None:
-        """Write down what is new among the lines of the log's journal, and sign."""
+        """Append those of the replicated journal's lines that are not stored yet, and sign the new head."""
         new = lines[self._kept :]
         if self.stopped or (self._signed and not new):
             return
@@ -87,18 +76,8 @@ class AuditLog:
 
 
 def fault(lines: Sequence[bytes], key: PublicKey, swarm: bytes) -> str:
-    """Return where a robot's minutes are not what it wrote, in a sentence, or ''.
-
-    Parameters
-    ----------
-    lines
-        Of its journal, as found.
-    key
-        Of the robot.
-    swarm
-        For which it signed.
-    """
-    tree, first = MerkleTree(), 0  # the first line that no head vouches for so far
+    """Verify an audit log against the robot's key; return a description of the first fault, or ''."""
+    tree, first = MerkleTree(), 0  # `first`: the first line that no head covers yet
     for place, line in enumerate(lines):
         signed = read_head(line)
         if signed is None:
@@ -117,7 +96,7 @@ def fault(lines: Sequence[bytes], key: PublicKey, swarm: bytes) -> str:
 
 
 def _disorder(first: int, place: int, size: int) -> str:
-    """Say what is wrong with the lines from one on, of which the head at a place vouches for others."""
+    """Describe the fault in the lines from `first` on, given a head at line `place` that covers `size` lines."""
     last = max(size, place) - 1
     where = f"line {first}" if first == last else f"lines {first} to {last}"
     if size == place:

@@ -1,4 +1,4 @@
-"""Whom to trust: that people have names and roles with which somebody can still change roles."""
+"""World-file validation of operators, their scripted commands, and attackers."""
 
 from __future__ import annotations
 
@@ -17,34 +17,33 @@ _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{0,63}")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with operators, their commands, and attackers."""
     yield from _command_problems(scenario)
     yield from _operator_problems(scenario)
     yield from _attacker_problems(scenario)
     yield from _device_problems(scenario)
 
 
-_READS = {
+_REQUIRED = {
     "goto": ("goal_m",),
     "behaviour": ("behaviour",),
     "formation": ("slots_m",),
     "fence": ("polygon_m",),
     "grant": ("who", "role"),
     "revoke": ("who",),
-}  # what a command needs
-_MAY = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # and may have beside
+}  # required fields by order
+_OPTIONAL = {"behaviour": ("robot",), "fence": ("altitude_m",)}  # optional fields
 
 
 def _command_problems(scenario: Scenario) -> Iterator[str]:
-    people = [operator.name for operator in scenario.operators]
+    operator_names = [operator.name for operator in scenario.operators]
     for field in ("dismissed_obeyed_s", "orders_agree", "fenced_within_s", "disarmed_within_s"):
         if getattr(scenario.expect, field) is not None and not scenario.operators:
             yield f"expect.{field} is given, but operators, whose orders it judges, is missing"
     for index, command in enumerate(scenario.commands):
         path = f"commands[{index}]"
         for field, name in (("operator", command.operator), ("who", command.who)):
-            if name is not None and name not in people:
-                yield f"{path}.{field} is {name!r}, there is no such operator{nearest(name, people)}"
+            if name is not None and name not in operator_names:
+                yield f"{path}.{field} is {name!r}, there is no such operator{nearest(name, operator_names)}"
         if not command.heard_by:
             yield f"{path}.heard_by is empty, must name at least one robot"
         for label in command.heard_by:
@@ -54,7 +53,7 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
         if command.to and command.order not in TO_SOME:
             yield f"{path}.to is given, but {command.order} is for all robots; {', '.join(TO_SOME)} can be for some"
         yield from _time_problems(path, command, scenario)
-        yield from _word_problems(path, command, scenario)
+        yield from _argument_problems(path, command, scenario)
 
 
 def _time_problems(path: str, command: CommandSpec, scenario: Scenario) -> Iterator[str]:
@@ -64,14 +63,14 @@ def _time_problems(path: str, command: CommandSpec, scenario: Scenario) -> Itera
         yield f"{path}.until_s is {command.until_s:g}, must be after at_s, which is {command.at_s:g}"
 
 
-def _word_problems(path: str, command: CommandSpec, scenario: Scenario) -> Iterator[str]:
-    """Say which words an order lacks, which it does not read, and which make no sense; to be denied is not wrong."""
-    needs, names = _READS.get(command.order, ()), robot_names(scenario)
+def _argument_problems(path: str, command: CommandSpec, scenario: Scenario) -> Iterator[str]:
+    """Check for missing, unused and invalid arguments. An order that will be denied is valid."""
+    needs, names = _REQUIRED.get(command.order, ()), robot_names(scenario)
     for field in ("goal_m", "behaviour", "robot", "slots_m", "polygon_m", "altitude_m", "who", "role"):
         given = getattr(command, field) not in (None, [])
         if field in needs and not given:
             yield f"{path}.{field} is missing: {command.order} needs it"
-        elif given and field not in (*needs, *_MAY.get(command.order, ())):
+        elif given and field not in (*needs, *_OPTIONAL.get(command.order, ())):
             yield f"{path}.{field} is given, but {command.order} does not read it"
     points = [command.goal_m] if command.goal_m is not None else command.slots_m
     if any(len(point) not in (2, 3) for point in points):
@@ -97,7 +96,7 @@ def _attacker_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _device_problems(scenario: Scenario) -> Iterator[str]:
-    """What answers robots has a key of its own: nobody else may be known by its name."""
+    """Check that no robot or operator has the name of a device's key."""
     devices = devices_of(scenario) if scenario.security is not None else []
     for kind, names in (("robot", robot_names(scenario)), ("operator", [each.name for each in scenario.operators])):
         for name in sorted(set(names).intersection(devices)):

@@ -1,13 +1,12 @@
-"""What people told the swarm to do, as a machine behind the log: signed requests, each ruled on once; the journal.
+"""Replicated state machine for operator orders: rules once on each signed request and keeps the journal.
 
-The session of a client is its key: requests of one author are numbered, and one that comes again, whoever brings it, is
-answered with the ruling that it had and changes nothing. What is in force is kept by what it is about, so that a robot
-that was away carries out the newest of each kind and not all that was said meanwhile.
+A client's session is its key. Each author numbers its requests; a duplicate, whichever robot proposes it, gets the
+original ruling and changes nothing. Orders in force are kept by subject (`ABOUT`), so a robot that reconnects executes
+only the newest order of each subject that addresses it.
 
-What is in force follows from the log alone, and not from who heard what when. An order that restrains robots counts
-until another lifts it, whatever becomes of its author. One that lets them move counts only while its author may give
-it: with his role it lapses for all, also for those who carry it out, and what was in force before it is so again.
-For each robot the newest order counts that is for it.
+The orders in force depend on the log alone, not on when a robot received them. An order that restrains robots stays in
+force until another lifts it, even if its author is revoked. An order that lets robots move is valid only while its
+author has the role: it then lapses for all robots, including those executing it, and the previous order applies again.
 """
 
 from __future__ import annotations
@@ -50,47 +49,47 @@ ABOUT = {
     "arm": "arming",
     "disarm": "arming",
     "fence": "fence",
-}  # what an action is about: a newer one about the same stands in its place
+}  # subject of each action: a newer order replaces an older one with the same subject
 RESTRAINTS = {ALWAYS, "land", "disarm", "fence"}
-MOST = 10_000  # lines of the journal; when it is full nothing is allowed any more
-STRANGERS = 100  # of them about keys without a role, and false bundles: so a flood of these does not fill it
-BUNDLE = "bundle"  # the action of lines about bundles
-KEPT = 16  # rulings for each author: every robot that hears a request brings it, some long after the others
-REAL, LATE = 10**12, 5000  # ms: a number beyond the first is a time; by how much a station's clock may be behind
-STATE_S = 30  # s, between two statements of a robot's clock, where keys expire
-CLOCKS = 3  # of which one statement each is enough where many robots share several logs
-EARLIER = 60_000  # ms: what was signed so long before a log began is of another, with the same people and name
-UNPROVEN = "(unproven)"  # who wants a bundle that no commander's signature vouches for
+MOST = 10_000  # journal lines; a full journal denies every request
+STRANGERS = 100  # limit on lines about keys without a role and invalid bundles, so that a flood cannot fill the journal
+BUNDLE = "bundle"  # action of journal lines about bundles
+KEPT = 16  # rulings kept per author: every robot that receives a request proposes it, some much later than others
+REAL, LATE = 10**12, 5000  # ms: a request number above REAL is a timestamp; a station's clock may be LATE behind
+STATE_S = 30  # s between two clock reports of a robot, if any key expires
+CLOCKS = 3  # with several logs, robots form this many groups, and one clock report per group suffices
+EARLIER = 60_000  # ms: a request signed this long before the log began belongs to an earlier swarm of the same name
+UNPROVEN = "(unproven)"  # author shown for a bundle without a valid commander signature
 
 
 class Brought(msgspec.Struct, array_like=True, frozen=True):
-    """A request as a robot put it into the log; or only the time by its clock."""
+    """A request as a robot proposed it to the log, or only a report of that robot's clock."""
 
     robot: Member
-    tick: Count  # of its clock
-    request: Annotated[bytes, Meta(max_length=1000)]  # as `roles.sign` made it; b'': there is none
+    tick: Count  # by the robot's clock
+    request: Annotated[bytes, Meta(max_length=1000)]  # from `roles.sign`; b'' for a clock report
 
 
 class JournalLine(msgspec.Struct, array_like=True, frozen=True):
-    """A line of the journal: who asked for what, when, and what was said to it."""
+    """A journal line: the ruling on a request, and when and through which robot the request arrived."""
 
-    index: int  # of the entry
-    tick: int  # at which a robot brought it
-    robot: int  # which one
-    number: int  # of the author's requests
+    index: int  # of the log entry
+    tick: int  # at which the robot received the request
+    robot: int  # index of the proposing robot
+    number: int  # the author's request number
     ruling: Ruling
 
 
 class _Ruled(msgspec.Struct, array_like=True, frozen=True):
-    """A request of an author, and its ruling."""
+    """A request and its cached ruling."""
 
     number: int
     digest: bytes  # of the request
     ruling: bytes
 
 
-_People = dict[bytes, tuple[_Ruled, ...]]
-_State = tuple[bytes, _People, dict[str, StandingOrder], list[bytes], int, tuple[dict[int, int], int | None]]
+_Rulings = dict[bytes, tuple[_Ruled, ...]]
+_State = tuple[bytes, _Rulings, dict[str, StandingOrder], list[bytes], int, tuple[dict[int, int], int | None]]
 _encoder = msgspec.msgpack.Encoder()
 _brought_decoder = msgspec.msgpack.Decoder(Brought)
 _request_decoder = msgspec.msgpack.Decoder(Request)
@@ -99,7 +98,7 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def _key(about: str, order: Order) -> str:
-    """Return under what an order is in force."""
+    """Return the key of an order in `Commands.standing`."""
     return f"{about} {order.robots.hex()}" if isinstance(order, OrderToSome) else about
 
 
@@ -108,22 +107,22 @@ def _about(key: str) -> str:
 
 
 def _in_force(orders: Sequence[StandingOrder]) -> list[StandingOrder]:
-    """Return those that are the newest ones for some robot, of orders about one thing in the order of the log."""
-    found, told = [], 0
+    """Of orders with one subject, in log order, return those that are the newest for at least one robot."""
+    found, covered = [], 0
     for each in reversed(orders):
-        if addressed(each.order) & ~told:
+        if addressed(each.order) & ~covered:
             found.append(each)
-            told |= addressed(each.order)
+            covered |= addressed(each.order)
     return found[::-1]
 
 
 def bring(robot: int, tick: int, request: bytes) -> bytes:
-    """Return a request as a command of the machine."""
+    """Encode a request as a state machine command."""
     return _encoder.encode(Brought(robot, tick, request))
 
 
 def read_request(data: bytes) -> Request | None:
-    """Return a signed request, whose signature nobody has looked at, or None if it is none."""
+    """Decode a signed request without verifying it; return None if it is malformed."""
     try:
         return _request_decoder.decode(data)
     except UNREADABLE:
@@ -131,7 +130,7 @@ def read_request(data: bytes) -> Request | None:
 
 
 def read_brought(command: bytes) -> Brought | None:
-    """Return what a robot put into the log, or None if it is none."""
+    """Decode a state machine command; return None if it is malformed."""
     try:
         return _brought_decoder.decode(command)
     except UNREADABLE:
@@ -139,7 +138,7 @@ def read_brought(command: bytes) -> Brought | None:
 
 
 def halt_of(command: bytes) -> Request | None:
-    """Return the request to halt that a command brings, whose signature nobody has looked at, or None."""
+    """Return the unverified halt request in a command, or None."""
     brought = read_brought(command)
     request = None if brought is None else read_request(brought.request)
     body = None if request is None else body_of(request)
@@ -147,7 +146,7 @@ def halt_of(command: bytes) -> Request | None:
 
 
 def read_line(data: bytes) -> JournalLine | None:
-    """Return a line of the journal, or None if it is none."""
+    """Decode a journal line; return None if it is malformed."""
     try:
         return _line_decoder.decode(data)
     except UNREADABLE:
@@ -155,22 +154,22 @@ def read_line(data: bytes) -> JournalLine | None:
 
 
 class Commands:
-    """The register of people, what is in force, and the journal.
+    """The role register, the orders in force, and the journal.
 
     Parameters
     ----------
     founders
-        Who has which role at the beginning.
+        Initial roles by public key.
     swarm
-        For which requests are signed.
+        Swarm name that signatures cover.
     sense
-        Says why an order can't be carried out by anybody, or '', given what is in force; the same on all robots.
+        Returns why an order is infeasible given the orders in force, or ''. Must be the same on all robots.
     most
-        Lines that the journal takes.
+        Capacity of the journal, in lines.
     count
-        Robots in the swarm.
+        Number of robots.
     rate
-        Ticks of their clocks in a second; tick 0 is the beginning of 1970.
+        Ticks per second; tick 0 is the Unix epoch.
     """
 
     def __init__(
@@ -182,37 +181,37 @@ class Commands:
         count: int = 1,
         rate: int = 20,
     ) -> None:
-        self.roles = Roles(founders, swarm, lambda order: self._past(order) or sense(order, self.standing))
+        self.roles = Roles(founders, swarm, lambda order: self._superseded(order) or sense(order, self.standing))
         self.roles.expired, self.roles.outdated = self._expired, self._outdated
         self.clocks = Clocks(count)
         self._rate = rate
-        self._stated: int | None = None  # s since 1970: of the request that is ruled on now
-        self._brought = 0  # tick at which a robot heard it first
-        self._heard = 0  # the same, or when it was signed, if that was earlier
-        self._author = ""  # name of whose it is
-        self._began = math.inf  # first tick of all lines of the journal
-        self.standing: dict[str, StandingOrder] = {}  # what is in force, by what it is about and for whom (`_key`)
-        self.lapsed: list[tuple[str, StandingOrder, str]] = []  # since somebody looked: about what, and why
-        # by what it is about: the newest of each author for each robot, in the order of the log
+        self._stated: int | None = None  # Unix time of the request being ruled on, s
+        self._brought = 0  # tick at which a robot first received it
+        self._received = 0  # the same, or the tick of signing if that is earlier
+        self._author = ""  # name of its author
+        self._began = math.inf  # earliest tick in the journal
+        self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
+        self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
+        # by subject: each author's newest order for each robot, in log order
         self._given: dict[str, list[StandingOrder]] = {}
         self._sense = sense
-        self.lines: list[bytes] = []  # of the journal
-        self._newest: dict[str, JournalLine] = {}  # by what it is about: the allowed one that was heard last
-        self.strangers = 0  # lines about keys without a role, and about bundles that were refused
-        self._ruled: _People = {}  # by author: the newest ones
-        self._written: set[str] = set()  # why bundles were refused, each written down once
+        self.lines: list[bytes] = []  # the journal
+        self._newest: dict[str, JournalLine] = {}  # by subject: the allowed order that was received last
+        self.strangers = 0  # lines about keys without a role and about rejected bundles
+        self._ruled: _Rulings = {}  # the latest rulings, by author
+        self._written: set[str] = set()  # reasons for rejecting bundles; each is journalled once
         self._most = most
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Rule on a request, unless that was done before."""
+        """Rule on a request, or return its earlier ruling."""
         answer = self._rule(index, command)
-        self._weigh()
+        self._update_standing()
         return answer
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
-        """Return a command without its request if that was ruled on, or is in an entry that waits to be.
+        """Strip the request from a command if it has a ruling or is in a pending entry.
 
-        Every robot that hears a request brings it. What is left of the others' says as much: what time they have.
+        Every robot that receives a request proposes it. The duplicates are useful only as clock reports.
         """
         brought = read_brought(command)
         request = None if brought is None or not brought.request else read_request(brought.request)
@@ -224,8 +223,8 @@ class Commands:
             return bring(brought.robot, brought.tick, b"")
         return command
 
-    def _weigh(self) -> None:
-        """Find what is in force."""
+    def _update_standing(self) -> None:
+        """Recompute the orders in force."""
         for about, orders in list(self._given.items()):
             counting = []
             for each in orders:
@@ -242,17 +241,17 @@ class Commands:
                 self.standing = {key: each for key, each in self.standing.items() if key not in before} | now
 
     def _fitting(self, about: str, orders: list[StandingOrder]) -> list[StandingOrder]:
-        """Leave out orders that would come back, and don't fit to what was ordered since."""
+        """Drop orders that would come back into force but conflict with later orders."""
         kept = list(orders)
         while True:
             back = [each for each in _in_force(kept) if each not in self.standing.values()]
-            vain = [each for each in back if self._sense(each.order, self.standing)]
-            if not vain:
+            infeasible = [each for each in back if self._sense(each.order, self.standing)]
+            if not infeasible:
                 return kept
-            kept = [each for each in kept if each not in vain]
+            kept = [each for each in kept if each not in infeasible]
 
     def standing_of(self, robot: int) -> dict[str, StandingOrder]:
-        """Return what is in force for a robot, a place in the roster, by what it is about."""
+        """Return the orders in force for a robot index, by subject."""
         found: dict[str, StandingOrder] = {}
         for key, each in sorted(self.standing.items(), key=lambda pair: pair[1].index):
             if concerns(each.order, robot):
@@ -260,14 +259,14 @@ class Commands:
         return found
 
     def subject(self, command: bytes) -> bytes:
-        """Return what a command is about: of several about the same the first one is enough."""
+        """Return a deduplication key: of several commands with the same key only the first is needed."""
         brought = read_brought(command)
         if brought is None or brought.request:
             return command if brought is None else brought.request
         return b"time %d %d" % (brought.robot % CLOCKS, brought.tick // (STATE_S * self._rate))
 
     def hurries(self, command: bytes) -> bool:
-        """Tell whether robots are to know of a command before it is settled: a halt waits for nobody."""
+        """Return whether robots must see a command before it commits, which is true of a halt."""
         return halt_of(command) is not None
 
     def _rule(self, index: int, command: bytes) -> bytes:
@@ -285,12 +284,12 @@ class Commands:
                 return each.ruling
         if self._full:
             return _encoder.encode(Ruling(index, "", "", False, self._full))
-        outsider = request.author not in self.roles.people  # nobody knows the key, or its owner was dismissed
-        self._stated, self._brought, self._heard = brought.tick // self._rate, brought.tick, brought.tick
-        if request.number > REAL:  # a true station's: ms since 1970, when it was signed or later
-            self._heard = min(brought.tick, (request.number + LATE) * self._rate // 1000)
+        outsider = request.author not in self.roles.people  # unknown or revoked key
+        self._stated, self._brought, self._received = brought.tick // self._rate, brought.tick, brought.tick
+        if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
+            self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
         self._author = self.roles.called(request.author)
-        answer = self.roles.apply(index, brought.request)  # also uses up the number of who was dismissed
+        answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
         self._stated = None
         if outsider and self.strangers >= STRANGERS:
             why = "the key has no role, and the journal holds enough lines about such keys"
@@ -309,18 +308,9 @@ class Commands:
         return answer
 
     def bundle(self, index: int, announced: Announce, proven: bool, why: str) -> str:
-        """Write down what was ruled on the announcement of a bundle; return why none may be allowed, or ''.
+        """Journal the ruling on the bundle announced in entry `index`; return why the journal is closed, or ''.
 
-        Parameters
-        ----------
-        index
-            Of the entry.
-        announced
-            What a robot brought.
-        proven
-            Whether a commander vouches for it.
-        why
-            It is refused, or ''.
+        `proven` is whether a commander signed the bundle, and `why` is the reason for rejecting it, or ''.
         """
         if self._full:
             return self._full
@@ -335,36 +325,35 @@ class Commands:
         self._write(JournalLine(index, announced.tick, announced.robot, manifest.number, ruling))
         return ""
 
-    def _past(self, order: Order) -> str:
-        """Say who gave a newer order about the same, or ''.
+    def _superseded(self, order: Order) -> str:
+        """Return a denial if another operator has given a newer order with the same subject, or ''.
 
-        A robot that is cut off keeps what it heard, and brings it when it is back: maybe long after a halt. What one
-        person orders is in the order of its numbers already, whatever the clocks of robots say.
+        A partitioned robot keeps the requests it received and proposes them when it reconnects, possibly long after a
+        halt. One operator's requests are already ordered by their numbers, whatever the robots' clocks show.
         """
         about = ABOUT.get(order.action)
         newest = self._newest.get(about or "")
-        if newest is None or newest.tick <= self._heard or order.action == ALWAYS:
+        if newest is None or newest.tick <= self._received or order.action == ALWAYS:
             return ""
         if newest.ruling.author == self._author:
             return ""
         return f"{newest.ruling.author} ordered '{newest.ruling.action}' since: give it anew"
 
     def _outdated(self, number: int) -> str:
-        """Say that a request was signed long before this log began, or ''.
+        """Return a denial if a request, whose number is a timestamp, was signed long before this log began, or ''.
 
-        Its number is the time. Somebody kept it from the air when the same people had a swarm of the same name.
+        Such a request is a replay from an earlier swarm with the same name and operators.
         """
         if number <= REAL or (number + EARLIER) * self._rate // 1000 >= min(self._began, self._brought):
             return ""
         return "it was signed before this log began: give it anew"
 
     def _write(self, line: JournalLine) -> None:
-        """Add a line to the journal."""
         self.lines.append(_encoder.encode(line))
         self._note(line)
 
     def _note(self, line: JournalLine) -> None:
-        """Keep the order about each thing that was heard last of all that were allowed, or its author's next one."""
+        """Track, per subject, the allowed order that was received last, or its author's next order."""
         self._began = min(self._began, line.tick)
         about = ABOUT.get(line.ruling.action)
         if about is not None and line.ruling.allowed:
@@ -374,7 +363,7 @@ class Commands:
 
     @property
     def _full(self) -> str:
-        """Why nothing is allowed any more, or ''."""
+        """The denial that a full journal gives every request, or ''."""
         lines = len(self.lines)
         return f"the journal is full: it holds {lines} lines" if lines >= self._most else ""
 
@@ -384,22 +373,22 @@ class Commands:
 
     @property
     def asks_time(self) -> bool:
-        """Whether anybody has a key that expires, so that robots are to state the time."""
+        """Whether any key expires, in which case robots must report their clocks."""
         return any(person.expires for person in self.roles.people.values())
 
     def ruling(self, author: bytes, number: int) -> Ruling | None:
-        """Return what was said to a request, if that is still known."""
+        """Return the ruling on a request, if it is still cached."""
         return next((ruling_of(each.ruling) for each in self._ruled.get(author, ()) if each.number == number), None)
 
     def brought(self, index: int) -> int:
-        """Return the tick at which a robot heard what it brought into an entry; -1: the journal has no such line."""
+        """Return the tick at which the request in an entry was received, or -1 if the journal has no such line."""
         lines = (read_line(line) for line in reversed(self.lines))
         return next((line.tick for line in lines if line is not None and line.index == index), -1)
 
     def snapshot(self) -> bytes:
-        """Return all."""
+        """Serialise the state."""
         ruled = dict(sorted(self._ruled.items()))
-        standing = {  # the newest by what it is about alone, as 0.1.0 has it; those before it with their index
+        standing = {  # format of 0.1.0: the newest order is keyed by its subject, older ones also by their index
             about if each is orders[-1] else f"{about} {each.index}": each
             for about, orders in sorted(self._given.items())
             for each in orders
@@ -409,14 +398,14 @@ class Commands:
         )
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Load a snapshot."""
         roles, self._ruled, standing, self.lines, self.strangers, clocks = _state_decoder.decode(state)
         self.roles.restore(roles)
         self.clocks.restore(clocks)
         self._given, self.standing = {}, {}
         for name, each in sorted(standing.items(), key=lambda pair: pair[1].index):
             self._given.setdefault(_about(name), []).append(each)
-        self._weigh()
+        self._update_standing()
         self._written, self._newest, self._began = set(), {}, math.inf
         for line in filter(None, map(read_line, self.lines)):
             self._note(line)

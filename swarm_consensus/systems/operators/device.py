@@ -1,7 +1,7 @@
-"""Ground stations of a scenario: each sends one signed request to the robots in its reach, until one of them answers.
+"""Simulated ground stations: each repeats one signed request until a robot in its range returns a final ruling.
 
-A station is no part of the swarm: what it says is heard without loss by the robots that the scenario names, as is what
-these say by the station. An answer is final if the request was ruled on in the log; anything else is how it stands.
+A station is not a swarm member. It has a lossless link in both directions to the robots that the world file names. A
+reply is final if the log has ruled on the request; any other reply is provisional.
 """
 
 from __future__ import annotations
@@ -22,37 +22,31 @@ from swarm_consensus.systems.operators.orders import RULING, packet_of, read_ans
 from swarm_consensus.systems.operators.roles import Ruling, sign
 from swarm_consensus.systems.operators.scripted import body_of, expiries
 
-AGAIN_S = 0.5  # between two times that a request is sent
+AGAIN_S = 0.5  # retransmission interval
 
 
 @dataclass(frozen=True, slots=True)
 class StationReply:
-    """What a robot answered to a command of the scenario."""
+    """A robot's reply to a scripted command."""
 
-    command: int  # its place in the scenario
-    robot: int  # who answered
+    command: int  # index in the scenario's commands
+    robot: int
     ruling: Ruling
 
 
 class GroundStations(Device):
-    """All ground stations of a scenario.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    """
+    """One ground station for each scripted command of a scenario."""
 
     def __init__(self, scenario: Scenario) -> None:
-        self._told: tuple[StationReply, ...] = ()
+        self._replies: tuple[StationReply, ...] = ()
         numbers: Counter[str] = Counter()
         self._stations = []
         for place, command in sorted(enumerate(scenario.commands), key=lambda pair: pair[1].at_s):
-            numbers[command.operator] += 1  # in the order of time, as its operator would have given them
+            numbers[command.operator] += 1  # numbered in time order, as the operator would
             self._stations.append(_Station(scenario, place, command, numbers[command.operator]))
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
-        """Add requests to what each robot hears."""
+        """Append the requests to the packets that each robot receives."""
         for station in self._stations:
             if station.speaks(now.tick):
                 for robot in station.reach:
@@ -60,17 +54,15 @@ class GroundStations(Device):
                         heard[robot].append(station.packet)
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Hear what robots answer."""
-        self._told = tuple([told for station in self._stations for told in station.listen(now.tick, frames)])
+        """Collect the robots' replies."""
+        self._replies = tuple([reply for station in self._stations for reply in station.listen(now.tick, frames)])
 
     def seen(self) -> Mapping[str, Any]:
-        """Return the answers."""
-        return {"told": self._told}
+        """Return this tick's replies."""
+        return {"told": self._replies}
 
 
 class _Station:
-    """One of them."""
-
     def __init__(self, scenario: Scenario, place: int, command: CommandSpec, number: int) -> None:
         rate, names, swarm = scenario.control.rate_hz, robot_names(scenario), swarm_of(scenario)
         key = simulated_key(swarm, "operator", command.operator)
@@ -82,23 +74,23 @@ class _Station:
         self._from, self._again = round(command.at_s * rate), max(1, round(AGAIN_S * rate))
         self._until = None if command.until_s is None else round(command.until_s * rate)
         self._answered = False
-        self._ears: FrameVerifier = ears_of(scenario)
+        self._verifier: FrameVerifier = ears_of(scenario)
 
     def speaks(self, tick: int) -> bool:
-        """Tell whether it sends in this tick."""
+        """Return whether the station transmits in this tick."""
         return self._listens(tick) and (tick - self._from) % self._again == 0
 
     def _listens(self, tick: int) -> bool:
         return not self._answered and tick >= self._from and (self._until is None or tick < self._until)
 
     def listen(self, tick: int, packets: Sequence[bytes | None]) -> list[StationReply]:
-        """Take what robots in reach say."""
+        """Return the replies to this station's request in the frames of the robots in range."""
         if not self._listens(tick):
             return []
         found = []
         for robot in self.reach:
             packet = packets[robot]
-            frame = None if packet is None else self._ears.frame(packet)
+            frame = None if packet is None else self._verifier.frame(packet)
             for note in [] if frame is None else notes_of(frame, RULING):
                 answer = read_answer(note)
                 if answer is not None and (answer[0].author, answer[0].number) == (self._author, self._number):
@@ -108,7 +100,7 @@ class _Station:
 
 
 def devices(site: Site) -> Iterator[Device]:
-    """Return the stations of a scenario's commands, and strangers who would command."""
+    """Yield the scenario's ground stations and attackers."""
     if site.scenario.commands:
         yield GroundStations(site.scenario)
     if site.scenario.attackers:

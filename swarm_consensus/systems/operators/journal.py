@@ -1,4 +1,4 @@
-"""`swarm journal`: what people asked of a swarm and what was ruled, from robots' journals; and whether it is whole."""
+"""`swarm journal`: list the requests and rulings in the robots' journals, and verify the journals' integrity."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ EMPTY = "is empty: nothing proves that nobody ordered anything"
 
 
 def minutes_of(file: Path) -> list[bytes]:
-    """Return the lines of a robot's journal, from a copy: nothing is written into what may be evidence.
+    """Return the lines of a robot's journal. A copy is read, since the file may be evidence and must not change.
 
     Raises
     ------
     InputError
-        If there is no such file.
+        If the file does not exist.
     StorageError
-        If it is not what the robot wrote, or nothing is in it; nothing is believed of it then.
+        If the file is corrupt or empty.
     """
     if not file.is_file():
         raise InputError([f"{file}: no such file"])
@@ -45,24 +45,24 @@ def minutes_of(file: Path) -> list[bytes]:
 
 
 def rulings(lines: Sequence[bytes]) -> list[JournalLine]:
-    """Return the rulings among the lines of a journal."""
+    """Return the rulings in a journal, without the signed heads."""
     return [line for line in map(read_line, lines) if line is not None]
 
 
 def journal_table(folder: Path) -> Table:
-    """Return what was asked of the swarm of a run, and what was ruled.
+    """Return a table of the requests and rulings of a run.
 
     Raises
     ------
     InputError
-        If it is no run folder, or nobody could give orders in it.
+        If `folder` is not a run folder, or its world has no operators.
     """
     scenario, files = _files(folder)
     return rulings_table(scenario, {file.stem: minutes_of(file) for file in files})
 
 
 def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -> Table:
-    """Return what was asked of a swarm, and what was ruled, by the lines of its robots' journals, by robot."""
+    """Return a table of requests and rulings, given the journal lines by robot name."""
     rate, names = scenario.control.rate_hz, robot_names(scenario)
     longest: dict[int, JournalLine] = {}
     holders: dict[int, list[str]] = {}
@@ -85,21 +85,21 @@ def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -
 
 
 def check(files: Sequence[Path], keys: Path | None = None, swarm: str = "") -> list[tuple[Path, int, str]]:
-    """Return for each robot's file how many lines its journal has, and what is wrong with it, or ''.
+    """Verify journals; return each file with its number of lines and its fault, or ''.
 
     Parameters
     ----------
     files
-        Robots' files, ``facts/NAME.sqlite`` of a run folder.
+        The robots' files, ``facts/NAME.sqlite`` in a run folder.
     keys
-        Folder of public keys; None: the robots are simulated, their keys follow from ``world.yaml`` beside ``facts``.
+        Folder of public keys. None: derive simulated keys from the ``world.yaml`` beside ``facts``.
     swarm
-        For which signatures are; '': for that of the scenario.
+        Swarm name that signatures cover; '' for the scenario's.
 
     Raises
     ------
     InputError
-        If a file is not there, or there is nothing that says whose it is.
+        If a file is missing, or its signer cannot be determined.
     """
     found = []
     for file in files:
@@ -110,27 +110,24 @@ def check(files: Sequence[Path], keys: Path | None = None, swarm: str = "") -> l
             found.append((file, 0, str(error).removeprefix(str(file)).lstrip(": ")))
             continue
         found.append((file, len(lines), fault(lines, key, name) or ("" if lines else EMPTY)))
-    short = _short([file for file, _, wrong in found if wrong in ("", EMPTY)])
+    short = _truncated([file for file, _, wrong in found if wrong in ("", EMPTY)])
     found = [(file, lines, wrong or short.get(file, "")) for file, lines, wrong in found]
     return [*found, *_contradictions(files, found)]
 
 
-def _short(files: Sequence[Path]) -> dict[Path, str]:
-    """Return which journals lack rulings that another one or the log has, in words: no signature tells of a cut end.
+def _truncated(files: Sequence[Path]) -> dict[Path, str]:
+    """Describe the validly signed journals that lack rulings found in another journal or in the log.
 
-    Parameters
-    ----------
-    files
-        Of robots, whose journals are what they signed.
+    Signatures alone cannot reveal that a journal was truncated.
     """
-    told = {file: rulings(minutes_of(file)) for file in files}
-    longest = max(told, key=lambda file: len(told[file]), default=None)
+    by_file = {file: rulings(minutes_of(file)) for file in files}
+    longest = max(by_file, key=lambda file: len(by_file[file]), default=None)
     saved = {file.stem: held for file in files if (held := read_disk(file, file.stem)) is not None}
     names = tuple(robot_names(load(_world(files[0])))) if files else ()
-    log = SharedLog(names, 1, saved, {file.stem: lines[-1].index if lines else 0 for file, lines in told.items()})
+    log = SharedLog(names, 1, saved, {file.stem: lines[-1].index if lines else 0 for file, lines in by_file.items()})
     found = {}
-    for file, lines in told.items():
-        if longest is not None and (fewer := len(told[longest]) - len(lines)):
+    for file, lines in by_file.items():
+        if longest is not None and (fewer := len(by_file[longest]) - len(lines)):
             why = "it was out of touch, or the end is missing"
             found[file] = f"ends {fewer} ruling{'s' * (fewer > 1)} before that of {longest.stem}: {why}"
         elif lacking := gaps(log, file.stem, lines):
@@ -139,19 +136,19 @@ def _short(files: Sequence[Path]) -> dict[Path, str]:
 
 
 def _contradictions(files: Sequence[Path], found: Sequence[tuple[Path, int, str]]) -> list[tuple[Path, int, str]]:
-    """Compare the journals of robots with each other: what one has and another lacks at an entry that it is beyond."""
-    told = {file: rulings(minutes_of(file)) for file, (_, _, wrong) in zip(files, found, strict=True) if not wrong}
-    longest = max(told.values(), key=len, default=[])
+    """Return the first place at which a journal differs from the longest one."""
+    by_file = {file: rulings(minutes_of(file)) for file, (_, _, wrong) in zip(files, found, strict=True) if not wrong}
+    longest = max(by_file.values(), key=len, default=[])
     return [
         (file, len(lines), f"differs from the longest journal at ruling {place}")
-        for file, lines in told.items()
+        for file, lines in by_file.items()
         for place, (one, other) in enumerate(zip(lines, longest, strict=False))
         if one != other
     ][:1]
 
 
 def _world(file: Path) -> Path:
-    """Return where the scenario of a robot's file stands."""
+    """Return the path of the world file that belongs to a robot's file."""
     return file.resolve().parent.parent / "world.yaml"
 
 

@@ -1,4 +1,4 @@
-"""What a robot's journal lacks by the log: a ruling that was settled has a line, or somebody took it away."""
+"""Detect deleted journal lines: every committed request in the log must have a ruling in the journal."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ _brought_decoder = msgspec.msgpack.Decoder(Brought)
 
 
 def gaps(log: SharedLog, robot: str, lines: Sequence[JournalLine]) -> list[int]:
-    """Return the settled entries of a robot's log that ask for something and of which its journal has no ruling.
+    """Return the indexes of the committed requests in a robot's log that have no ruling in its journal.
 
-    Nothing is said of a journal that may leave lines out, since it is full or holds enough about strangers.
+    A journal that may legitimately omit lines, because it is full or has reached `STRANGERS`, is not checked.
     """
     if len(lines) >= min(MOST, STRANGERS):
         return []
@@ -39,7 +39,7 @@ def gaps(log: SharedLog, robot: str, lines: Sequence[JournalLine]) -> list[int]:
 
 
 def _request(entry: Entry) -> bytes | None:
-    """Return the signed request that an entry brings, or None."""
+    """Return the signed request in a log entry, or None."""
     if entry.kind != COMMAND:
         return None
     try:

@@ -1,7 +1,6 @@
-"""What became of people's orders, judged from outside.
+"""Evaluator for operator orders.
 
-When a dismissal was settled is known from the log; when a robot began to carry out an order, from the tick at which it
-did so.
+It compares the time at which a revocation committed with the ticks at which robots began to execute orders.
 """
 
 from __future__ import annotations
@@ -23,65 +22,55 @@ from swarm_consensus.systems.operators.device import StationReply
 from swarm_consensus.systems.operators.restraints import RestraintJudge
 from swarm_consensus.systems.shared_log.layout import layout_of
 
-_STOPS = {"halt", "land", "home", "disarm"}  # orders after which a robot is to stand
+_STOPS = {"halt", "land", "home", "disarm"}  # orders that require a robot to stop
 
 
 class OrdersJudge(Judge):
-    """Watches the orders of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with operators.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks rulings and executed orders, and reports events through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         names = tuple(robot.name for robot in robots)
         self._scenario, self._names, self._tell = scenario, names, tell
         self._restraints = RestraintJudge(scenario, robots)
         self._rate, self._layout = scenario.control.rate_hz, layout_of(scenario)
-        self._settled: list[tuple[int, float]] = [(0, 0.0)]  # index that somebody knew to be settled, and since when, s
-        self._dismissals: dict[int, str] = {}  # by index: who
-        self._grants: dict[int, str] = {}  # likewise: who was given a role
-        self._ever: dict[tuple[int, int], tuple[int, str]] = {}  # by robot and index: tick and who, also before a crash
-        self._obeyed: list[dict[int, tuple[int, str, str]]] = [{} for _ in names]  # by robot and index: tick, who, what
-        self._last: dict[tuple[int, str], tuple[int, int, str]] = {}  # by robot and author: tick, index, action
-        self._newest: list[tuple[int, ...]] = [()] * len(names)  # of each robot: indexes of the orders in force
+        self._commits: list[tuple[int, float]] = [(0, 0.0)]  # commit index, and when it was first known, s
+        self._dismissals: dict[int, str] = {}  # revoked operator, by log index
+        self._grants: dict[int, str] = {}  # operator given a role, by log index
+        self._ever: dict[tuple[int, int], tuple[int, str]] = {}  # (robot, index) -> tick, author; survives crashes
+        # per robot: index -> tick, author, action
+        self._obeyed: list[dict[int, tuple[int, str, str]]] = [{} for _ in names]
+        self._last: dict[tuple[int, str], tuple[int, int, str]] = {}  # (robot, author) -> tick, index, action
+        self._newest: list[tuple[int, ...]] = [()] * len(names)  # per robot: indexes of the orders in force
         self._alive: NDArray[np.bool_] = np.ones(len(names), dtype=bool)
-        self.rulings: dict[int, tuple[int, bool]] = {}  # by command: entry, and whether it was allowed
-        self._denied: dict[str, str] = {}  # by order: why the first one was, by the robots' own account
-        self._seen: set[int] = set()  # entries that somebody obeyed
-        self._goals: dict[int, tuple[float, float] | None] = {}  # where people want robots; None: to stand
-        self._sent: list[tuple[float, ...]] = []  # tick, robot and its place from then on, m; NaN: the mission's again
-        self._late: list[tuple[str, int, set[str]]] = []  # robot, index, and authors of newer orders it obeyed before
+        self.rulings: dict[int, tuple[int, bool]] = {}  # by command: log index, and whether it was allowed
+        self._denied: dict[str, str] = {}  # by order: the first denial that a robot reported
+        self._seen: set[int] = set()  # entries that at least one robot obeyed
+        self._goals: dict[int, tuple[float, float] | None] = {}  # ordered goal by robot; None: ordered to stop
+        self._sent: list[tuple[float, ...]] = []  # tick, robot, goal from then on, m; NaN: no ordered goal
+        self._late: list[tuple[str, int, set[str]]] = []  # robot, index, authors of newer orders it obeyed first
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._restraints.look(record)
         for told in record.told:
             if told.ruling.index:
                 self._note_ruling(record.time, told)
         for robot, on in enumerate(record.alive.tolist()):
             if not on:
-                self._obeyed[robot], self._newest[robot] = {}, ()  # it will know nothing of what it did
+                self._obeyed[robot], self._newest[robot] = {}, ()  # a crashed robot forgets what it obeyed
         self._alive = record.alive
         for robot, status in enumerate(record.status):
             if status is None or status.orders is None or not record.alive[robot]:
                 continue
             settled = self._layout.settled(status)
-            if settled > self._settled[-1][0]:
-                self._settled.append((settled, record.time))
+            if settled > self._commits[-1][0]:
+                self._commits.append((settled, record.time))
             for order in status.orders.obeyed:
                 self._note(robot, order.index, (order.tick, order.author, order.action))
             self._newest[robot] = tuple(order.index for order in status.orders.obeyed)
             self._note_goal(record, robot, status.orders, status.state)
 
     def _note_goal(self, record: TickRecord, robot: int, orders: OrdersStatus, state: LifeState) -> None:
-        """Note where a robot is to be by order, and tell of an order that nobody obeyed before."""
+        """Record a robot's ordered goal, and report each order the first time it is obeyed."""
         before, goal = self._goals.pop(robot, None), orders.goal
         armed = max((order.index for order in orders.obeyed if order.action == "arm"), default=0)
         stops = [each for each in orders.obeyed if each.action in _STOPS]
@@ -101,11 +90,11 @@ class OrdersJudge(Judge):
                 self._tell(record.time, f"{what}, first obeyed by {self._names[robot]}")
 
     def goals(self) -> Mapping[int, tuple[float, float] | None]:
-        """Return where people want robots to be, by the robots' own account."""
+        """Return the ordered goals, as the robots report them."""
         return self._goals
 
     def series(self) -> Mapping[str, NDArray[Any]]:
-        """Array for ``series.npz``: sent (k, 4), a tick, a robot and its goal from then on, m; NaN: none by order."""
+        """Return ``sent`` for ``series.npz``, (k, 4): tick, robot and its goal from then on, m; NaN if it has none."""
         return {"sent": np.array(self._sent, dtype=float).reshape(-1, 4)}
 
     def _note_ruling(self, time: float, told: StationReply) -> None:
@@ -114,8 +103,8 @@ class OrdersJudge(Judge):
             self._denied.setdefault(command.order, f"{command.operator} was denied: {ruling.why}")
             self._tell(time, f"{command.operator} is denied '{command.order}': {ruling.why}")
         self.rulings[told.command] = (ruling.index, ruling.allowed)
-        if ruling.index > self._settled[-1][0]:  # what is ruled on is settled, though no robot has told so yet
-            self._settled.append((ruling.index, time))
+        if ruling.index > self._commits[-1][0]:  # a ruling implies a commit, even if no status shows it yet
+            self._commits.append((ruling.index, time))
         if command.order == "revoke" and ruling.allowed:
             self._dismissals[ruling.index] = command.who or ""
         if command.order == "grant" and ruling.allowed:
@@ -134,18 +123,18 @@ class OrdersJudge(Judge):
 
     @property
     def twice(self) -> str:
-        """The first order that was obeyed twice, or after a newer one of its kind whose author was not dismissed."""
+        """The first order that was obeyed twice, or after a newer one of its kind whose author was not revoked."""
         gone = set(self._dismissals.values())
         found = (
             f"{name} obeyed entry {index} twice or late" for name, index, who in self._late if not who or who - gone
         )
         return next(found, "")
 
-    def _settled_at(self, index: int) -> float:
-        return next((time for settled, time in self._settled if settled >= index), float("inf"))
+    def _committed_at(self, index: int) -> float:
+        return next((time for settled, time in self._commits if settled >= index), float("inf"))
 
     def last_obeyed(self, who: str) -> dict[str, float]:
-        """Return when each robot began to carry out the last order of somebody, s; without those that never did."""
+        """Return when each robot began to execute an operator's last order, s, omitting those that obeyed none."""
         times = {
             name: [tick / self._rate for tick, author, _ in obeyed.values() if author == who]
             for name, obeyed in zip(self._names, self._obeyed, strict=True)
@@ -153,14 +142,13 @@ class OrdersJudge(Judge):
         return {name: max(each) for name, each in times.items() if each}
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of orders."""
         expect = self._scenario.expect
         if expect.dismissed_obeyed_s is not None:
             yield self._dismissed(expect.dismissed_obeyed_s)
         if expect.orders_agree is not None:
             yield self._agree(expect.orders_agree)
         allowed = {place: index for place, (index, was) in self.rulings.items() if was}
-        yield from self._restraints.findings(allowed, self._settled_at, self._denied)
+        yield from self._restraints.findings(allowed, self._committed_at, self._denied)
 
     def _dismissed(self, most: float) -> Expectation:
         bound = f"at most {most:g} s after each dismissal"
@@ -170,7 +158,7 @@ class OrdersJudge(Judge):
         for index, who in self._dismissals.items():
             again = min((i for i, name in self._grants.items() if name == who and i > index), default=np.inf)
             for (robot, entry), (tick, author) in self._ever.items():
-                late = tick / self._rate - self._settled_at(index)
+                late = tick / self._rate - self._committed_at(index)
                 if author == who and entry < again and late > worst:
                     worst, where = late, f"{self._names[robot]} obeyed {who} last at {tick / self._rate:.2f} s"
         held = worst <= most
@@ -178,25 +166,25 @@ class OrdersJudge(Judge):
 
     def _agree(self, wanted: bool) -> Expectation:
         living = np.flatnonzero(self._alive).tolist()
-        newest: dict[tuple[bool, ...], set[tuple[int, ...]]] = {}  # of those whom the same orders are for
+        newest: dict[tuple[bool, ...], set[tuple[int, ...]]] = {}  # grouped by the orders that address a robot
         for robot in living:
-            newest.setdefault(self._meant(robot), set()).add(self._newest[robot])
+            newest.setdefault(self._addressed(robot), set()).add(self._newest[robot])
         found = all(len(each) <= 1 for each in newest.values()) and not self.twice
         value = "yes" if found else "no"
         detail = self.twice or "; ".join(f"{self._names[robot]}: {self._newest[robot]}" for robot in living)
         return Expectation("orders_agree", "yes" if wanted else "no", value, found == wanted, "" if found else detail)
 
-    def _meant(self, robot: int) -> tuple[bool, ...]:
-        """Tell which commands for some robots are for this one."""
+    def _addressed(self, robot: int) -> tuple[bool, ...]:
+        """Return, for each command with addressees, whether it addresses this robot."""
         name = self._names[robot]
         return tuple([bool({name, group_of(name)} & {*each.to}) for each in self._scenario.commands if each.to])
 
     def metrics(self) -> dict[str, Any]:
-        """Return when dismissals were settled, who obeyed when, and how many commands were ruled on."""
+        """Return the number of rulings, the commit time of each revocation, and when the revoked were last obeyed."""
         return {
             "commands_allowed": sum(allowed for _, allowed in self.rulings.values()),
             "commands_denied": sum(not allowed for _, allowed in self.rulings.values()),
-            "dismissed_s": {who: self._settled_at(index) for index, who in self._dismissals.items()},
+            "dismissed_s": {who: self._committed_at(index) for index, who in self._dismissals.items()},
             "last_obeyed_s": {
                 f"{who} by {name}": time
                 for who in self._dismissals.values()
@@ -206,9 +194,9 @@ class OrdersJudge(Judge):
         }
 
     def dismissals(self) -> list[dict[str, Any]]:
-        """Return a row for each dismissal and robot: commit time, and the last order of the dismissed that it obeyed.
+        """Return one row per revocation and robot: the commit time, and the revoked operator's last order it obeyed.
 
-        Times in s; ``obeyed_s`` None: it obeyed none. What a robot obeyed before a crash counts as well.
+        Times are in s; ``obeyed_s`` is None if the robot obeyed none. Orders obeyed before a crash count too.
         """
         rows: list[dict[str, Any]] = []
         for index, who in sorted(self._dismissals.items()):
@@ -218,7 +206,7 @@ class OrdersJudge(Judge):
                     {
                         "operator": who,
                         "entry": index,
-                        "committed_s": self._settled_at(index),
+                        "committed_s": self._committed_at(index),
                         "robot": name,
                         "order": "" if obeyed is None else f"{obeyed[2]}, entry {obeyed[1]}",
                         "obeyed_s": None if obeyed is None else obeyed[0] / self._rate,
@@ -230,8 +218,8 @@ class OrdersJudge(Judge):
 COLUMNS = ("dismissed", "committed", "robot", "last order obeyed", "at", "after the commit")
 
 
-def _told(row: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return a row of `OrdersJudge.dismissals` in the words of the table."""
+def _cells(row: Mapping[str, Any]) -> tuple[str, ...]:
+    """Format a row of `OrdersJudge.dismissals` for the table."""
     who = f"{row['operator']}, entry {row['entry']}"
     committed, at = f"{row['committed_s']:.2f} s", row["obeyed_s"]
     if at is None:
@@ -240,12 +228,12 @@ def _told(row: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def sheets(metrics: Mapping[str, Any]) -> Iterator[Sheet]:
-    """Return the last order of each dismissed operator that each robot obeyed, if anybody was dismissed."""
+    """Yield the table of revocations, if there were any."""
     if metrics.get("dismissals"):
-        yield Sheet("Dismissals", COLUMNS, tuple([_told(row) for row in metrics["dismissals"]]))
+        yield Sheet("Dismissals", COLUMNS, tuple([_cells(row) for row in metrics["dismissals"]]))
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has operators."""
     if scenario.operators:
         yield OrdersJudge(scenario, robots, tell)

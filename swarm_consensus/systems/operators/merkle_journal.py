@@ -1,7 +1,7 @@
-"""The mission's journal: lines that are only ever added, with a root that vouches for all of them.
+"""Append-only, tamper-evident journal, backed by a Merkle tree.
 
-Whoever keeps the root and the size of an earlier day can have it shown that nothing of that day was altered, left out
-or put elsewhere. When the journal is full it refuses; it never drops.
+Anyone who keeps an earlier root and size can verify that no line up to that size was altered, removed or moved. A full
+journal rejects new lines; it never drops old ones.
 """
 
 from __future__ import annotations
@@ -16,36 +16,29 @@ from swarm_consensus.network.merkle import MerkleTree, leaf_hash, verify_consist
 
 
 class JournalShelf(Protocol):
-    """Where lines are kept: `swarm_consensus.agreement.storage.Storage` is one."""
+    """Storage for journal lines, such as `swarm_consensus.agreement.storage.Storage`."""
 
     def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Keep lines, all or none."""
+        """Store lines atomically."""
 
     def journal(self) -> Iterable[bytes]:
         """Return all lines."""
 
 
 class Head(msgspec.Struct, array_like=True, frozen=True):
-    """What vouches for a journal: its size and the root of its tree. This is what gets signed."""
+    """The size and Merkle root of a journal. This is what a robot signs."""
 
     size: int
     root: bytes
 
 
 class Journal:
-    """The journal of one robot.
-
-    Parameters
-    ----------
-    shelf
-        Where the lines are kept.
-    most
-        Lines that fit in.
+    """One robot's journal of at most `most` lines, stored on `shelf`.
 
     Raises
     ------
     StorageError
-        If a kept line is not what was written.
+        If a stored line is corrupt.
     """
 
     def __init__(self, shelf: JournalShelf, most: int = 10_000_000) -> None:
@@ -57,14 +50,14 @@ class Journal:
         return len(self._tree)
 
     def append(self, lines: Sequence[bytes]) -> Head:
-        """Add lines, all or none; they are stored when this returns.
+        """Append lines atomically; they are durable when this returns.
 
         Raises
         ------
         AgreementError
-            If they don't fit in any more.
+            If the lines exceed the capacity.
         StorageError
-            If the disk refuses; the journal is as before.
+            If the write fails; the journal is unchanged.
         """
         if len(self) + len(lines) > self._most:
             raise AgreementError(
@@ -76,39 +69,32 @@ class Journal:
         return self.head()
 
     def head(self, size: int | None = None) -> Head:
-        """Return what vouches for the first `size` lines, or all."""
+        """Return the head of the first `size` lines, by default of all."""
         return Head(len(self) if size is None else size, self._tree.root(size))
 
     def prove_line(self, index: int) -> list[bytes]:
-        """Return the proof that a line is in the journal as it is now."""
+        """Return an inclusion proof for a line of the current journal."""
         return self._tree.inclusion(index)
 
     def prove_growth(self, size: int) -> list[bytes]:
-        """Return the proof that the journal only grew since it had a size."""
+        """Return a consistency proof from an earlier size to the current one."""
         return self._tree.consistency(size)
 
 
 def has_line(head: Head, index: int, line: bytes, proof: Sequence[bytes]) -> bool:
-    """Tell whether a proof shows that a line stands at an index of the journal that a head vouches for."""
+    """Verify an inclusion proof: `line` is at `index` in the journal with this head."""
     return verify_inclusion(index, head.size, leaf_hash(line), proof, head.root)
 
 
 def only_grew(old: Head, new: Head, proof: Sequence[bytes]) -> bool:
-    """Tell whether a proof shows that nothing of an older head was altered."""
+    """Verify a consistency proof: the journal with head `new` extends the one with head `old`."""
     return verify_consistency(old.size, new.size, old.root, new.root, proof)
 
 
 def first_fault(lines: Sequence[bytes], heads: Sequence[Head]) -> str:
-    """Return where lines stop being those that heads vouch for, in a sentence, or ''.
+    """Check lines against earlier heads, sorted by size; return a description of the first mismatch, or ''.
 
-    With heads of sizes a < b the fault is found to lie in lines a to b - 1.
-
-    Parameters
-    ----------
-    lines
-        Of a journal, as found.
-    heads
-        Kept earlier, in the order of size.
+    Consecutive heads of sizes a < b locate a fault in lines a to b - 1.
     """
     tree, sound = MerkleTree(lines), 0
     for head in heads:

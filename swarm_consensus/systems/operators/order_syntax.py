@@ -1,4 +1,4 @@
-"""What an order says, and what becomes of a robot's task by it. All robots read an order alike."""
+"""Arguments of orders, their validation, and their effect on a robot's task. All three are deterministic."""
 
 from __future__ import annotations
 
@@ -24,36 +24,36 @@ from swarm_consensus.systems.operators.roles import Order, OrderToSome, Standing
 
 FARTHEST = 1e6  # m
 NOWHERE = np.zeros((0, 2))
-WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # behaviours that head for a goal
-LED = {"follow": "leader", "explore": "base"}  # behaviours about one robot, and as what the task has it
-MOST_CORNERS = 16  # of a fence
-TO_SOME = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # orders that can be for some robots only
-LEAST_BAND = 2.0 * VEHICLES["multirotor"].reach + 0.1  # m, height of a band in which a multirotor has altitudes left
+WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # behaviours that move to a goal
+LED = {"follow": "leader", "explore": "base"}  # behaviours with a robot argument, and its field in the task
+MOST_CORNERS = 16  # of a geofence
+TO_SOME = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # orders that can address a subset of the robots
+LEAST_BAND = 2.0 * VEHICLES["multirotor"].reach + 0.1  # m, narrowest altitude band that a multirotor can use
 Metres = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]
 Place = Annotated[list[Metres], Meta(min_length=2, max_length=3)]
 
 
 class Goto(msgspec.Struct, array_like=True, frozen=True):
-    """A place in the world frame, [x, y] or [x, y, z], m."""
+    """A goal in the world frame, [x, y] or [x, y, z], m."""
 
     goal: Place
 
 
 class Behave(msgspec.Struct, array_like=True, frozen=True):
-    """A behaviour, and the robot that it is about, if it is about one: its place in the roster."""
+    """A behaviour, with a robot index if it takes one."""
 
     name: Annotated[str, Meta(max_length=64)]
     robot: Annotated[int, Meta(ge=0, le=255)] | None = None
 
 
 class Form(msgspec.Struct, array_like=True, frozen=True):
-    """Places about the centre of a formation, one for each robot, m."""
+    """Formation slots relative to the centre, one per robot, m."""
 
     slots: list[Place]
 
 
 class Fence(msgspec.Struct, array_like=True, frozen=True):
-    """What no robot leaves: corners [x, y], m; and the altitudes of multirotors, lowest and highest, m, if changed."""
+    """A geofence: corners [x, y], m, and optionally the lowest and highest altitude of multirotors, m."""
 
     corners: list[tuple[Metres, Metres]]
     altitude: tuple[Metres, Metres] | None = None
@@ -65,13 +65,13 @@ _encoder = msgspec.msgpack.Encoder()
 
 
 def order(action: str, words: Words | None = None, robots: Iterable[int] | None = None) -> Order:
-    """Return an order to all robots, or to some, by their places in the roster."""
-    said = b"" if words is None else _encoder.encode(words)
-    return Order(action, said) if robots is None else OrderToSome(action, said, pack_ids(robots))
+    """Build an order for all robots, or for the given robot indexes."""
+    encoded = b"" if words is None else _encoder.encode(words)
+    return Order(action, encoded) if robots is None else OrderToSome(action, encoded, pack_ids(robots))
 
 
 def words_of(given: Order) -> Words | None:
-    """Return what an order says; None if it says nothing, or nothing that can be read."""
+    """Decode an order's arguments; return None if it takes none or they are malformed."""
     kind = _KINDS.get(given.action)
     if kind is None:
         return None
@@ -83,15 +83,14 @@ def words_of(given: Order) -> Words | None:
 
 
 class OrderValidator:
-    """Says why no robot can carry out an order. In plain arithmetic, so that all robots come to the same.
+    """Rejects infeasible orders. It uses only basic arithmetic, so that all robots reach the same result.
 
     Parameters
     ----------
     config
-        Any robot's orders: what is read of them is the same for all.
+        Configuration of any robot; only fields common to all robots are read.
     goals, sites
-        To where the mission sends anybody, and docks and what is patrolled, (g, 2) and (s, 2) m: no fence leaves these
-        out.
+        Mission goals, (g, 2) m, and docks and patrol points, (s, 2) m. A geofence must contain them.
     """
 
     def __init__(self, config: AgentConfig, goals: Array = NOWHERE, sites: Array = NOWHERE) -> None:
@@ -100,22 +99,14 @@ class OrderValidator:
         self._goals = [(float(x), float(y)) for x, y in goals]
         self._sites = [(float(x), float(y)) for x, y in sites]
         self._count, self._base = len(config.roster), config.task.base
-        # not what else is installed, which may differ from robot to robot
+        # plugins are excluded, since they may differ between robots
         self._behaviours = sorted({*SHIPPED, config.task.behaviour})
         sizes = [peer.radius + peer.reach + peer.localisation[0] for peer in config.roster]
         self._clearance = max(sizes) + CLEARANCE
-        self._room = sum((2.0 * size) ** 2 for size in sizes)
+        self._needed_area = sum((2.0 * size) ** 2 for size in sizes)
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
-        """Return why not, or ''.
-
-        Parameters
-        ----------
-        given
-            The order.
-        standing
-            What is in force in the log, by what it is about.
-        """
+        """Return why an order is infeasible given the orders in force, by subject, or ''."""
         fault = self._address(given) if isinstance(given, OrderToSome) else ""
         if given.action not in _KINDS and not fault:
             fault = f"'{given.action}' takes no words" if given.data else ""
@@ -125,21 +116,21 @@ class OrderValidator:
         return f"what is said with '{given.action}' can't be read" if words is None else self._words(words, standing)
 
     def _words(self, words: Words, standing: Mapping[str, StandingOrder]) -> str:
-        """Say why nobody can do as the words say, or ''."""
+        """Return why the arguments are infeasible, or ''."""
         if isinstance(words, Goto):
             return self._place(words.goal, _standing(standing, "fence", Fence))
         if isinstance(words, Behave):
             return self._behaviour(words)
         if isinstance(words, Form):
             found, most = len(words.slots), self._count
-            least = most if self._base is None else most - 1  # the base takes none
+            least = most if self._base is None else most - 1  # the base needs no slot
             return "" if least <= found <= most else f"{found} places for {least} robots, must be one for each"
         gotos = [to.goal for each in standing.values() if isinstance(to := words_of(each.order), Goto)]
-        goals = [(goal[0], goal[1]) for goal in gotos]  # the mission's own count while not all were sent elsewhere
+        goals = [(goal[0], goal[1]) for goal in gotos]  # mission goals count until all robots are sent elsewhere
         return self._fence(words, goals if "goal" in standing else [*self._goals, *goals])
 
     def _address(self, given: OrderToSome) -> str:
-        """Say why an order can't be for the robots that it names."""
+        """Return why the addressees are invalid, or ''."""
         if given.action not in TO_SOME:
             return f"'{given.action}' is for all robots; {', '.join(TO_SOME)} can be for some"
         robots = addressed(given)
@@ -167,7 +158,7 @@ class OrderValidator:
         return ""
 
     def _fence(self, fence: Fence, goals: Sequence[fences.Corner]) -> str:
-        """Say why robots could not keep to a fence, or could not do what they are to do in it."""
+        """Return why the robots could not stay inside a geofence or do their task in it, or ''."""
         corners = fence.corners
         if not 3 <= len(corners) <= MOST_CORNERS:
             return f"a fence of {len(corners)} corners, must have 3 to {MOST_CORNERS}"
@@ -177,9 +168,9 @@ class OrderValidator:
         if self._bounds and not fences.within(corners, self._bounds):
             return "the fence leaves the bounds of the scenario"
         room = fences.room(corners, self._clearance)
-        if room < self._room:
-            return f"the fence has {max(room, 0.0):.2f} m^2 of room, {self._count} robots take {self._room:.2f}"
-        # the scenario's own bounds lift a fence, whatever they are like
+        if room < self._needed_area:
+            return f"the fence has {max(room, 0.0):.2f} m^2 of room, {self._count} robots take {self._needed_area:.2f}"
+        # ordering the scenario's own bounds lifts a geofence, whatever their shape
         narrow = None if set(corners) == set(self._bounds) else fences.neck(corners, self._clearance)
         if narrow is not None:
             place = f"[{narrow[0]:g}, {narrow[1]:g}]"
@@ -187,7 +178,7 @@ class OrderValidator:
         return self._left_out(corners, goals) or self._band(fence)
 
     def _left_out(self, corners: Sequence[fences.Corner], goals: Sequence[fences.Corner]) -> str:
-        """Name a place that robots are sent to and that a fence leaves out, or to which it is too near."""
+        """Describe a goal or site that is outside a geofence or too close to it, or return ''."""
         places = [("goal", goal) for goal in goals] + [("place", site) for site in self._sites]
         for what, (x, y) in places:
             if not fences.inside(corners, x, y):
@@ -212,18 +203,18 @@ _Kind = TypeVar("_Kind", Goto, Fence)
 
 
 def _standing(standing: Mapping[str, StandingOrder], about: str, kind: type[_Kind]) -> _Kind | None:
-    """Return what an order in force says."""
+    """Return the arguments of the order in force for a subject."""
     given = standing.get(about)
     words = None if given is None else words_of(given.order)
     return words if isinstance(words, kind) else None
 
 
 def changed(task: Task, orders: Iterable[Order], altitude: float) -> Task:
-    """Return the task after orders; the altitude, m, is for goals that name none."""
+    """Apply orders to a task; `altitude`, m, completes goals that have none."""
     base = task.base
     for given in orders:
         words = words_of(given)
-        if isinstance(words, Goto | Form | Behave):  # whom an order to explore made the base is it for that alone
+        if isinstance(words, Goto | Form | Behave):  # a base set by `explore` applies to that order only
             task = replace(task, base=base)
         task = _changed(task, words, altitude)
     return task

@@ -1,9 +1,9 @@
-"""Orders of people, on a robot: heard from a ground station, brought into the log, and obeyed by what stands there.
+"""Operator orders on a robot: receive requests from ground stations, propose them, and obey the committed ones.
 
-A request is signed by its author and goes through the log, so that all obey the same in the same order. A robot obeys
-what stands in the log only if its author may do so by what is applied here, and only if the robot knows that this is
-fresh (`agreement.authority`). It asks the log for that only while there is something to be judged. Halting waits for
-nobody: it is obeyed as soon as it is heard from an operator who is known here.
+Each request is signed by its author and goes through the replicated log, so all robots obey the same orders in the same
+sequence. A robot obeys a committed order only if the locally applied roles permit it and are known to be fresh
+(`authority`). It requests freshness reads only while a decision is pending. A halt does not wait for the log: it is
+obeyed as soon as it arrives from a locally known operator.
 """
 
 from __future__ import annotations
@@ -60,29 +60,29 @@ from swarm_consensus.systems.operators.roles import (
     ruling_of,
 )
 
-COMMANDS = "commands"  # name of the machine behind the log
-OBEYED = "obeyed"  # file of what a robot goes on with after a restart
-HALTED = "halted"  # file of a halt that it heard and that nothing lifted so far; empty: there is none
-RULING = "ruling"  # topic of the note by which a robot answers a ground station
-MAGIC = ORDER  # before a request on the air
-WAITING = 16  # requests that a robot minds at a time
-CHECKS = 4  # signatures looked at in a tick: a flood of forgeries costs no more
-AROUND = 64  # bytes of an entry around a request: whose it is, who brought it and when, and the session
-LONGEST = 160  # letters of a reason, on the air
-AGAIN_S = 3  # s, after which a request that is repeated and has no ruling is brought into the log once more
-_TASK = {"goal", "behaviour", "fence"}  # what orders are about that change what a robot is to do
+COMMANDS = "commands"  # name of the state machine
+OBEYED = "obeyed"  # file of the orders that a robot resumes after a restart
+HALTED = "halted"  # file of a received halt that has not been lifted; empty if there is none
+RULING = "ruling"  # topic of a robot's replies to ground stations
+MAGIC = ORDER  # prefix of a request packet
+WAITING = 16  # pending requests per robot
+CHECKS = 4  # signature verifications per tick, which bounds the cost of a flood of forgeries
+AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer, tick and session
+LONGEST = 160  # characters of a reason in a reply
+AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
+_TASK = {"goal", "behaviour", "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
-Heard: TypeAlias = tuple[int, bytes]  # when a request came first, tick, and its bytes
+Heard: TypeAlias = tuple[int, bytes]  # tick of a request's first arrival, and its bytes
 _encoder = msgspec.msgpack.Encoder()
 
 
 class OrderReply(msgspec.Struct, array_like=True, frozen=True):
-    """What a robot tells a ground station of a request: final if the ruling has an index, else how it stands here."""
+    """A robot's reply to a ground station: final if the ruling has a log index, otherwise provisional."""
 
     author: bytes
     number: int
     ruling: bytes
-    newest: Count = 0  # number of the author's newest request that this robot knows: a lower one is never ruled on
+    newest: Count = 0  # the author's highest request number known to this robot; a lower one is never ruled on
 
 
 _answer_decoder = msgspec.msgpack.Decoder(OrderReply)
@@ -91,12 +91,12 @@ _heard_decoder: msgspec.msgpack.Decoder[Heard] = msgspec.msgpack.Decoder(tuple[C
 
 
 def packet_of(request: bytes) -> bytes:
-    """Return a signed request as it goes over the air."""
+    """Return the radio packet for a signed request."""
     return MAGIC + request
 
 
 def _action(request: Request) -> str:
-    """Return what its author must be allowed to do."""
+    """Return the action that the author needs permission for."""
     body = body_of(request)
     return body.action if isinstance(body, Order) else "grant"
 
@@ -110,15 +110,15 @@ def _read_obeyed(data: bytes | None) -> dict[str, StandingOrder]:
 
 def _read_halt(data: bytes | None) -> tuple[Heard, Request] | None:
     try:
-        heard = _heard_decoder.decode(data or b"")
+        received = _heard_decoder.decode(data or b"")
     except UNREADABLE:
         return None
-    request = read_request(heard[1])
-    return None if request is None else (heard, request)
+    request = read_request(received[1])
+    return None if request is None else (received, request)
 
 
 def read_answer(note: Note) -> tuple[OrderReply, Ruling] | None:
-    """Return what a note tells a ground station, or None if it is nothing."""
+    """Decode a reply to a ground station; return None if it is malformed."""
     try:
         answer = _answer_decoder.decode(note.words)
         return answer, ruling_of(answer.ruling)
@@ -127,26 +127,24 @@ def read_answer(note: Note) -> tuple[OrderReply, Ruling] | None:
 
 
 class OrderDesk:
-    """One robot's orders.
+    """Handles operator orders on one robot.
 
-    Each tick: `hear` each packet of a ground station, `wanted` before the log acts, `served`, then `decide`.
+    In each tick call `take_request` for every station packet, `wanted` before the log steps, `served`, then `decide`.
 
     Parameters
     ----------
-    config
-        The robot's orders.
     trust
-        Who had which role at the beginning.
+        Keys and initial roles.
     largest
-        Bytes that an entry of the log may have.
+        Maximum size of a log entry, bytes.
     behind
-        True for a robot that starts again: it holds still until it knows what was ordered before, and meanwhile.
+        True after a restart: the robot holds its position until it has caught up with the log.
     disk
-        Where it keeps what it obeyed; None: in memory.
+        Stores the obeyed orders; None keeps them in memory.
     armed
-        False: it must not move before somebody orders so.
+        If False, the robot must not move until an operator arms it.
     sense
-        Says which orders nobody can carry out; None: one that knows of no goals.
+        Rejects infeasible orders; by default a validator without mission goals.
     """
 
     def __init__(
@@ -163,50 +161,50 @@ class OrderDesk:
         self._disk = disk or MemoryDisk()
         count, sense = len(config.roster), sense or OrderValidator(config)
         self.machine = Commands(dict(trust.people), trust.swarm, sense, count=count, rate=config.rate)
-        self.refused: Counter[str] = Counter()  # packets, by cause
+        self.refused: Counter[str] = Counter()  # rejected packets, by cause
         self._own, self._largest = config.index, largest - AROUND
         self._armed, self.behind = armed, behind
         self._every, self._patience = STATE_S * config.rate, AGAIN_S * config.rate
-        self._reports_from = 0  # tick from which on a stranger's request is brought into the log again
-        self._stated: int | None = None  # tick at which the robot stated the time last
+        self._reports_from = 0  # earliest tick for proposing the next request of an unknown or revoked key
+        self._stated: int | None = None  # tick of the last clock report
         self._freshness = trust.freshness
         self._gate = FreshnessGate(self._freshness, self.machine.roles)
         self._waiting: dict[tuple[bytes, int], Heard] = {}  # requests without a ruling, by author and number
-        self._new: list[Heard] = []  # of them, that are not brought into the log yet
-        self._again = 0  # tick from which on one that is repeated is brought into the log once more
+        self._new: list[Heard] = []  # those that have not been proposed yet
+        self._again = 0  # earliest tick for proposing a repeated request again
         self._answers: dict[tuple[bytes, int], Ruling] = {}
-        self._done: dict[str, int] = {}  # by what an order is about: index of the newest one that was decided on
+        self._done: dict[str, int] = {}  # by subject: log index of the newest order that was decided on
         self._obeyed: dict[str, tuple[StandingOrder, Obeyed]] = {}
-        # who starts again goes on with what it obeyed, whoever was dismissed meanwhile, until something newer counts
+        # a restarted robot resumes the orders it obeyed, even those of a revoked author, until the log replaces them
         for about, standing in _read_obeyed(self._disk.load(OBEYED)).items() if behind else ():
-            told = Obeyed(standing.index, self._called(standing.author), standing.order.action, 0)
-            self._obeyed[about], self._done[about] = (standing, told), standing.index
-        self._told: dict[int, Obeyed] = {}  # by index: when it was obeyed first
-        # what is in force for this robot, by what it is about; and of which state of the log
+            record = Obeyed(standing.index, self._called(standing.author), standing.order.action, 0)
+            self._obeyed[about], self._done[about] = (standing, record), standing.index
+        self._first_obeyed: dict[int, Obeyed] = {}  # by log index: when the order was first obeyed
+        # cache: the machine's orders in force, and those among them for this robot, by subject
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
-        self._resumes = not _TASK.isdisjoint(self._obeyed)  # what it is to do is not what it was told at the beginning
-        # a halt that was heard and is not lifted, also not by a restart: when it came first, and what it says
+        self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
+        # a received halt that has not been lifted; it survives restarts
         self._halt: tuple[Heard, Request] | None = _read_halt(self._disk.load(HALTED))
-        self._halt_kept = True  # whether the disk knows of it
-        self.released = -1  # tick at which a robot heard of the order that let this one move last
-        self._arming_at = -1  # likewise of the `arm` or `disarm` in force; -1: before this robot started
+        self._halt_kept = True  # whether the disk is up to date
+        self.released = -1  # arrival tick of the last order that released this robot
+        self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
         self._denied = ""
         self._checks = 0
 
-    # what is heard
+    # receiving
 
     def take_request(self, packet: bytes, tick: int) -> None:
-        """Take in a packet of a ground station, whatever it is."""
+        """Handle an untrusted packet from a ground station."""
         request = read_request(packet[len(MAGIC) :])
         if request is None or len(packet) - len(MAGIC) > self._largest:
             self.refused["garbage" if request is None else "oversized"] += 1
             return
         waits = self._waiting.get((request.author, request.number))
         if waits is not None and waits[1] == packet[len(MAGIC) :]:
-            self._stands(request, tick)
-            # there may have been no room for it; one that can't be read has been denied, and never leaves
+            self._reply_provisionally(request, tick)
+            # the log may have had no space for it; a malformed request has been denied and stays pending
             if tick >= self._again and body_of(request) is not None:
-                self._bring(waits, tick)
+                self._propose(waits, tick)
         elif request.number <= self.machine.roles.numbers.get(request.author, 0):
             self._recall(request)
         elif cause := self._objection(request, tick):
@@ -221,16 +219,16 @@ class OrderDesk:
         if request.author not in roles.people:
             if request.author not in roles.numbers:
                 return "stranger"
-            if tick < self._reports_from:  # as of strangers, one is brought into the log now and then
+            if tick < self._reports_from:  # rate-limited like requests of unknown keys
                 return "dismissed"
         self._checks += 1
         return "" if self._checks <= CHECKS and roles.is_signed(request) else "forged"
 
     def _report(self, request: Request, data: bytes, tick: int) -> None:
-        """Have a stranger's request denied in the journal, and tell whoever asked: now and then, and not for ever."""
+        """Propose an unknown key's request so that its denial is journalled, and reply. Rate and total are limited."""
         if tick < self._reports_from or self._checks or self.machine.strangers >= STRANGERS:
             return
-        self._checks += 1  # one at most: the others are for people who are known, and may say 'halt'
+        self._checks += 1  # at most one: the rest are reserved for known operators, who may send a halt
         if self.machine.roles.is_signed(request):
             self._reports_from = tick + self._every
             self._new.append((tick, data))
@@ -240,7 +238,7 @@ class OrderDesk:
             self._answers.setdefault((request.author, request.number), Ruling(0, name, action, False, why))
 
     def _recall(self, request: Request) -> None:
-        """Answer what was ruled on; anything older is a replay, or from a station whose clock is behind another's."""
+        """Reply with the cached ruling. An older request is a replay, or comes from a station whose clock is behind."""
         ruling = self.machine.ruling(request.author, request.number)
         if ruling is None:
             self.refused["replayed"] += 1
@@ -251,45 +249,45 @@ class OrderDesk:
             self._answers[request.author, request.number] = ruling
 
     def _take(self, request: Request, data: bytes, tick: int) -> None:
-        if not self.behind:  # else it holds still anyway, and the log may know that this was lifted long ago
+        if not self.behind:  # otherwise the robot is holding anyway, and the halt may have been lifted long ago
             self._stop(request, (tick, data))
         if request.author not in self.machine.roles.people:
             self._reports_from = tick + self._every
         if len(self._waiting) >= WAITING:
             del self._waiting[next(iter(self._waiting))]
         self._waiting[request.author, request.number] = (tick, data)
-        self._bring((tick, data), tick)
+        self._propose((tick, data), tick)
 
-    def _stop(self, request: Request, heard: Heard) -> None:
-        """Halt, if that is what is asked for, by somebody who may."""
+    def _stop(self, request: Request, received: Heard) -> None:
+        """Halt if the request is an authorised halt for this robot."""
         body = body_of(request)
         halts = isinstance(body, Order) and body.action == ALWAYS and concerns(body, self._own)
-        if halts and not self._gate.judge(request.author, ALWAYS, heard[0]):
-            self._halt, self._halt_kept = (heard, request), False
+        if halts and not self._gate.judge(request.author, ALWAYS, received[0]):
+            self._halt, self._halt_kept = (received, request), False
 
     def overhear(self, command: bytes, tick: int) -> None:
-        """Take in what another robot asks of the log, where it is settled late: a halt is obeyed at once."""
+        """Inspect another robot's proposal, where commits are slow, so that a halt is obeyed at once."""
         request, brought = halt_of(command), read_brought(command)
-        if request is None or brought is None or self._settled(request):
+        if request is None or brought is None or self._committed(request):
             return
         is_known = (request.author, request.number) in self._waiting or (self._halt or ("", None))[1] == request
         if is_known or self._objection(request, tick):
             return
-        if self.behind:  # judged once it knows what the log says
+        if self.behind:  # decided once the robot has caught up
             self._waiting[request.author, request.number] = (tick, brought.request)
         else:
             self._stop(request, (tick, brought.request))
 
     def _keep(self, name: str, data: bytes) -> None:
-        with suppress(StorageError):  # it is obeyed all the same, and judged anew after a restart
+        with suppress(StorageError):  # the order is obeyed anyway, and decided again after a restart
             self._disk.save(name, data)
 
-    def _bring(self, heard: Heard, tick: int) -> None:
+    def _propose(self, received: Heard, tick: int) -> None:
         self._again = tick + self._patience
-        self._new.append(heard)
+        self._new.append(received)
 
-    def _stands(self, request: Request, tick: int) -> None:
-        """Say why a request that waits is denied here for now, if it is."""
+    def _reply_provisionally(self, request: Request, tick: int) -> None:
+        """Send a provisional denial if a pending request is currently not authorised here."""
         action = _action(request)
         why = self._gate.judge(request.author, action, tick)
         if why:
@@ -297,28 +295,28 @@ class OrderDesk:
             self._deny(name, action, why)
             self._answers[request.author, request.number] = Ruling(0, name, action, False, why)
 
-    # what is asked of the log
+    # proposals and reads
 
     def wanted(self, tick: int) -> tuple[list[bytes], int | None]:
-        """Return what is to be brought into the log, and the token of a read that is to be asked for now, if any."""
+        """Return the commands to propose, and the token of a freshness read to request, if one is due."""
         self._checks = 0
         if self._halt is not None and not self._halt_kept and tick > self._halt[0][0]:
-            self._halt_kept = True  # a tick later: the vehicle is told to stop before a disk takes its time
+            self._halt_kept = True  # one tick later, so that a slow disk cannot delay the stop command
             self._keep(HALTED, _encoder.encode(self._halt[0]))
         if self.machine.asks_time and (self._stated is None or tick - self._stated >= self._every):
             self._stated = tick
             self._new.append((tick, b""))
-        if self._halt is not None and tick >= self._again and not self._settled(self._halt[1]):
-            self._bring(self._halt[0], tick)  # also if nobody repeats it: nothing could lift it otherwise
+        if self._halt is not None and tick >= self._again and not self._committed(self._halt[1]):
+            self._propose(self._halt[0], tick)  # even if no station repeats it: only a committed halt can be lifted
         brought = [pack(COMMANDS, bring(self._own, min(at, tick), data)) for at, data in self._new]
         self._new = []
         if not (self.behind or self._waiting or any(self._undecided())) or not self._gate.read_due(tick):
             return brought, None
         self._gate.asked(tick, tick)
-        return brought, tick  # a token that was never used before, also not before a restart
+        return brought, tick  # the tick is a unique token, also across restarts
 
     def served(self, tokens: Iterable[int]) -> None:
-        """Take in which reads were allowed."""
+        """Record the reads that the log has served."""
         for token in tokens:
             self._gate.served(token)
             if self.behind:
@@ -326,22 +324,22 @@ class OrderDesk:
                 self._stop_late()
 
     def begin_anew(self) -> None:
-        """Go by another log from now on, which has told this robot nothing so far."""
+        """Switch to another log, with which this robot has yet to catch up."""
         self.behind = True
         self._gate = FreshnessGate(self._freshness, self.machine.roles)
 
     def _stop_late(self) -> None:
-        """Obey a halt that was heard while this robot did not know what the log says of it."""
-        for heard in self._waiting.values():
-            request = read_request(heard[1])
-            if request is not None and not self._settled(request):
-                self._stop(request, heard)
+        """Obey an uncommitted halt that arrived while this robot was catching up."""
+        for received in self._waiting.values():
+            request = read_request(received[1])
+            if request is not None and not self._committed(request):
+                self._stop(request, received)
 
-    # what is obeyed
+    # obeying
 
     @property
     def standing(self) -> dict[str, StandingOrder]:
-        """What is in force for this robot, by what it is about."""
+        """The orders in force for this robot, by subject."""
         if self._standing[0] is not self.machine.standing:
             self._standing = self.machine.standing, self.machine.standing_of(self._own)
         return self._standing[1]
@@ -355,62 +353,63 @@ class OrderDesk:
         return sorted(found, key=lambda pair: pair[1].index)
 
     def _lapsed(self, about: str) -> bool:
-        """Tell whether what this robot carries out is in force no more; who starts again does not know so at first."""
+        """Return whether the order being executed has lapsed; always False while the robot is catching up."""
         obeyed, given = self._obeyed.get(about), self.standing.get(about)
         return not self.behind and obeyed is not None and (given is None or given.index < obeyed[0].index)
 
     def decide(self, tick: int) -> bool:
-        """Judge what stands in the log and was not decided on; return whether the task changed."""
-        self._settle()
-        news, self._resumes = self._resumes, False
+        """Obey or deny the newly committed orders; return whether the task changed."""
+        self._collect_rulings()
+        task_changed, self._resumes = self._resumes, False
         for about, standing, why in self.machine.lapsed:
             if standing.index > self._done.get(about, 0) and concerns(standing.order, self._own):
                 self._deny(self._called(standing.author), standing.order.action, why)
         self.machine.lapsed.clear()
         for about in [each for each in self._obeyed if each not in self.standing and self._lapsed(each)]:
             del self._obeyed[about]
-            news = news or about in _TASK
+            task_changed = task_changed or about in _TASK
             self._keep_obeyed()
         for about, standing in self._undecided():
             action = standing.order.action
-            why = self._gate.doubt(action, tick)  # its author may give it, or it would not be in force
+            why = self._gate.doubt(action, tick)  # the role needs no check: an order in force is authorised
             if not why:
                 self._obey(about, standing, tick)
-                news = news or about in _TASK
+                task_changed = task_changed or about in _TASK
             else:
                 self._deny(self._called(standing.author), action, why)
-        return news
+        return task_changed
 
     def _obey(self, about: str, standing: StandingOrder, tick: int) -> None:
         action = standing.order.action
         self._done[about] = standing.index
-        told = Obeyed(standing.index, self._called(standing.author), action, tick)
-        self._obeyed[about] = (standing, self._told.setdefault(standing.index, told))  # one that comes back is not new
-        if len(self._told) > WAITING:
-            del self._told[min(self._told)]
+        record = Obeyed(standing.index, self._called(standing.author), action, tick)
+        # a reinstated order keeps its tick
+        self._obeyed[about] = (standing, self._first_obeyed.setdefault(standing.index, record))
+        if len(self._first_obeyed) > WAITING:
+            del self._first_obeyed[min(self._first_obeyed)]
         self._denied = ""
         if about == "arming":
             self._arming_at = self.machine.brought(standing.index)
         lifts = about == "motion" and action != ALWAYS
         if lifts:
             self.released = self.machine.brought(standing.index)
-        if lifts and self._halt is not None and self._settled(self._halt[1]):
-            self._halt, self._halt_kept = None, True  # the log knew of it before it was lifted
+        if lifts and self._halt is not None and self._committed(self._halt[1]):
+            self._halt, self._halt_kept = None, True  # the halt committed before the order that lifts it
             self._keep(HALTED, b"")
-        # last: if the power goes before it, this is judged again after the restart, and lifts the halt then
+        # stored last: after a power failure before this write the order is decided again, and lifts the halt then
         self._keep_obeyed()
 
     def _keep_obeyed(self) -> None:
         self._keep(OBEYED, _encoder.encode({each: given for each, (given, _) in self._obeyed.items()}))
 
-    def _settled(self, request: Request) -> bool:
-        """Tell whether the log knows of a request, or of a later one of its author; or never will, nor its author."""
+    def _committed(self, request: Request) -> bool:
+        """Return whether the log has this request or a later one of its author, or does not know the author at all."""
         roles = self.machine.roles
         known = request.author in roles.people or request.author in roles.numbers
         return not known or roles.numbers.get(request.author, 0) >= request.number
 
-    def _settle(self) -> None:
-        """Forget requests that were ruled on, and say so to whoever asked."""
+    def _collect_rulings(self) -> None:
+        """Remove pending requests that have been ruled on, and queue their replies."""
         for author, number in list(self._waiting):
             if number <= self.machine.roles.numbers.get(author, 0):
                 del self._waiting[author, number]
@@ -427,20 +426,20 @@ class OrderDesk:
         return self.machine.roles.called(author)
 
     def task(self, task: Task, altitude: float) -> Task:
-        """Return what a task has become by the orders in force; the altitude, m, is for goals that name none."""
+        """Apply the orders in force to a task; `altitude`, m, completes goals that have none."""
         orders = [standing for about, (standing, _) in self._obeyed.items() if about in _TASK]
         return changed(task, [each.order for each in sorted(orders, key=lambda each: each.index)], altitude)
 
     @property
     def fence(self) -> tuple[int, Fence] | None:
-        """The fence in force, with the index of its entry; None: nobody ordered one."""
+        """The log index and geofence in force; None if none was ordered."""
         given = self._obeyed.get("fence")
         words = None if given is None else words_of(given[0].order)
         return (given[0].index, words) if given is not None and isinstance(words, Fence) else None
 
     @property
     def disarmed(self) -> str:
-        """Why the robot must not move under its own power, or ''."""
+        """Why the robot is disarmed, or ''."""
         given = self._obeyed.get("arming")
         if given is None:
             return "" if self._armed else NOT_ARMED.text
@@ -448,7 +447,7 @@ class OrderDesk:
 
     @property
     def halted(self) -> str:
-        """Why the robot is to hold still, or ''."""
+        """Why the robot must hold its position, or ''."""
         if self.behind:
             return "what was ordered is not known since the start: the log has not answered"
         return f"halted by {self._halted_by}" if self._halted_by else ""
@@ -462,12 +461,12 @@ class OrderDesk:
 
     @property
     def lands(self) -> bool:
-        """Whether the robot is to land."""
+        """Whether the robot has been ordered to land."""
         given = self._obeyed.get("motion")
         return given is not None and given[1].action in _DESCENTS
 
     def restrain(self, mandate: ActiveOrders) -> None:
-        """Write the orders on motion and arming into the robot's mandate."""
+        """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
         mandate.uncertain, mandate.released = self.behind, self.released
         mandate.arming_at = None if arming is None else self._arming_at
@@ -482,29 +481,29 @@ class OrderDesk:
             mandate.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
         elif halted:
             mandate.halted = Hold(Reason.HALTED, halted, self._halted_by)
-        heard_before = self._halt is None or self._halt[0][0] < self._arming_at
-        mandate.halt_yields = bool(disarmed) and is_newer and heard_before and not self.behind
+        halt_is_older = self._halt is None or self._halt[0][0] < self._arming_at
+        mandate.halt_yields = bool(disarmed) and is_newer and halt_is_older and not self.behind
 
-    # what is told
+    # reporting
 
     def notes(self) -> tuple[Raw, ...]:
-        """Return an answer to a ground station as a message, if there is one; the others wait."""
+        """Return at most one queued reply to a ground station."""
         if not self._answers:
             return ()
         key = next(iter(self._answers))
         ruling = self._answers.pop(key)
         short = msgspec.structs.replace(ruling, why=ruling.why[:LONGEST])
-        roles = self.machine.roles  # who was dismissed need not sign anything again
+        roles = self.machine.roles  # a revoked operator gets no number to sign again with
         answer = OrderReply(*key, _encoder.encode(short), roles.numbers.get(key[0], 0) if key[0] in roles.people else 0)
         return (packed(Note(RULING, Raw(_encoder.encode(answer)))),)
 
     def status(self, armed: str, fence: str) -> OrdersStatus:
-        """Return how orders stand; the two words say what became of arming, and where the robot is to a fence."""
-        obeyed = sorted((told for _, told in self._obeyed.values()), key=lambda told: told.index)
+        """Return the order status, given the texts for the arming state and the geofence."""
+        obeyed = sorted((record for _, record in self._obeyed.values()), key=lambda record: record.index)
         return OrdersStatus(self._denied, tuple(obeyed), len(self.machine.lines), armed, fence, self._goal())
 
     def _goal(self) -> tuple[float, float] | None:
-        """Return where the robot was sent, m; None also if a newer order has it do what needs no goal."""
+        """Return the ordered goal, m; None if there is none or a newer order selects a behaviour without a goal."""
         given, later = self._obeyed.get("goal"), self._obeyed.get("behaviour")
         words = None if given is None else words_of(given[0].order)
         if given is None or not isinstance(words, Goto):

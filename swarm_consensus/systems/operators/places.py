@@ -1,4 +1,4 @@
-"""Places that no fence of operators may leave out."""
+"""Positions that every ordered geofence must contain."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.scenario import Scenario
 
 
 def goals_and_sites(scenario: Scenario) -> tuple[Array, Array]:
-    """Return to where the mission sends anybody, (g, 2) m, and docks, the base and what is patrolled, (s, 2) m."""
+    """Return the mission goals, (g, 2) m, and the positions of patrol points, docks and the base, (s, 2) m."""
     mission = scenario.mission
     goals = [*([] if mission.goal_m is None else [mission.goal_m]), *mission.goals_m.values()]
     base = [each.position_m for each in scenario.robots if each.name == mission.base and each.position_m is not None]

@@ -1,7 +1,7 @@
-"""Polygons that people draw, judged in plain arithmetic: sums, products, quotients and square roots only.
+"""Polygon tests for geofence orders, using only sums, products, quotients and square roots.
 
-All robots must come to the same about an order, on whatever machine. So nothing here asks a geometry library, whose
-last bits differ from one version to the next.
+All robots must reach the same ruling on any machine. That excludes geometry libraries, whose rounding differs between
+versions.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from swarm_consensus.motion.safety.plane import along, turn
 
 Corner: TypeAlias = tuple[float, float]  # m
 Side: TypeAlias = tuple[Corner, Corner]
-ROUND_OFF = 1e-9  # m, by which a point may miss a side that it lies on
+ROUND_OFF = 1e-9  # m, tolerance for a point on a side
 
 
 def sides(corners: Sequence[Corner]) -> Iterator[Side]:
-    """Return the sides of a polygon, the one that ends in the first corner first."""
+    """Yield the sides of a polygon, starting with the one that ends at the first corner."""
     before = corners[-1]
     for corner in corners:
         yield before, corner
@@ -27,7 +27,7 @@ def sides(corners: Sequence[Corner]) -> Iterator[Side]:
 
 
 def inside(corners: Sequence[Corner], x: float, y: float) -> bool:
-    """Tell whether a point is inside of a polygon: a ray to the east crosses its sides an odd number of times."""
+    """Return whether a point is inside a polygon, by the even-odd rule with a ray in the +x direction."""
     found = False
     for (x2, y2), (x1, y1) in sides(corners):
         if (y1 > y) != (y2 > y) and x < (x2 - x1) * (y - y1) / (y2 - y1) + x1:
@@ -47,7 +47,7 @@ def _to_side(side: Side, x: float, y: float) -> float:
 
 
 def _foot(side: Side, x: float, y: float) -> Corner:
-    """Return the point of a side that is nearest to another one."""
+    """Return the point on a side that is closest to (x, y)."""
     (x1, y1), (x2, y2) = side
     dx, dy = x2 - x1, y2 - y1
     square = dx * dx + dy * dy
@@ -56,9 +56,9 @@ def _foot(side: Side, x: float, y: float) -> Corner:
 
 
 def crossing(corners: Sequence[Corner]) -> tuple[int, int] | None:
-    """Return two sides that touch each other elsewhere than in a corner that they share, each by its end's number.
+    """Return two sides that intersect other than at a shared corner, or None.
 
-    Numbers count from 1. A side without length touches itself.
+    Each side is identified by its end corner, counted from 1. A side of zero length intersects itself.
     """
     every = list(sides(corners))
     for one, (start, end) in enumerate(every):
@@ -71,7 +71,7 @@ def crossing(corners: Sequence[Corner]) -> tuple[int, int] | None:
 
 
 def _touch(one: Side, other: Side) -> bool:
-    """Tell whether two sides have a point in common, a shared corner aside unless one folds back on the other."""
+    """Return whether two sides intersect. A shared corner counts only if one side folds back on the other."""
     (a, b), (c, d) = one, other
     if b == c or a == d:
         middle, p, q = (b, a, d) if b == c else (a, b, c)
@@ -89,10 +89,11 @@ def _between(side: Side, point: Corner) -> bool:
 
 
 def within(corners: Sequence[Corner], bounds: Sequence[Corner]) -> bool:
-    """Tell whether a polygon leaves another one nowhere; sides may lie upon each other.
+    """Return whether a polygon is contained in `bounds`; their sides may coincide.
 
-    Each side is cut where it meets a side of the bounds. In between it is wholly inside or wholly outside, so that one
-    point tells; and what has all of its sides in a simple polygon has all of itself there.
+    Each side is split where it meets the bounds. Each piece is then entirely inside or outside, so one point decides
+    it.
+    A polygon whose sides all lie in a simple polygon is contained in it.
     """
     for (x1, y1), (x2, y2) in sides(corners):
         cuts = sorted({0.0, 1.0, *_cuts(((x1, y1), (x2, y2)), bounds)})
@@ -105,11 +106,11 @@ def within(corners: Sequence[Corner], bounds: Sequence[Corner]) -> bool:
 
 
 def _cuts(side: Side, bounds: Sequence[Corner]) -> Iterator[float]:
-    """Return at which shares of a side it meets sides of the bounds, or passes their ends."""
+    """Yield the fractions of a side at which it crosses a side of the bounds or passes one of their corners."""
     (x1, y1), (x2, y2) = side
     dx, dy = x2 - x1, y2 - y1
     square = dx * dx + dy * dy
-    if square == 0.0:  # nothing is left to cut, as between a corner and a side that it touches but for round-off
+    if square == 0.0:  # degenerate side, as between a corner and a side that it touches up to round-off
         return
     for (x3, y3), (x4, y4) in sides(bounds):
         across = dx * (y4 - y3) - dy * (x4 - x3)
@@ -120,13 +121,13 @@ def _cuts(side: Side, bounds: Sequence[Corner]) -> Iterator[float]:
 
 
 def neck(corners: Sequence[Corner], clearance: float) -> Corner | None:
-    """Return where a polygon is too narrow for who keeps so far from its sides, with room on either hand, or None.
+    """Return a bottleneck narrower than twice the clearance that has usable area on both sides, or None.
 
-    The narrowest place lies between a corner and a side. Cut there, the polygon falls apart into two.
+    The narrowest passage lies between a corner and a side, and a cut there splits the polygon in two.
     """
     count = len(corners)
     for one, corner in enumerate(corners):
-        turned = [*corners[one:], *corners[:one]]  # beginning with that corner
+        turned = [*corners[one:], *corners[:one]]  # starts at that corner
         for end in range(2, count):
             side = turned[end - 1], turned[end]
             foot = _foot(side, *corner)
@@ -139,9 +140,9 @@ def neck(corners: Sequence[Corner], clearance: float) -> Corner | None:
 
 
 def room(corners: Sequence[Corner], clearance: float) -> float:
-    """Return a bound from below on the area of what is at least so far from all sides, m^2; it may be negative.
+    """Return a lower bound on the area that is at least `clearance` from all sides, m^2; it may be negative.
 
-    Along each side a strip is lost, and round each corner that points inwards at most half a disc.
+    Each side removes a strip, and each reflex corner at most half a disc.
     """
     double = sum(x1 * y2 - x2 * y1 for (x1, y1), (x2, y2) in sides(corners))
     around = sum(math.sqrt((x2 - x1) * (x2 - x1) + (y2 - y1) * (y2 - y1)) for (x1, y1), (x2, y2) in sides(corners))

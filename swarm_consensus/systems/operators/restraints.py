@@ -1,4 +1,4 @@
-"""Whether robots kept to the fences that people ordered, and stood still while disarmed, by where their bodies went."""
+"""Ground-truth check that robots stay inside ordered geofences and do not move while disarmed."""
 
 from __future__ import annotations
 
@@ -16,20 +16,12 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import members
 from swarm_consensus.simulation.record import TickRecord
 
-STILL = 0.1  # m, farther than this from where it ends up a robot that should stand moves
-Entry = tuple[int, CommandSpec]  # index in the log, and what it orders
+STILL = 0.1  # m; a robot farther than this from its final position counts as moving
+Entry = tuple[int, CommandSpec]  # log index and command
 
 
 class RestraintJudge:
-    """Watches bodies, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with operators.
-    robots
-        The roster.
-    """
+    """Records the robots' true positions and evaluates `fenced_within_s` and `disarmed_within_s`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
@@ -42,7 +34,7 @@ class RestraintJudge:
         self._alive: list[NDArray[np.bool_]] = []
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
+        """Record one tick."""
         if self._judges:
             self._time.append(record.time)
             self._place.append(record.truth.position.copy())
@@ -51,16 +43,10 @@ class RestraintJudge:
     def findings(
         self, allowed: Mapping[int, int], settled_at: Callable[[int], float], denied: Mapping[str, str]
     ) -> Iterator[Expectation]:
-        """Judge what the scenario expects.
+        """Evaluate the scenario's expectations.
 
-        Parameters
-        ----------
-        allowed
-            By command of the scenario: the index of the entry that allowed it.
-        settled_at
-            When an index was known to be settled, s.
-        denied
-            By order: why one was not allowed.
+        `allowed` maps each allowed command to its log index, `settled_at` gives the commit time of an index, s, and
+        `denied` maps an order to the reason for its denial.
         """
         expect, commands = self._scenario.expect, self._scenario.commands
         orders = sorted(((index, commands[place]) for place, index in allowed.items()), key=lambda each: each[0])
@@ -81,7 +67,7 @@ class RestraintJudge:
         windows: Sequence[tuple[float, float, CommandSpec]],
         misses: Callable[[NDArray[np.intp], CommandSpec], NDArray[np.bool_]],
     ) -> Expectation:
-        """Judge the last time at which any robot was not as it should be, from the settling of each order on."""
+        """Evaluate the longest time from the commit of an order to the last violation of it."""
         bound = f"at most {most:g} s after each {action}, and from then on"
         if not windows:
             return Expectation(name, bound, f"no {action} was allowed", False, "")
@@ -92,7 +78,7 @@ class RestraintJudge:
             if not len(ticks):
                 continue
             alive = np.array([self._alive[tick] for tick in ticks.tolist()])
-            missed = misses(ticks, command) & alive & self._meant(command)
+            missed = misses(ticks, command) & alive & self._addressed(command)
             rows, columns = np.nonzero(missed)
             if len(rows):
                 last = int(rows.argmax())
@@ -101,13 +87,13 @@ class RestraintJudge:
                     worst, where = late, f"{self._names[columns[last]]} after the {action} settled at {start:.2f} s"
         return Expectation(name, bound, f"{worst:.2f} s", worst <= most, where)
 
-    def _meant(self, command: CommandSpec) -> NDArray[np.bool_]:
-        """Tell whom a command is for, (n,)."""
+    def _addressed(self, command: CommandSpec) -> NDArray[np.bool_]:
+        """Return a mask of the robots that a command addresses, (n,)."""
         names = [name for label in command.to for name in members(label, self._names)] or self._names
         return np.isin(self._names, names)
 
     def _out(self, ticks: NDArray[np.intp], fence: CommandSpec) -> NDArray[np.bool_]:
-        """Tell whose body reaches out of a fence, or is above or below its band, (t, n)."""
+        """Return where a robot's body extends beyond the geofence or its altitude band, (t, n)."""
         place = np.array([self._place[tick] for tick in ticks.tolist()])
         polygon = shapely.Polygon(fence.polygon_m)
         shapely.prepare(polygon)
@@ -119,19 +105,19 @@ class RestraintJudge:
         return np.asarray(out)
 
     def _moves(self, ticks: NDArray[np.intp], _: CommandSpec) -> NDArray[np.bool_]:
-        """Tell who is not yet where it comes to rest, (t, n)."""
+        """Return where a robot has not reached its resting position yet, (t, n)."""
         place = np.array([self._place[tick] for tick in ticks.tolist()])
         alive = np.array([self._alive[tick] for tick in ticks.tolist()])
-        last = len(alive) - 1 - alive[::-1].argmax(axis=0)  # with power: how it falls without is not judged
+        last = len(alive) - 1 - alive[::-1].argmax(axis=0)  # last powered tick: a fall after it is ignored
         return np.asarray(length(place - place[last, np.arange(len(last))]) > STILL)
 
 
 def _windows(
     orders: Sequence[Entry], starts: Sequence[str], stops: Sequence[str], settled_at: Callable[[int], float]
 ) -> list[tuple[float, float, CommandSpec]]:
-    """Return from when until when each order bound the robots, s: until the next one of its kind was given.
+    """Return the interval, s, in which each order applied: from its commit until the next of its kind was issued.
 
-    When that was settled is known over DDS up to half a second late, and robots may have begun to obey it by then.
+    The next order's commit would be too late: over DDS it is observed up to 0.5 s after robots begin to obey it.
     """
     found = []
     for place, (index, command) in enumerate(orders):

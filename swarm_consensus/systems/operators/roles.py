@@ -1,10 +1,10 @@
-"""Who may do what: people, their roles, and their signed requests, as a deterministic state machine for the log.
+"""Role-based access control: a deterministic state machine of operators, their roles and their signed requests.
 
-Each role includes those before it. A request is signed by its author and numbered; numbers grow for ever, also
-through a dismissal and a new grant, so that no old request takes effect again, whoever proposes it. What is refused
-changes nothing but is answered, and journalled, with the reason.
+Each role includes the lower ones. Requests are signed and numbered by their author. The numbers only increase, even
+across a revocation and a new grant, so a replayed request has no effect, whichever robot proposes it. A denied request
+changes no role or order; it is answered and journalled with the reason.
 
-There is always an administrator whose key does not expire: nobody may dismiss or demote the last one, himself included.
+There is always an administrator whose key never expires: the last one cannot be revoked or demoted by anyone.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 
 PURPOSE = b"swarm request"
-ROLES = ("viewer", "operator", "commander", "administrator")  # each includes those before it
+ROLES = ("viewer", "operator", "commander", "administrator")  # in ascending order
 ACTIONS = {
     "look": "viewer",
     "goto": "operator",
@@ -38,51 +38,51 @@ ACTIONS = {
     "bundle": "commander",
     "grant": "administrator",
     "revoke": "administrator",
-}  # and the least role that may do it
-ALWAYS = "halt"  # the safe direction: it is obeyed from whoever is known here, fresh or not, expired or not
+}  # the lowest role that may perform each action
+ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
 Key: TypeAlias = Annotated[bytes, Meta(min_length=32, max_length=32)]
 Name: TypeAlias = Annotated[str, Meta(min_length=1, max_length=64)]
 
 
 class Grant(msgspec.Struct, array_like=True, frozen=True, tag="grant"):
-    """Gives a role to a key, or another one to a key that has one."""
+    """Assigns a role to a key, replacing any role that it has."""
 
     key: Key
     name: Name
     role: Annotated[str, Meta(max_length=64)]
-    expires: Count = 0  # s since 1970, from which on the key counts for nothing; 0: never
+    expires: Count = 0  # Unix time from which the key is invalid, s; 0: never
 
 
 class Revoke(msgspec.Struct, array_like=True, frozen=True, tag="revoke"):
-    """Takes all roles from a key."""
+    """Removes a key's role."""
 
     key: Key
 
 
 class Order(msgspec.Struct, array_like=True, frozen=True, tag="order"):
-    """Something robots are to do."""
+    """An order to all robots."""
 
     action: Annotated[str, Meta(max_length=64)]
     data: Annotated[bytes, Meta(max_length=1000)] = b""
 
 
 class OrderToSome(Order, array_like=True, frozen=True, tag="some"):
-    """Something that only some robots are to do: a kind of its own, since who does not know it must not obey it."""
+    """An order to a subset of the robots. It has its own tag so that a version without subsets cannot obey it."""
 
     robots: Annotated[bytes, Meta(max_length=32)] = b""  # bitmap of roster indexes, least significant bit first
 
 
 Body: TypeAlias = Grant | Revoke | Order | OrderToSome
-ALL = -1  # as a bitmap
+ALL = -1  # bitmap of all robots
 
 
 def addressed(order: Order) -> int:
-    """Return the robots that an order is for, a bit each."""
+    """Return the bitmap of the robots that an order addresses."""
     return int.from_bytes(order.robots, "little") if isinstance(order, OrderToSome) else ALL
 
 
 def concerns(order: Order, robot: int) -> bool:
-    """Tell whether an order is for a robot."""
+    """Return whether an order addresses a robot."""
     return bool(addressed(order) >> robot & 1)
 
 
@@ -90,13 +90,13 @@ class Request(msgspec.Struct, array_like=True, frozen=True):
     """A signed request."""
 
     author: Key
-    number: Annotated[int, Meta(ge=1, le=2**53)]  # grows with each request of the author
+    number: Annotated[int, Meta(ge=1, le=2**53)]  # increases with each request of the author
     body: bytes
     signature: Annotated[bytes, Meta(min_length=64, max_length=64)]
 
 
 class Ruling(msgspec.Struct, array_like=True, frozen=True):
-    """What became of a request: the line of the journal."""
+    """The decision on a request, as the journal records it."""
 
     index: int
     author: str  # name, or the fingerprint of an unknown key
@@ -106,7 +106,7 @@ class Ruling(msgspec.Struct, array_like=True, frozen=True):
 
 
 class StandingOrder(msgspec.Struct, array_like=True, frozen=True):
-    """The newest order that was allowed; robots obey it once, if they may."""
+    """An allowed order with its log index and author."""
 
     index: int
     author: bytes
@@ -122,19 +122,19 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def sign(key: PrivateKey, number: int, body: Body, swarm: bytes) -> bytes:
-    """Return a signed request as a command for the log of a swarm."""
+    """Sign and encode a request for a swarm."""
     packed = _encoder.encode(body)
     signature = key.sign(PURPOSE, _covered(swarm, number, packed))
     return _encoder.encode(Request(key.public.raw, number, packed, signature))
 
 
 def ruling_of(answer: bytes) -> Ruling:
-    """Return what an answer says."""
+    """Decode a ruling."""
     return _ruling_decoder.decode(answer)
 
 
 def body_of(request: Request) -> Body | None:
-    """Return what is asked for, or None if it can't be read."""
+    """Decode a request's body; return None if it is malformed."""
     try:
         return _body_decoder.decode(request.body)
     except UNREADABLE:
@@ -142,7 +142,7 @@ def body_of(request: Request) -> Body | None:
 
 
 def includes(role: str, least: str) -> bool:
-    """Tell whether a role is at least another one."""
+    """Return whether `role` is `least` or higher."""
     return role in ROLES and ROLES.index(role) >= ROLES.index(least)
 
 
@@ -151,21 +151,21 @@ def _covered(swarm: bytes, number: int, body: bytes) -> bytes:
 
 
 class Roles:
-    """The register of people, as a machine behind the log.
+    """The replicated register of operators and their roles.
 
     Parameters
     ----------
     founders
-        Who has which role at the beginning, by public key, the same on all robots.
+        Initial roles by public key, the same on all robots.
     swarm
-        A name that no other swarm with the same people has.
+        A name that is unique among swarms with the same operators.
     sense
-        Says why an order can't be carried out by anybody, or ''; the same on all robots.
+        Returns why an order is infeasible, or ''. Must be the same on all robots.
 
     Raises
     ------
     SettingsError
-        If a role does not exist, or no founder is an administrator for ever.
+        If a role does not exist, or no founder is an administrator whose key never expires.
     """
 
     def __init__(
@@ -181,19 +181,19 @@ class Roles:
             problems.append("no founder is an administrator whose key never expires: nobody could ever change a role")
         if problems:
             raise SettingsError(problems)
-        # says why a key that expires does not count by the time of the log, or '', given name and expiry
+        # given a name and an expiry time, returns why the key is invalid in log time, or ''
         self.expired: Callable[[str, int], str] = lambda name, _: (
             f"the key of {name} expires, and nothing tells the time"
         )
-        # says why a request with a number is none of this log, or ''
+        # given a request number, returns why the request does not belong to this log, or ''
         self.outdated: Callable[[int], str] = lambda _: ""
         self.standing: StandingOrder | None = None
-        self.numbers: dict[bytes, int] = {}  # newest request of each key
-        self._former: dict[bytes, str] = {}  # names of who was dismissed
+        self.numbers: dict[bytes, int] = {}  # highest request number of each key
+        self._former: dict[bytes, str] = {}  # names of revoked operators
         self._swarm, self._sense = swarm, sense
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request, or refuse it with a sentence."""
+        """Apply or deny a request; return the encoded ruling."""
         try:
             request = _request_decoder.decode(command)
         except UNREADABLE:
@@ -209,7 +209,7 @@ class Roles:
         return _encoder.encode(Ruling(index, self.called(request.author), action, not why, why))
 
     def may(self, author: bytes, action: str) -> str:
-        """Return why a key may not do something as of what is applied here, or ''."""
+        """Return why the applied roles do not permit a key an action, or ''."""
         person, least = self.people.get(author), ACTIONS.get(action)
         if person is None:
             return f"key {self.called(author)} has no role"
@@ -220,7 +220,7 @@ class Roles:
         return self.expired(person.name, person.expires) if person.expires and action != ALWAYS else ""
 
     def is_signed(self, request: Request) -> bool:
-        """Tell whether a request was signed by its author for this swarm."""
+        """Return whether a request was signed by its author for this swarm."""
         covered = _covered(self._swarm, request.number, request.body)
         return PublicKey(request.author).verify(PURPOSE, covered, request.signature)
 
@@ -229,14 +229,14 @@ class Roles:
         return [PublicKey(key) for key in self.people if not self.may(key, "bundle")]
 
     def called(self, author: bytes) -> str:
-        """Return the name of a key's owner, or the fingerprint of a key that nobody knows."""
+        """Return the name of a key's owner, or the fingerprint of an unknown key."""
         person = self.people.get(author)
         if person is None and author in self._former:
             return f"{self._former[author]} (dismissed)"
         return person.name if person else PublicKey(author).fingerprint
 
     def _objection(self, request: Request, action: str) -> str:
-        """Return why a request is not even looked at, or ''; a true one uses up its number."""
+        """Return why a request is not authorised, or ''. An authentic request consumes its number either way."""
         if request.author not in self.people and request.author not in self.numbers:
             return f"key {self.called(request.author)} is not known"
         if not self.is_signed(request):
@@ -270,7 +270,7 @@ class Roles:
     def _revoke(self, revoke: Revoke) -> str:
         if revoke.key not in self.people:
             return f"key {self.called(revoke.key)} has no role"
-        # its number is remembered even if it never asked for anything: then it counts as known, and as dismissed
+        # record a number even if the key never made a request, so that it counts as revoked rather than unknown
         self.numbers.setdefault(revoke.key, 0)
         name = self.people[revoke.key].name
         refused = self._replace({key: person for key, person in self.people.items() if key != revoke.key})
@@ -289,10 +289,10 @@ class Roles:
         return any(person.role == "administrator" and not person.expires for person in people.values())
 
     def snapshot(self) -> bytes:
-        """Return people, numbers, the standing order, and the names of who was dismissed."""
+        """Serialise the operators, request numbers, latest order and names of revoked operators."""
         former = dict(sorted(self._former.items()))
         return _encoder.encode((self.people, dict(sorted(self.numbers.items())), self.standing, former))
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Load a snapshot."""
         self.people, self.numbers, self.standing, self._former = _state_decoder.decode(state)

@@ -1,4 +1,4 @@
-"""The commands of a scenario, as its operators would have signed them."""
+"""Convert the scripted commands of a world file into request bodies."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, sign
 
 
 def size(command: CommandSpec, names: Sequence[str]) -> int:
-    """Return how many bytes a command takes in the log; 0 for one that names no robot that there is."""
+    """Return the size of a command in the log, bytes; 0 if it names a nonexistent robot."""
     if command.robot is not None and command.robot not in names:
         return 0
     return AROUND + len(sign(simulated_key(b"", "operator", ""), 2**32, body_of(command, names, b""), b""))
 
 
 def expiries(scenario: Scenario) -> dict[str, int]:
-    """Return when the keys of operators expire, s; without those that never do."""
+    """Return the expiry time, s, of each operator key that has one."""
     return {each.name: each.expires_s for each in scenario.operators if each.expires_s is not None}
 
 
 def body_of(
     command: CommandSpec, names: Sequence[str], swarm: bytes, expires: Mapping[str, int] = MappingProxyType({})
 ) -> Body:
-    """Return what a command asks for."""
+    """Return the request body of a command."""
     if command.order in ("grant", "revoke"):
         who = command.who or ""
         key = simulated_key(swarm, "operator", who).public.raw

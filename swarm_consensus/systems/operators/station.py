@@ -1,4 +1,4 @@
-"""What `swarm command` and the ground station's node say to robots: words of a person turned into a signed request."""
+"""Parse an operator's command line into a request, for `swarm command` and the ground station node."""
 
 from __future__ import annotations
 
@@ -47,13 +47,13 @@ ORDERS = tuple(USAGE)
 
 @dataclass(frozen=True, slots=True)
 class OperatorStation:
-    """A ground station's side: who speaks, for which swarm, and how it knows the robots."""
+    """A ground station's signing key, swarm name and verifier for the robots' frames."""
 
     key: PrivateKey
     swarm: bytes
     ears: FrameVerifier
-    body: Body | None  # what is asked for; None: nothing yet
-    # turns words, and robots or groups, into what is asked for; raises InputError if they make no order
+    body: Body | None  # the request to send; None if there is none yet
+    # parses an order and its addressees (robots or groups); raises InputError if they are invalid
     asked: Callable[[Sequence[str], Sequence[str]], Body] = lambda *_: Order("look")
 
 
@@ -67,33 +67,33 @@ def desk(
     robot: str = "",
     to: Sequence[str] = (),
 ) -> OperatorStation:
-    """Return a ground station's side.
+    """Load the keys and build a ground station.
 
     Parameters
     ----------
     scenario_file
-        The placed scenario, the same that the robots have.
+        The placed world file that the robots use.
     operator
-        Whose private key signs.
+        Name of the signing key.
     words
-        An order and its words, as on the command line; empty: none yet.
+        An order and its arguments, as on the command line; may be empty.
     seal
-        How robots prove their frames; ``simulated``: as the scenario says, with its known keys.
+        How robots authenticate frames. ``simulated`` uses the world file's setting and its publicly known keys.
     keys
-        Folder of the operator's private key and of all public ones.
+        Folder with the operator's private key and all public keys.
     swarm
-        For which swarm signatures are; default: the scenario's name.
+        Swarm name that signatures cover; by default the scenario's name.
     robot
-        By which it talks, if not over the air.
+        Robot through which the station communicates, if it does not use the radio.
     to
-        Robots or groups that the order is for; empty: all.
+        Robots or groups to address; empty for all.
 
     Raises
     ------
     InputError
-        If the words make no order, or there is no such robot.
+        If the order is invalid, or a robot does not exist.
     KeyFault
-        If a key is missing, or its file is not as it must be.
+        If a key file is missing or invalid.
     """
     scenario = load(scenario_file)
     if not scenario.operators:
@@ -117,7 +117,7 @@ def desk(
         if nonsense:
             raise InputError([nonsense])
         taken, most = AROUND + len(sign(key, 2**45, body, name)), (scenario.agreement or Agreement()).message_bytes
-        if taken > most:  # no robot would take it in, nor answer
+        if taken > most:  # robots would drop it without a reply
             raise InputError([f"this takes {taken} bytes of the log, must be at most agreement.message_bytes, {most}"])
         return body
 
@@ -126,7 +126,7 @@ def desk(
 
 
 def listener(scenario: Scenario, names: Sequence[str], seal: Seal, keys: Path | None, swarm: str = "") -> FrameVerifier:
-    """Return what opens the frames of a swarm for who only looks; arguments as for `desk`.
+    """Return a frame verifier for a passive observer; the arguments are those of `desk`.
 
     Raises
     ------
@@ -144,7 +144,7 @@ def listener(scenario: Scenario, names: Sequence[str], seal: Seal, keys: Path | 
 def _trusted(
     names: Sequence[str], where: Path, swarm: bytes, seal: Literal["identity", "group", "none"]
 ) -> tuple[Trust, bytes]:
-    """Return whom to trust, by the keys in a folder, and the secret of the group if there is one."""
+    """Load the robots' public keys from a folder, and the group secret if one is used."""
     trust = Trust(swarm, seal, tuple(key_files.identity(where, robot) for robot in names))
     return trust, key_files.group_secret(where, swarm.decode()) if seal == "group" else b""
 
@@ -158,28 +158,20 @@ def _identity(scenario: Scenario, who: str, seal: Seal, keys: Path | None) -> Id
 def body_from(  # noqa: PLR0911 - one case for each order
     words: Sequence[str], names: Sequence[str], identity: Callable[[str], Identity], to: Sequence[str] = ()
 ) -> Body:
-    """Return what the words of a person ask for.
+    """Parse an order and its arguments into a request body.
 
-    Parameters
-    ----------
-    words
-        An order and its words.
-    names
-        The roster.
-    identity
-        Looks up the key of a person.
-    to
-        Robots or groups that it is for; empty: all.
+    `names` is the roster, `identity` looks up an operator's key, and `to` lists the robots or groups to address (empty
+    for all).
 
     Raises
     ------
     InputError
-        If they make no order.
+        If the order is invalid.
     """
     action, given = words[0], list(words[1:])
     if action not in ORDERS:
         raise InputError([f"there is no order '{action}'{nearest(action, ORDERS)}; known are {', '.join(ORDERS)}"])
-    robots = _places(to, names, action)
+    robots = _addressees(to, names, action)
     match action, given:
         case "goto", [_, _] | [_, _, _]:
             return order("goto", Goto([_number(each) for each in given]), robots)
@@ -210,15 +202,15 @@ def body_from(  # noqa: PLR0911 - one case for each order
 
 
 def said(ruling: Ruling) -> str:
-    """Tell a ruling as a sentence."""
+    """Format a ruling for the operator."""
     where = f"entry {ruling.index} of the log" if ruling.index else "for now, by the robot that heard it"
     if ruling.allowed:
         return f"{ruling.author}: {ruling.action}: allowed, {where}"
     return f"{ruling.author}: {ruling.action}: denied, {where}: {ruling.why}"
 
 
-def _places(labels: Sequence[str], names: Sequence[str], action: str) -> list[int] | None:
-    """Return the places in the roster of the robots and groups that an order is for; None: it is for all."""
+def _addressees(labels: Sequence[str], names: Sequence[str], action: str) -> list[int] | None:
+    """Return the robot indexes that an order addresses; None for all robots."""
     if not labels:
         return None
     if action not in TO_SOME:

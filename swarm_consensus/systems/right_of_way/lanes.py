@@ -1,6 +1,6 @@
-"""Lanes: the parts of a map in which two robots can't pass each other, and where one can wait beside them.
+"""Lanes: the parts of a map that are too narrow for two robots to pass, and the waiting positions next to them.
 
-They are what is left of the free space without its opening by a disc that is as wide as two robots need.
+The lanes are the free space minus its morphological opening by a disc of the width that two robots need.
 """
 
 from __future__ import annotations
@@ -17,44 +17,36 @@ from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths
 from swarm_consensus.systems.right_of_way.intents import Place, meant
 
 NOBODY: frozenset[Place] = frozenset()
-GRAIN = 0.3  # m, between places to wait at
-AROUND = 4.0  # times what two robots need: so far from a lane there are places to wait at
-LEAST = 0.1  # m: shorter ways through a lane are none
-_EDGE = 0.02  # m: ways run along the edge of the free space
+GRAIN = 0.3  # m, grid spacing of waiting positions
+AROUND = 4.0  # maximum distance of waiting positions from a lane, in separation distances
+LEAST = 0.1  # m; shorter passages are ignored
+_EDGE = 0.02  # m, tolerance, since shortest paths run along the edge of the free space
 
 
 class Passage(NamedTuple):
-    """A way through a lane."""
+    """The part of a path that is inside a lane."""
 
     lane: int
-    begins: float  # m along the way
+    begins: float  # m along the path
     ends: float
     entry: Array  # (2,) m
     exit: Array  # (2,) m
 
     @property
     def length(self) -> float:
-        """How far it is through the lane, m."""
+        """The distance through the lane, m."""
         return self.ends - self.begins
 
 
 class Lanes:
-    """Those of one map.
-
-    Parameters
-    ----------
-    ways
-        In it; some are not free.
-    need
-        How far apart two robots stay, m.
-    """
+    """The lanes of a map with obstacles, for robots that stay `need` metres apart."""
 
     def __init__(self, ways: ShortestPaths, need: float) -> None:
         self.ways, free = ways, ways.free
         self._need = need
         self._open: dict[tuple[int | None, frozenset[Place]], ShortestPaths] = {(None, NOBODY): ways}
         opened = shapely.get_parts(free.buffer(-need / 2.0).buffer(need / 2.0 + 0.01).intersection(free))
-        # where lanes cross nobody can wait while others pass
+        # junctions are too small for one robot to wait while others pass
         wide = shapely.union_all(opened[shapely.minimum_bounding_radius(opened) >= need])
         parts, through = [], []
         for part in shapely.get_parts(free.difference(wide)):
@@ -72,10 +64,10 @@ class Lanes:
         self.all = shapely.union_all(parts)
         places = [_places(free, part, AROUND * need, shapely.union_all(through)) for part in parts]
         found = np.concatenate([np.zeros((0, 2)), *places])
-        self.places: Array = np.unique(np.round(found, 3), axis=0)  # (k, 2) m, at which one can wait
+        self.places: Array = np.unique(np.round(found, 3), axis=0)  # (k, 2) m, waiting positions
 
     def round(self, lane: int | None, parked: frozenset[Place] = NOBODY) -> ShortestPaths:
-        """Return the ways that lead round a lane, and past robots that stay where they are."""
+        """Return a path planner that avoids a lane and the parked robots."""
         key = lane, parked
         if key not in self._open:
             if parked:
@@ -86,12 +78,12 @@ class Lanes:
         return self._open[key]
 
     def on(self, way: shapely.LineString) -> list[Passage]:
-        """Return the lanes that a way leads through, in its order."""
+        """Return a path's passages through lanes, in order."""
         found = []
         for lane in np.flatnonzero(shapely.intersects(self._thick, way)).tolist():
             spans: list[list[float]] = []
             for piece in shapely.get_parts(shapely.intersection(self._thick[lane], way)):
-                if piece.is_empty:  # a way may touch a lane's edge but for round-off
+                if piece.is_empty:  # a path may touch a lane's edge up to round-off
                     continue
                 corners = shapely.points(shapely.get_coordinates(piece))
                 low, high = sorted((way.project(corners[0]), way.project(corners[-1])))
@@ -103,14 +95,14 @@ class Lanes:
         return sorted(found, key=lambda passage: passage.begins)
 
     def at(self, place: Array) -> int | None:
-        """Return the lane that a place, (2,) m, is in; None: none."""
+        """Return the lane that contains a position, (2,) m, or None."""
         within = np.flatnonzero(shapely.dwithin(self.parts, shapely.Point(place), _EDGE))
         return int(within[0]) if len(within) else None
 
 
 @lru_cache(maxsize=MAPS)
 def lanes_of(ways: ShortestPaths, need: float) -> Lanes | None:
-    """Return the lanes of a map, which robots of one process share; None if it has none."""
+    """Return the lanes of a map, cached for all robots of a process; None if it has none."""
     lanes = None if ways.open else Lanes(ways, need)
     return lanes if lanes is not None and len(lanes.parts) else None
 
@@ -127,7 +119,7 @@ def _merged(spans: list[list[float]]) -> list[list[float]]:
 
 
 def _places(free: shapely.Geometry, lane: shapely.Geometry, reach: float, through: shapely.Geometry) -> Array:
-    """Return places near a lane at which a robot is clear of all lanes that lead somewhere, (k, 2) m."""
+    """Return the positions near a lane that are clear of all through lanes, (k, 2) m."""
     west, south, east, north = lane.buffer(reach).bounds
     columns = np.arange(math.floor(west / GRAIN) * GRAIN, east, GRAIN)
     rows = np.arange(math.floor(south / GRAIN) * GRAIN, north, GRAIN)

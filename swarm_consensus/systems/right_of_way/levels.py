@@ -1,4 +1,4 @@
-"""Flying past each other: where two meet who fly, the later one takes another height."""
+"""Vertical deconfliction: when two multirotors meet, the one with lower priority changes altitude."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ _HAIR = 1e-6  # m
 
 
 class Height(NamedTuple):
-    """At which another robot is, and how far from there one passes over or under it."""
+    """Another robot's altitude, and the vertical separation needed to pass it."""
 
     at: float  # m
     apart: float  # m
 
     def meets(self, altitude: float) -> bool:
-        """Tell whether one at an altitude, m, has to go round it."""
+        """Return whether a robot at an altitude, m, is too close to pass over or under it."""
         return abs(self.at - altitude) < self.apart
 
 
 def free_level(wished: float, band: tuple[float, float], taken: Sequence[Height]) -> float | None:
-    """Return the height in a band that is nearest to the wished one and clear of all others, m; None: there is none.
+    """Return the free altitude in a band that is nearest to the preferred one, m; None if there is none.
 
     Examples
     --------
@@ -43,7 +43,7 @@ def free_level(wished: float, band: tuple[float, float], taken: Sequence[Height]
 
 
 def climbing(pull: Array, altitude: float, level: float, speed: float) -> Array:
-    """Return a velocity in the plane, (3,) m/s, that also leads to a height, m."""
+    """Add to a horizontal velocity, (3,) m/s, a vertical component towards the altitude `level`, m."""
     velocity = pull.copy()
     velocity[2] = np.clip(GAIN * (level - altitude), -speed, speed)
     return saturate(velocity, speed)

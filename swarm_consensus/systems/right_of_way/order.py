@@ -1,9 +1,10 @@
-"""Who of those who meet at a lane goes first: the same order for each, from what it heard.
+"""Right of way at a lane: a priority order that every robot derives identically from the received intents.
 
-Who is in a lane goes before those outside, and of these the one that said first that it would be there; where one has
-not got on for long, the one whose errand began first. Who comes close behind others that go the same way goes with
-them, since a lane changes its direction only once all are through. They go in by turns, the nearest first: side by side
-in front of a door none gets in.
+A robot inside a lane has priority over those outside, which are ordered by their announced arrival. Among stuck robots
+the one whose task began first has priority. A robot close behind others in the same direction joins their platoon,
+since
+a lane reverses only when all are through. A platoon enters one by one, nearest first, because robots side by side in
+front of a door block each other.
 """
 
 from __future__ import annotations
@@ -12,26 +13,18 @@ from collections.abc import Sequence
 
 from swarm_consensus.systems.right_of_way.intents import Intent, Other, follows, opposed
 
-LATE = 2.0  # s, that one may come later than it says
-CLOSE = 2.0  # s, behind somebody who is through a lane: so long that still is one's turn, too
-PATIENCE = 30.0  # s, after the first of them: who comes later than that waits for those who go the other way
+LATE = 2.0  # s by which a robot may arrive later than announced
+CLOSE = 2.0  # s after a robot has passed the lane within which a follower still joins its platoon
+PATIENCE = 30.0  # s after the platoon's leader; a later robot waits for oncoming traffic
 
 
 def platoon_since(mine: Intent, others: Sequence[Other], length: float, tick: int, rate: int) -> int:
-    """Return when a robot said that it would be at a lane, or whoever leads the platoon with which it goes.
-
-    Parameters
-    ----------
-    mine, others, length, rate
-        As for `rivals`.
-    tick
-        The present one.
-    """
+    """Return the announced arrival tick of the robot, or of its platoon's leader; arguments as for `rivals`."""
     latest = tick + mine.eta - PATIENCE * rate
     turns = [
         other.says.rank[1]
         for other in others
-        if not (other.says.home or (other.says.inside and other.says.waits >= 0))  # nobody follows who backs out
+        if not (other.says.home or (other.says.inside and other.says.waits >= 0))  # not a robot that backs out
         and follows(mine, other.says)
         and other.says.eta <= mine.eta <= other.says.eta + length + CLOSE * rate
         and other.says.rank[1] >= latest
@@ -40,30 +33,22 @@ def platoon_since(mine: Intent, others: Sequence[Other], length: float, tick: in
 
 
 def rivals(mine: Intent, others: Sequence[Other], length: float, rate: int) -> list[Other]:
-    """Return for whom a robot makes way at a lane.
+    """Return the robots to which the robot with intent `mine` must yield.
 
-    Parameters
-    ----------
-    mine
-        What it says itself.
-    others
-        Who is in the same lane, or wants into it.
-    length
-        How long it takes through the lane, ticks.
-    rate
-        Ticks a second.
+    `others` are in the same lane or want to enter it. `length` is the time to pass the lane, ticks, and `rate` is in
+    ticks per second.
     """
-    if mine.home:  # it makes way for all who want through where it stands, until they are
+    if mine.home:  # a robot at its goal yields to all that need to pass, until they have
         return [other for other in others if (mine.inside or mine.waits >= 0) and not other.says.home]
-    place = _place(mine, mine.rank[2])
+    place = _priority(mine, mine.rank[2])
 
     def is_before(other: Other) -> bool:
-        return _place(other.says, other.robot) < place
+        return _priority(other.says, other.robot) < place
 
     def goes_first(other: Other) -> bool:
         says = other.says
         if says.home:
-            return says.inside and (says.pinned or not mine.inside)  # it has to come out
+            return says.inside and (says.pinned or not mine.inside)  # it must leave the lane
         if not opposed(mine, says):
             return False
         if says.pinned and not (mine.pinned and mine.rank < says.rank):
@@ -76,14 +61,9 @@ def rivals(mine: Intent, others: Sequence[Other], length: float, rate: int) -> l
 
 
 def queues(mine: Intent, others: Sequence[Other], beside: float) -> bool:
-    """Tell whether a robot has come as near to a lane as it may while others that go the same way are nearer.
+    """Return whether a robot must wait at its queue position behind nearer robots going the same direction.
 
-    Parameters
-    ----------
-    mine, others
-        As for `rivals`.
-    beside
-        How long it takes from one place in the queue to the next, ticks.
+    `beside` is the travel time between two queue positions, ticks; the other arguments are as for `rivals`.
     """
     nearer = [
         other
@@ -94,8 +74,8 @@ def queues(mine: Intent, others: Sequence[Other], beside: float) -> bool:
     return not (mine.inside or mine.home) and mine.eta < len(nearer) * beside
 
 
-def _place(says: Intent, robot: int) -> tuple[int, ...]:
-    """Return the place of a robot in the order that all share; the lower one goes first."""
-    if says.stuck:  # who only frees another one comes after that
+def _priority(says: Intent, robot: int) -> tuple[int, ...]:
+    """Return a robot's sort key in the shared order; lower goes first."""
+    if says.stuck:  # a robot that only unblocks another comes right after it
         return 0, *says.order, says.order[1] != robot
     return 1, *says.rank

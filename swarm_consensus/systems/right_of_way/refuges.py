@@ -1,4 +1,4 @@
-"""Where a robot lets others past: the nearest place that is clear of their ways, and to which it gets by itself."""
+"""Choose a passing place: the nearest position that is clear of the others' paths and reachable without their help."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.intents import Intent, Other, meant
 from swarm_consensus.systems.right_of_way.lanes import Lanes
 
-TRIED = 60  # places to which ways are looked for
-BESIDE = 1.0  # m: nearer than this to a place that is out of reach none is tried
-NEARER = 1.5  # m it goes at most so as to be a metre nearer to where it wants to go on
-BEFORE = 1.8  # m from there: no need to be nearer, where it would be in the way
-SLACK = 0.95  # of the distance that two keep: a way past somebody may be a little tighter
+TRIED = 60  # candidates for which a path is planned
+BESIDE = 1.0  # m; candidates this close to an unreachable one are skipped
+NEARER = 1.5  # m of extra travel that is worth waiting 1 m closer to the lane's entry
+BEFORE = 1.8  # m from the entry; waiting closer brings no benefit and would obstruct
+SLACK = 0.95  # fraction of the separation distance at which a path may pass another robot
 _SAME = 1e-6  # m
 
 
 def way_of(other: Other, ways: ShortestPaths) -> shapely.LineString:
-    """Return the way of another robot, as far as it counts."""
+    """Return the part of another robot's path that must be kept clear."""
     return shapely.LineString(ways.way(other.at, meant(other.says.aim)))
 
 
@@ -35,30 +35,18 @@ def refuge(
     apart: float,
     present: Array | None,
 ) -> Array | None:
-    """Return a place, (2,) m, at which others get past; None: there is none.
+    """Return a passing place, (2,) m, for the robot at `here` with intent `mine`; None if there is none.
 
-    Parameters
-    ----------
-    lanes
-        Of the map.
-    here
-        Where the robot is, (2,) m.
-    mine
-        What it says itself.
-    first, rest
-        For whom it makes way, and all others.
-    apart
-        How far apart any two robots stay, m.
-    present
-        The place that it chose before, which it keeps as long as that will do.
+    `first` are the robots it yields to, and `rest` all others. `apart` is the separation distance, m. `present` is the
+    previous choice, which is kept while it remains valid.
     """
     spots = lanes.places
     points, fits, roomy = shapely.points(spots), *np.ones((2, len(spots)), dtype=bool)
-    ahead = None if mine.inside or mine.home else meant(mine.entry)  # where it wants to go on: it waits near that
+    ahead = None if mine.inside or mine.home else meant(mine.entry)  # it prefers to wait near the entry
     for other in first:
         if not other.says.home:
             fits &= shapely.distance(points, way_of(other, lanes.ways)) > apart
-        elif other.lane is not None:  # it comes out there, and past
+        elif other.lane is not None:  # that robot must leave the lane and get past
             out = lanes.parts[other.lane] if ahead is None else shapely.LineString(lanes.ways.way(other.at, ahead))
             away = shapely.distance(points, out)
             fits, roomy = fits & (away > apart), roomy & (away > 2.0 * apart)
@@ -84,11 +72,11 @@ def refuge(
 
 
 def _stays(other: Other, mine: Intent) -> bool:
-    """Tell whether another robot does not move for this one: of two at home neither does."""
+    """Return whether another robot will not yield to this one; of two robots at their goals neither does."""
     return other.says.pinned or (other.says.home and mine.home) or other.says.order < mine.order
 
 
 def _leads(way: Array, here: Array, firm: Sequence[Other], apart: float) -> bool:
-    """Tell whether a way leads past all who won't move."""
+    """Return whether a path is clear of all robots that will not move."""
     line = shapely.LineString(way)
     return all(line.distance(shapely.Point(other.at)) > SLACK * min(apart, math.dist(here, other.at)) for other in firm)

@@ -1,4 +1,4 @@
-"""Routes: whose they are, and that what is expected of them makes sense."""
+"""World-file validation of routes and their expectations."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarm_consensus.scenario.roster import robot_names
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the routes, apart from where their places are."""
+    """Check the routes, except for the positions of their waypoints."""
     mission, expect, names = scenario.mission, scenario.expect, robot_names(scenario)
     for label, route in mission.routes_m.items():
         yield from label_problems("mission.routes_m", label, names)

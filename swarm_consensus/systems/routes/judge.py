@@ -1,4 +1,4 @@
-"""How far robots got on their routes, judged by where they truly were."""
+"""Evaluator for routes: counts the waypoints that each robot visited, by ground truth."""
 
 from __future__ import annotations
 
@@ -12,29 +12,20 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.routes.configuration import route_of
 
-WITHIN = 0.5  # m, counts as at a place: its body strays from the point that it steers
+WITHIN = 0.5  # m, arrival tolerance, which allows for tracking error
 
 
 class RoutesJudge(Judge):
-    """Counts the places that each robot stayed at as long as it was to.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with routes.
-    robots
-        The roster.
-    """
+    """Counts a waypoint as visited once the robot has stayed there for the required time."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._expected = scenario.expect.visited_at_least
         found = [(index, robot, route_of(scenario, robot)) for index, robot in enumerate(robots)]
         self._routes = [(index, robot, route) for index, robot, route in found if route is not None]
         self._visited = dict.fromkeys([index for index, _, _ in self._routes], 0)
-        self._stayed = dict(self._visited)  # ticks, at the present place
+        self._stayed = dict(self._visited)  # ticks at the current waypoint
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         for index, robot, route in self._routes:
             visited, count = self._visited[index], len(route.places)
             if not record.alive[index] or (visited >= count and not route.repeats):
@@ -46,7 +37,7 @@ class RoutesJudge(Judge):
                     self._visited[index], self._stayed[index] = visited + 1, 0
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge who got least far."""
+        """Evaluate the robot with the fewest visits."""
         if self._expected is not None:
             last = min(self._routes, key=lambda each: self._visited[each[0]])
             least = self._visited[last[0]]
@@ -54,11 +45,11 @@ class RoutesJudge(Judge):
             yield Expectation("visited_at_least", f"at least {self._expected}", str(least), held, last[1].name)
 
     def metrics(self) -> dict[str, Any]:
-        """Return how many places each reached."""
+        """Return the number of waypoints that each robot visited."""
         return {"visited": {robot.name: self._visited[index] for index, robot, _ in self._routes}}
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has routes."""
     if scenario.mission.routes_m:
         yield RoutesJudge(scenario, robots)

@@ -1,4 +1,4 @@
-"""The log: that its voters exist, that its settings fit together, and that what is expected of it can be judged."""
+"""World-file validation of the replicated log: voters, timing, jobs, locks and expectations."""
 
 from __future__ import annotations
 
@@ -15,14 +15,13 @@ from swarm_consensus.scenario.losses import deaths_of, end_of_majority
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.systems.shared_log.configuration import facts_of, mesh_of, settings_of, times_of, voters_of
 
-MOST = 7  # voters: each more costs messages, and a majority of 7 stands three crashes
-LEAST = 96  # bytes of an entry about a job or a permit, however long names are and numbers grow
+MOST = 7  # voters: each one costs messages, and 7 already tolerate three crashes
+LEAST = 96  # bytes that a job or permit entry needs with the longest names and largest numbers
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 _JUDGED = ("jobs_within_s", "job_effects", "one_log", "minority_commits", "commits_at_least", "resumes_within_s")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the log, and with what is expected of it."""
     agreement, expect = scenario.agreement, scenario.expect
     if agreement is None:
         for field in _JUDGED:
@@ -132,13 +131,13 @@ def _setting_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]
 
 
 def notes(scenario: Scenario) -> Iterator[str]:
-    """Say what its voters can't do for the log."""
-    facts = facts_of(scenario)
-    if facts is None or scenario.agreement is None:
+    """Yield warnings about the fault tolerance and availability that the voters give."""
+    log = facts_of(scenario)
+    if log is None or scenario.agreement is None:
         return
-    config = facts.config(len(robot_names(scenario)))
+    config = log.config(len(robot_names(scenario)))
     yield advice(config)
-    joins = [robot.joins_s for robot in scenario.robots for _ in range(robot.count or 1)]  # as the roster has them
+    joins = [robot.joins_s for robot in scenario.robots for _ in range(robot.count or 1)]  # in roster order
     count = len(config.voters)
     begins = sorted(joins[voter] for voter in config.voters)[founding_quorum(count) - 1]
     if begins > 0:

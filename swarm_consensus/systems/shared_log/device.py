@@ -1,4 +1,4 @@
-"""What a log has in a simulated world: the executor of its jobs."""
+"""The replicated log's simulated device: the job executor."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.systems.jobs.device import JobExecutor
 
 
 def devices(site: Site) -> Iterator[Device]:
-    """Return it, if there are any jobs."""
+    """Yield the executor if the scenario has jobs."""
     scenario = site.scenario
     if scenario.agreement is not None and scenario.agreement.jobs:
         loss, voice = scenario.radio.loss, voice_of(scenario, EXECUTOR)

@@ -1,8 +1,8 @@
-"""Reading a robot's file while the robot may be writing it, without its noticing.
+"""Read a robot's database without disturbing the robot, which may be writing to it.
 
-The robot holds its file alone, so that it can't run twice; nobody else may open it. So the file and the write-ahead log
-beside it are copied, and the copy is read. No lock is taken and nothing is written into the folder. If the robot wrote
-in between, the copy may be of two moments; the checksums in it would tell, and another one is taken.
+A robot locks its file exclusively, so that it cannot run twice. This module therefore copies the file and its
+write-ahead log and reads the copy; it takes no lock and writes nothing into the folder. A concurrent write can make the
+copy inconsistent. The checksums reveal that, and the copy is repeated.
 """
 
 from __future__ import annotations
@@ -22,49 +22,33 @@ from swarm_consensus.agreement.storage import Storage
 Read = TypeVar("Read")
 
 ATTEMPTS = 50
-REFUSALS = 3  # of copies that seem to be of one moment: clocks of file systems are coarse
+REFUSALS = 3  # corrupt copies with unchanged timestamps before giving up; file timestamps are coarse
 
 
 def read_disk(path: Path, owner: str, copy: Callable[[Path, Path], object] = shutil.copyfile) -> Saved | None:
-    """Return the log that a robot's file holds; None if there is none, or nothing was written into it yet.
-
-    Parameters
-    ----------
-    path
-        Of the file.
-    owner
-        Name of the robot.
-    copy
-        Copies one file.
+    """Return the log in the file of robot `owner`; None if the file is missing or empty.
 
     Raises
     ------
     StorageError
-        If it is not what the robot wrote, can't be read, or is never at rest.
+        If the file is corrupt, unreadable, or changes during every attempt.
     """
     return _read(path, owner, Storage.load, copy)
 
 
 def read_journal(path: Path, owner: str) -> list[bytes] | None:
-    """Return the lines of the journal in a robot's file; None if there is none, or nothing was written into it yet.
-
-    Parameters
-    ----------
-    path
-        Of the file.
-    owner
-        Name of the robot.
+    """Return the journal lines in the file of robot `owner`; None if the file is missing or empty.
 
     Raises
     ------
     StorageError
-        If it is not what the robot wrote, can't be read, or is never at rest.
+        If the file is corrupt, unreadable, or changes during every attempt.
     """
     return _read(path, owner, Storage.journal, shutil.copyfile)
 
 
 def _read(path: Path, owner: str, what: Callable[[Storage], Read], copy: Callable[[Path, Path], object]) -> Read | None:
-    """Return what is read of a copy of the file that is of one moment."""
+    """Apply `what` to a consistent copy of the file."""
     refused = 0
     for _ in range(ATTEMPTS):
         before = _stamps(path)
@@ -76,18 +60,18 @@ def _read(path: Path, owner: str, what: Callable[[Storage], Read], copy: Callabl
                 if _stamps(path) == before:
                     return _load(mirror, owner, what)
             except FileNotFoundError:
-                continue  # closed just now: the write-ahead log is gone into the file
+                continue  # the robot has just closed it and checkpointed the write-ahead log
             except OSError as error:
                 raise StorageError(f"{path} can't be read: {(error.strerror or str(error)).lower()}") from error
             except StorageError as error:
                 refused += _stamps(path) == before
-                if refused == REFUSALS:  # who reads it knows the file, and nothing of a copy
+                if refused == REFUSALS:  # the error names the original, not the copy
                     raise StorageError(str(error).replace(str(mirror), str(path))) from error
     raise StorageError(f"{path} is written to all the time; try again")
 
 
 def _stamps(path: Path) -> list[tuple[int, int] | None]:
-    """Return size and time of the last change of the file and of the write-ahead log."""
+    """Return the size and modification time of the file and of its write-ahead log."""
     found: list[tuple[int, int] | None] = []
     for each in (path, _wal(path)):
         try:
@@ -113,7 +97,7 @@ def _copied(path: Path, folder: Path, copy: Callable[[Path, Path], object]) -> P
 def _load(mirror: Path, owner: str, what: Callable[[Storage], Read]) -> Read | None:
     if _is_empty(mirror):
         return None
-    disk = Storage(mirror, owner, members([0]))  # members of a file that is made anew, which this one is not
+    disk = Storage(mirror, owner, members([0]))  # the members apply only to a new file
     try:
         return what(disk)
     finally:
@@ -125,6 +109,6 @@ def _is_empty(mirror: Path) -> bool:
     try:
         return base.execute("SELECT name FROM sqlite_master").fetchone() is None
     except sqlite3.DatabaseError:
-        return False  # it is something; what, the storage says
+        return False  # corrupt, not empty; `Storage` reports the details
     finally:
         base.close()

@@ -1,7 +1,7 @@
-"""What became of the log that the swarm shares, judged from outside.
+"""Evaluator for the replicated log: consistency, minority commits, recovery time and job effects.
 
-Robots tell in their status how far they know the log to be settled, and a digest of what they carried out. Who could
-hear whom, and who lived, is known from the scenario and the faults, not from them.
+Each robot's status reports its commit index and a digest of the applied entries. Partitions and crashes are taken from
+the scenario's faults, not from the robots.
 """
 
 from __future__ import annotations
@@ -25,31 +25,23 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_log.configuration import facts_of
 from swarm_consensus.systems.shared_log.layout import layout_of
 
-REPORT_S = 0.5  # s, between two statuses over DDS
+REPORT_S = 0.5  # s, status period over DDS
 
 
 @dataclass(slots=True)
-class _Stretch:
-    """A time in which the same robots could hear each other and the same robots lived."""
+class _Interval:
+    """An interval with constant partitions and a constant set of running robots."""
 
     since: float  # s
-    what: str  # began with it
-    majority: frozenset[int]  # robots in touch with more than half of the voters; empty: nobody is
-    highest: int  # commit index of anybody, when it began
-    allowed: int  # commit index that those without a majority may know of
-    waiting: set[int] = field(default_factory=set)  # of the majority: have not come beyond that yet
+    what: str  # the event that started it
+    majority: frozenset[int]  # robots connected to a majority of the voters; may be empty
+    highest: int  # highest commit index at its start
+    allowed: int  # highest commit index that the minority may report
+    waiting: set[int] = field(default_factory=set)  # majority robots that have not passed `highest` yet
 
 
 class LogJudge(Judge):
-    """Watches the log of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with a log.
-    robots
-        The roster.
-    """
+    """Tracks the log status of all robots."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         orders = facts_of(scenario)
@@ -59,28 +51,27 @@ class LogJudge(Judge):
         self._voters = orders.voters
         self._outages: tuple[Outage, ...] = channel_model(scenario, robots).partitions
         self._rate = scenario.control.rate_hz
-        # s, for which a message that had come across may still be on its way, and a status over DDS be old
+        # s: lifetime of a message already in transit, plus the age of a status over DDS
         self._settling = orders.mesh.lifetime / self._rate + REPORT_S
-        self._stretch: _Stretch | None = None
-        self._told: tuple[object, ...] = ()  # who was in which group and who lived, in the tick before
-        self._digests: dict[tuple[int, int], tuple[str, int]] = {}  # by log and index: what was said first, by whom
+        self._interval: _Interval | None = None
+        self._topology: tuple[object, ...] = ()  # active partitions and running robots in the previous tick
+        self._digests: dict[tuple[int, int], tuple[str, int]] = {}  # by log and index: first digest, and its robot
         self._leaders: dict[tuple[int, int], str] = {}  # by log and term
-        self.commit: NDArray[np.int_] = np.zeros(len(robots), dtype=int)  # as each robot told last
+        self.commit: NDArray[np.int_] = np.zeros(len(robots), dtype=int)  # as each robot last reported
         self.alive: NDArray[np.bool_] = np.ones(len(robots), dtype=bool)
-        self.diverged: tuple[float, str] | None = None  # first time that two robots contradicted each other, s
-        self.minority = 0  # entries that somebody without a majority committed
+        self.diverged: tuple[float, str] | None = None  # time, s, and description of the first contradiction
+        self.minority = 0  # entries committed without a majority
         self.minority_who = ""
-        self.slowest = 0.0  # s, until all with the majority had something new after a change
+        self.slowest = 0.0  # s, longest time from a change until the whole majority had a new commit
         self.slowest_when = ""
         self.terms = 0
         self._jobs = orders.jobs
         self._has_jobs = bool(orders.jobs or orders.conditions)
-        self.effects: dict[tuple[str, int], list[float]] = {}  # by job and occurrence: when it took effect, s
-        self.refused = 0  # attempts that the executor refused
-        self.stopped: dict[str, str] = {}  # who takes no part any more, and why
+        self.effects: dict[tuple[str, int], list[float]] = {}  # by job and occurrence: times of its effects, s
+        self.refused = 0  # attempts that the executor rejected
+        self.stopped: dict[str, str] = {}  # robots whose replica has stopped, with the reason
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._note_changes(record)
         for effect in record.effects:
             if effect.verdict == "go":
@@ -89,20 +80,20 @@ class LogJudge(Judge):
                 self.refused += 1
         self.alive = record.alive
         for robot, status in enumerate(record.status):
-            told = status.facts if status is not None else None
-            if status is None or told is None or not record.alive[robot]:
+            reported = status.facts if status is not None else None
+            if status is None or reported is None or not record.alive[robot]:
                 continue
             log = self._log_of(status)
-            if told.stopped:
-                self.stopped.setdefault(self._names[robot], told.stopped)
-            self._compare(record.time, robot, (log, told.index), told.digest)
-            self._note_leader(record.time, robot, (log, told.term), told.leader)
-            self._note_commit(record.time, robot, told.commit)
+            if reported.stopped:
+                self.stopped.setdefault(self._names[robot], reported.stopped)
+            self._compare(record.time, robot, (log, reported.index), reported.digest)
+            self._note_leader(record.time, robot, (log, reported.term), reported.leader)
+            self._note_commit(record.time, robot, reported.commit)
 
-    # one log
+    # consistency
 
     def _log_of(self, status: Status) -> int:
-        """Return of which log a robot tells: there is one for all."""
+        """Return which log a status describes; without squads there is only one."""
         return 0
 
     def _compare(self, time: float, robot: int, index: tuple[int, int], digest: str) -> None:
@@ -119,45 +110,45 @@ class LogJudge(Judge):
     def _contradict(self, time: float, what: str) -> None:
         self.diverged = self.diverged or (time, what)
 
-    # who commits, and how soon
+    # minority commits and recovery time
 
     def _note_commit(self, time: float, robot: int, commit: int) -> None:
         self.commit[robot] = commit
-        stretch = self._stretch
-        if stretch is None:
+        interval = self._interval
+        if interval is None:
             return
-        if robot in stretch.waiting and commit > stretch.highest:
-            stretch.waiting.discard(robot)
-            self._note_wait(stretch, time)
-        if robot in stretch.majority:
+        if robot in interval.waiting and commit > interval.highest:
+            interval.waiting.discard(robot)
+            self._note_wait(interval, time)
+        if robot in interval.majority:
             return
-        if time - stretch.since <= self._settling:
-            stretch.allowed = max(stretch.allowed, commit)
-        elif commit - stretch.allowed > self.minority:
-            self.minority = commit - stretch.allowed
+        if time - interval.since <= self._settling:
+            interval.allowed = max(interval.allowed, commit)
+        elif commit - interval.allowed > self.minority:
+            self.minority = commit - interval.allowed
             self.minority_who = f"{self._names[robot]} at {time:.2f} s"
 
-    def _note_wait(self, stretch: _Stretch, time: float) -> None:
-        if time - stretch.since > self.slowest:
-            self.slowest, self.slowest_when = time - stretch.since, f"after {stretch.what} at {stretch.since:.2f} s"
+    def _note_wait(self, interval: _Interval, time: float) -> None:
+        if time - interval.since > self.slowest:
+            self.slowest, self.slowest_when = time - interval.since, f"after {interval.what} at {interval.since:.2f} s"
 
     def _note_changes(self, record: TickRecord) -> None:
-        """Begin a new stretch where the radio is cut or mended, or a robot dies or comes back."""
+        """Start a new interval when a partition starts or heals, or a robot crashes or restarts."""
         active = tuple(outage.start <= record.time < outage.end for outage in self._outages)
-        told = (active, record.alive.tobytes())
-        if told == self._told:
+        reported = (active, record.alive.tobytes())
+        if reported == self._topology:
             return
-        before, self._told = self._told, told
+        before, self._topology = self._topology, reported
         groups = self._groups(active)
         self._end(record.time)
         majority = frozenset().union(*(group for group in groups if self._has_majority(group, record.alive)))
         majority = frozenset(robot for robot in majority if record.alive[robot])
         highest = int(self.commit.max(initial=0))
         what = "the start" if not before else "a cut or healing" if before[0] != active else "a crash or return"
-        self._stretch = _Stretch(record.time, what, majority, highest, highest, set(majority))
+        self._interval = _Interval(record.time, what, majority, highest, highest, set(majority))
 
     def _groups(self, active: Sequence[bool]) -> list[frozenset[int]]:
-        """Return the robots that the radio joins, by the cuts that are on."""
+        """Return the groups into which the active partitions split the robots."""
         key = [
             tuple(int(outage.group[robot]) for outage, on in zip(self._outages, active, strict=True) if on)
             for robot in range(len(self._names))
@@ -168,15 +159,14 @@ class LogJudge(Judge):
         return has_majority(self._voters, {robot for robot in group if alive[robot]})
 
     def _end(self, time: float) -> None:
-        """Whoever has seen nothing new until the next change waited at least so long."""
-        stretch = self._stretch
-        if stretch is not None and stretch.waiting:
-            self._note_wait(stretch, time)
+        """Close the interval; robots that are still waiting for a commit have waited at least its length."""
+        interval = self._interval
+        if interval is not None and interval.waiting:
+            self._note_wait(interval, time)
 
-    # the verdict
+    # verdict
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of the log."""
         expect = self._scenario.expect
         if expect.one_log is not None:
             held = (self.diverged is None) == expect.one_log
@@ -206,7 +196,7 @@ class LogJudge(Judge):
         return Expectation("commits_at_least", f"at least {least}", str(found), found >= least, self._names[worst])
 
     def _done(self, within: float) -> Expectation:
-        """Judge that all that was due early enough took effect once, in time, and nothing that was not."""
+        """Check that each occurrence due early enough took effect once and in time, and that no other did."""
         end = self._scenario.duration_s
         due, slowest, where, wrong = 0, 0.0, "", ""
         known = set()
@@ -224,33 +214,32 @@ class LogJudge(Judge):
                     wrong = wrong or f"{name} of {second} s took effect {len(when)} times"
                 second = times.after(second)
         scheduled = {name for name, _ in self._jobs}
-        strangers = {each for each in self.effects if each[0] in scheduled} - known
-        if strangers:
-            wrong = wrong or f"{min(strangers)[0]} of {min(strangers)[1]} s was never due"
+        never_due = {each for each in self.effects if each[0] in scheduled} - known
+        if never_due:
+            wrong = wrong or f"{min(never_due)[0]} of {min(never_due)[1]} s was never due"
         held = not wrong and slowest <= within
         done = sum(each in known for each in self.effects)
         value = f"{done} of {due}, slowest {'never' if math.isinf(slowest) else f'{slowest:.2f} s'}"
         return Expectation("jobs_within_s", f"each once, within {within:g} s", value, held, wrong or where)
 
     def _effects(self, job: str, count: int) -> Expectation:
-        """Judge how often a job took effect."""
+        """Check how often a job took effect."""
         times = {number: when for (name, number), when in sorted(self.effects.items()) if name == job}
         found = sum(map(len, times.values()))
         twice = next((number for number, when in times.items() if len(when) > 1), None)
         held = found == count and twice is None
         detail = "" if twice is None else f"occurrence {twice} took effect {len(times[twice])} times"
-        told = detail or ", ".join(f"at {when[0]:.2f} s" for when in times.values())
-        return Expectation(f"job_effects {job}", f"exactly {count}, each once", str(found), held, told)
+        reported = detail or ", ".join(f"at {when[0]:.2f} s" for when in times.values())
+        return Expectation(f"job_effects {job}", f"exactly {count}, each once", str(found), held, reported)
 
     def _resumes(self, most: float) -> Expectation:
-        stretch, slowest, when = self._stretch, self.slowest, self.slowest_when
-        if stretch is not None and stretch.waiting and self._scenario.duration_s - stretch.since > most:
-            slowest, when = math.inf, f"never after {stretch.what} at {stretch.since:.2f} s"
+        interval, slowest, when = self._interval, self.slowest, self.slowest_when
+        if interval is not None and interval.waiting and self._scenario.duration_s - interval.since > most:
+            slowest, when = math.inf, f"never after {interval.what} at {interval.since:.2f} s"
         bound = f"at most {most:g} s after each change"
         return Expectation("resumes_within_s", bound, f"{slowest:.2f} s", slowest <= most, when)
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of the log."""
         index = max(self._digests, default=(0, 0))
         return {
             "log_commits": int(self.commit.max(initial=0)),
@@ -265,6 +254,6 @@ class LogJudge(Judge):
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
-    if scenario.agreement is not None and layout_of(scenario).is_one:  # several have another judge
+    """Yield the evaluator if all robots share one log."""
+    if scenario.agreement is not None and layout_of(scenario).is_one:  # squads have their own evaluator
         yield LogJudge(scenario, robots)

@@ -1,6 +1,6 @@
-"""A robot that is asked while it runs, in the place of a run folder: who it is, how its pages are proven, what it told.
+"""Query a running robot instead of a run folder: select the robot, authenticate its replies, and report failures.
 
-What it told goes the way of what a run folder holds: one robot's part of it.
+The result has the same form as the log of a run folder that contains only this robot.
 """
 
 from __future__ import annotations
@@ -27,24 +27,24 @@ from swarm_consensus.systems.shared_log.queries import is_told_by
 from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
-FIRST = 2**52  # numbers of first questions
+FIRST = 2**52  # bound on the random first request number
 
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """A robot that is to be asked, and what is known of it beforehand."""
+    """A query to one robot, with the keys to verify the replies."""
 
     scenario: Scenario
     names: tuple[str, ...]  # the roster
     robot: str
-    key: PublicKey | None  # that its pages are signed by; None: they need not be
-    signer: PublicKey | None  # by whose key the heads of its journal are signed; None: not known
+    key: PublicKey | None  # key that must sign the pages; None accepts unsigned pages
+    signer: PublicKey | None  # key that signs the journal heads; None if unknown
     swarm: bytes
     asker: QueryClient
 
     @property
     def topics(self) -> tuple[str, str]:
-        """Where it is asked, and where it tells."""
+        """The request topic and the reply topic."""
         return f"/{self.robot}/asked", f"/{self.robot}/told"
 
 
@@ -57,29 +57,25 @@ def call(
     swarm: str = "",
     wall: int = 0,
 ) -> Call:
-    """Return what it takes to ask a robot.
+    """Prepare a query to a robot.
 
     Parameters
     ----------
-    robot
-        Its name.
     scenario_file
-        The scenario that the robots have, or the name of a world.
-    wanted
-        What to ask for.
+        The robots' world file, or the name of a shipped world.
     seal
-        How robots prove what they say; ``simulated``: as the scenario says, with its known keys.
+        How robots authenticate. ``simulated`` uses the world file's setting and its publicly known keys.
     keys
-        Folder of public keys; None: `$SWARM_KEYS`, else `~/.swarm/keys`.
+        Folder of public keys; by default `$SWARM_KEYS`, else `~/.swarm/keys`.
     swarm
-        For which swarm signatures are; default: the scenario's name.
+        Swarm name that signatures cover; by default the scenario's name.
     wall
-        Seconds since 1970; only the expiry of keys looks at it.
+        Unix time, s; used only for key expiry.
 
     Raises
     ------
     InputError
-        If the scenario is bad, has no such robot, or there is nothing that could be asked for.
+        If the world file is invalid, or lacks the robot or the requested log or journal.
     KeyFault
         If the robot's public key is missing or has expired.
     """
@@ -120,7 +116,7 @@ def _identity(scenario: Scenario, robot: str, seal: Seal, keys: Path | None) -> 
 
 
 def log_of(done: Call) -> SharedLog:
-    """Return the log as the robot told it."""
+    """Return the log that the robot sent."""
     asker = done.asker
     assert asker.known is not None
     rate, commit = done.scenario.control.rate_hz, asker.known.commit
@@ -128,7 +124,7 @@ def log_of(done: Call) -> SharedLog:
 
 
 def flaw(done: Call) -> str:
-    """Return where the journal that the robot told is not what it signed, in a sentence, or ''."""
+    """Verify the journal that the robot sent; return a description of the fault, or ''."""
     if done.signer is None:
         return (
             "nobody vouches for its lines: with --seal none there is no key that its signed heads could be held against"
@@ -137,7 +133,7 @@ def flaw(done: Call) -> str:
 
 
 def standing(done: Call) -> str:
-    """Say how the log stands on the robot, and who vouches for what it told."""
+    """Describe the state of the robot's log and how its replies were authenticated."""
     known, names = done.asker.known, done.names
     assert known is not None
     leader = "it knows no leader" if known.leader is None else f"{name_of(names, known.leader)} leads"
@@ -149,7 +145,7 @@ def standing(done: Call) -> str:
 
 
 def refusals(call: Call) -> str:
-    """Return a sentence about pages that answered and were refused, or ''."""
+    """Describe the replies that were rejected, or return ''."""
     found = {cause: count for cause, count in call.asker.refused.items() if cause != "late"}
     if not found:
         return ""
@@ -159,21 +155,12 @@ def refusals(call: Call) -> str:
 
 
 def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
-    """Look whether a robot has told everything.
-
-    Parameters
-    ----------
-    call
-        Asked.
-    waited
-        s, for an answer.
-    environ
-        In which it was asked.
+    """Check that a query completed within `waited` seconds; `environ` supplies the ROS settings for the error.
 
     Raises
     ------
     SwarmError
-        If it has not, with what may be the reason.
+        If it did not, with the likely causes.
     """
     asker = call.asker
     if asker.fault:
@@ -182,12 +169,12 @@ def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
         return
     if refused := refusals(call):
         raise SwarmError(f"{refused}; no other answer within {waited:g} s")
-    asked, told = call.topics
+    request, reply = call.topics
     domain = environ.get("ROS_DOMAIN_ID") or "not set, so 0"
     reach = environ.get("ROS_AUTOMATIC_DISCOVERY_RANGE") or "not set, so SUBNET"
     silent = "did not answer" if asker.known is None else "fell silent while it told its part"
     raise SwarmError(
-        f"{call.robot} {silent}: nothing on {told} within {waited:g} s, though asked {asker.sent} times on {asked}; "
+        f"{call.robot} {silent}: nothing on {reply} within {waited:g} s, though asked {asker.sent} times on {request}; "
         f"it may be off, or have another ROS_DOMAIN_ID (here {domain}; that of a 'swarm run' stands in its log.txt) "
         f"or ROS_AUTOMATIC_DISCOVERY_RANGE (here {reach})"
     )
@@ -195,12 +182,12 @@ def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
 
 @contextmanager
 def believed(call: Call) -> Iterator[None]:
-    """Turn what can't be read in what a robot told into a sentence: it may be proven and make no sense all the same.
+    """Report decoding errors in a robot's replies, which can be authentic and still malformed.
 
     Raises
     ------
     SwarmError
-        In place of any error in reading it.
+        In place of any decoding error.
     """
     try:
         yield

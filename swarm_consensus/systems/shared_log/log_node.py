@@ -1,9 +1,7 @@
-"""A robot's part in the log that the swarm shares: its replica, its mesh, and what it has to say there.
+"""A robot's node of the replicated log: connects its Raft replica and state machines to the mesh.
 
-Voters are few; all others are learners, which get everything and count for nothing. What the leader says to several
-robots in the same words goes over the mesh once, addressed to all of them.
-
-Nothing that moves the robot waits for any of this.
+A few robots vote. The others are learners, which receive all entries but count towards no quorum. Identical messages to
+several robots are sent once, as a multicast. The robot's motion control never waits for the log.
 """
 
 from __future__ import annotations
@@ -43,45 +41,45 @@ from swarm_consensus.systems.charging.permits import PERMITS, DockPermits
 from swarm_consensus.systems.jobs.worker import JOBS, Condition, Jobs, Values, nothing
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 
-BACKLOG = 64  # commands of others that wait while there is more to say than can be said
+BACKLOG = 64  # forwarded commands that are queued while the mesh is congested
 ROUND_TRIPS = 3  # after which a command is proposed again
-SESSION = 32  # bytes around a command, at most: its session, and its number there
-SLEPT = 4  # election timeouts: time that passed at once is counted up to there, since all waiting is over then
-SET_S = 86_400  # s, that pass at once only where the clock was set: what was due in less is made up for
-_NOBODY = 0  # in place of the address in a letter to several
+SESSION = 32  # maximum bytes that the session and sequence number add to a command
+SLEPT = 4  # election timeouts; a longer time jump counts as this long, since all timers have expired by then
+SET_S = 86_400  # s; a longer jump means that the clock was set, and after a shorter one missed jobs are caught up
+_NOBODY = 0  # placeholder address in a multicast message
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
 @dataclass(frozen=True, slots=True)
 class LogConfig:
-    """What each robot is told of the log; the same for all."""
+    """Configuration of the replicated log; identical on all robots."""
 
-    voters: tuple[int, ...]  # places in the roster; all other members are learners
+    voters: tuple[int, ...]  # robot indexes; all other members are learners
     settings: Settings = Settings()
     mesh: MeshSettings = MeshSettings()
-    report: int = 0  # ticks between two reports of each robot to the log; 0: none
-    jobs: tuple[tuple[str, Times], ...] = ()  # what is to be done, and when, in seconds from tick 0
-    replace: int = 0  # ticks of silence after which a learner takes a voter's place; 0: never
-    permits: DockConfig | None = None  # for docks; None: there are none
-    conditions: tuple[tuple[str, Condition], ...] = ()  # what is to be done while something is the case
-    missed: tuple[tuple[str, MissedRule], ...] = ()  # what becomes of a job that nobody could do when it was due
-    locks: tuple[str, ...] = ()  # that programs beside the robots' nodes may take
+    report: int = 0  # ticks between a robot's reports to the log; 0: none
+    jobs: tuple[tuple[str, Times], ...] = ()  # scheduled jobs, with times in s from tick 0
+    replace: int = 0  # ticks without a message after which a learner replaces a voter; 0: never
+    permits: DockConfig | None = None  # None if there are no dock permits
+    conditions: tuple[tuple[str, Condition], ...] = ()  # jobs triggered by a condition
+    missed: tuple[tuple[str, MissedRule], ...] = ()  # by job: policy for missed occurrences
+    locks: tuple[str, ...] = ()  # locks available to applications
     lock_lease: LeaseSettings = LeaseSettings()
     members: tuple[int, ...] | None = None  # voters and learners; None: the whole roster
 
     def config(self, count: int) -> Config:
-        """Return who votes and who learns in a roster of `count` robots, as the log begins."""
+        """Return the initial voters and learners for a roster of `count` robots."""
         everybody = range(count) if self.members is None else self.members
         return members(self.voters, [robot for robot in everybody if robot not in self.voters])
 
 
 class Post(Protocol):
-    """Brings messages to other members: a `Mesh` does."""
+    """Transport to the other members, such as a `Mesh`."""
 
     @property
     def lags(self) -> bool:
-        """Whether there is more to say than room."""
+        """Whether more is queued than the byte budget can carry."""
         ...
 
     def send(self, to: Iterable[int], payload: bytes) -> int | None:
@@ -90,33 +88,31 @@ class Post(Protocol):
 
 
 class LogNode:
-    """One robot's replica, in touch with the others by the mesh.
+    """One robot's replica of the log.
 
-    Each tick: `begin`, `take_in` for each message that came over the mesh, then `act`.
+    In each tick call `begin`, `take_in` for every message from the mesh, then `act`.
 
     Parameters
     ----------
     own, count
-        Place in the roster, and its size.
-    orders
-        The same for all.
+        Robot index and size of the roster.
     rate
-        Ticks a second.
+        Ticks per second.
     mesh
-        Brings what it says to the other robots; somebody else drives it.
+        Transport; the caller steps it.
     storage
-        Its disk; None: one in memory, which forgets with the robot.
+        None keeps the log in memory, so that a restart loses it.
     machines
-        Further ones behind the log, by name, each in its first state.
+        Additional state machines by name, each in its initial state.
     devices
-        Tell what executors of jobs say from what others say in their name; None: whoever answers is believed.
+        Authenticates the replies of job executors; if it is None, all are accepted.
     alone_after
         As in `swarm_consensus.agreement.raft.node.Node`, ticks.
 
     Raises
     ------
     StorageError
-        If what the disk holds can't be read, or is of other docks.
+        If the stored log is unreadable or was written for other docks.
     """
 
     def __init__(
@@ -133,8 +129,8 @@ class LogNode:
     ) -> None:
         self.mesh = mesh
         self._alone_after = alone_after
-        self.faults = 0  # messages that are none of the log's
-        self.shed = 0  # commands of others that were not taken, since too much waits
+        self.faults = 0  # malformed or misattributed messages
+        self.shed = 0  # forwarded commands dropped because the backlog was full
         self._own = own
         self._orders = orders
         self._rate = rate
@@ -155,41 +151,41 @@ class LogNode:
         self._machines = Machines(self._fenced(behind))
         self._requests = Requests(own, again=ROUND_TRIPS * 2 * max(orders.settings.delay_ticks, 1))
         self._storage: LogStorage = MemoryStorage(orders.config(count)) if storage is None else storage
-        Sessions(self._machines).restore(self._storage.load().snapshot.state)  # now, and not in the middle of a flight
+        Sessions(self._machines).restore(self._storage.load().snapshot.state)  # fail now rather than in flight
         if name := semaphores.shrunk:
             raise StorageError(
                 f"what is stored of the log gives more permits for '{name}' than it has places now; a log goes on with "
                 "the docks that it began with: give all robots a new folder for it"
             )
         self._replica: Replica | None = None
-        self.reads: list[int] = []  # tokens of reads that were allowed in this tick
-        self.outcomes: list[Outcome] = []  # of commands that were carried out in this tick
+        self.reads: list[int] = []  # tokens of the reads served in this tick
+        self.outcomes: list[Outcome] = []  # of the commands applied in this tick
         self._read: int | None = None
         self._tick = 0
-        self._missed = 0  # ticks that the replica must count
+        self._missed = 0  # ticks by which to advance the replica
         self._heard: list[Message] = []
-        self._commands: list[Message] = []  # of others, that wait
+        self._commands: list[Message] = []  # backlog of forwarded commands
 
-    # what another kind of log does otherwise
+    # hooks for subclasses
 
     def _replacement(self, orders: LogConfig) -> VoterReplacement:
-        """Return what minds who votes."""
+        """Return the policy that replaces voters."""
         return VoterReplacement(self._own, len(orders.voters), orders.replace)
 
     def _dealings(self, orders: DockConfig, semaphores: Semaphores) -> DockPermits:
-        """Return this robot's dealings in permits."""
+        """Return this robot's permit client."""
         return DockPermits(self._own, orders, semaphores)
 
     def _fenced(self, machines: dict[str, Machine]) -> Mapping[str, Machine]:
-        """Return the machines as commands reach them."""
+        """Return the state machines, wrapped in any guards that commands must pass."""
         return machines
 
     # each tick
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick; the first one starts the replica from its disk."""
+        """Advance to a tick; the first call starts the replica from storage."""
         if self._replica is None:
-            # who waits for how long before it stands for election differs from robot to robot and from start to start
+            # election timeouts must differ between robots and between starts
             rng = np.random.default_rng([self._own, tick])
             settings, sessions, alone = self._orders.settings, Sessions(self._machines), self._alone_after
             self._replica = Replica(self._own, settings, self._storage, sessions, rng, alone_after=alone)
@@ -197,7 +193,7 @@ class LogNode:
             self._jobs.start(tick)
             if self.locks is not None:
                 self.locks.start(tick)
-        # a clock that is set right after the start may jump by months, for which no job was due
+        # a clock that is set just after boot may jump by months, for which no job was due
         most = SLEPT * self._orders.settings.election_ticks
         if tick - self._tick > most:
             self._jobs.start(tick, was_set=tick - self._tick > SET_S * self._rate)
@@ -207,50 +203,50 @@ class LogNode:
             self.permits.begin(tick)
 
     def hear_executor(self, packet: bytes) -> None:
-        """Take in what an executor of jobs says."""
+        """Handle a packet from a job executor."""
         self._jobs.take_ruling(packet, self._tick // self._rate)
 
     def take_in(self, origin: int, payload: bytes) -> bool:
-        """Take in a message that came over the mesh; what is no letter of the log counts as a fault."""
-        letter = _read(payload)
-        if letter is None or letter.sender != origin:
+        """Queue a message from the mesh; an invalid one is counted in `faults`."""
+        message = _read(payload)
+        if message is None or message.sender != origin:
             self.faults += 1
         else:
-            self._heard.append(msgspec.structs.replace(letter, to=self._own))
+            self._heard.append(msgspec.structs.replace(message, to=self._own))
         return True
 
     def ask(self, command: bytes, *, hurries: bool = False) -> bool:
-        """Say a command for one of the machines in the log; False if it is too long, or too much waits."""
+        """Queue a command for proposal; return False if it is too long or the queue is full."""
         fits = len(command) + SESSION <= self._orders.settings.message_bytes
         return fits and self._requests.ask(command, hurries=hurries)
 
     def act(self, values: Values = nothing) -> None:
-        """Let the replica do what is due: first the time that passed, then what was heard, then what is asked."""
-        replica, heard = self._replica, self._heard
+        """Step the replica: first the elapsed ticks, then received messages, then own proposals."""
+        replica, received = self._replica, self._heard
         self.reads, self.outcomes, self._heard = [], [], []
         if replica is None or replica.stopped:
             return
         replica.node.state.crowded = self.mesh.lags
         for _ in range(self._missed):
             replica.node.tick()
-        for letter in self._admitted(heard):
-            if not isinstance(letter, Forward):
-                replica.node.step(letter)
-            elif unsaid := self._unsaid(replica, letter.data, letter.sender):
-                replica.node.step(msgspec.structs.replace(letter, data=unsaid))
+        for message in self._admitted(received):
+            if not isinstance(message, Forward):
+                replica.node.step(message)
+            elif fresh := self._unsaid(replica, message.data, message.sender):
+                replica.node.step(msgspec.structs.replace(message, data=fresh))
         self._ask(replica, values)
         if self._succession is not None:
-            self._succession.note_heard({letter.sender for letter in heard}, self._tick)
+            self._succession.note_heard({message.sender for message in received}, self._tick)
             self._succession.act(replica.node, self._tick)
         if self._read is not None:
             replica.node.read(self._read)
         try:
-            news = replica.pump()
+            output = replica.pump()
         except StorageError:
-            return  # `stopped` says why; the robot goes on without
-        self.reads, self.outcomes = news.reads, news.outcomes
-        self._post(news.messages)
-        for answer in self._requests.match(news.outcomes):
+            return  # `stopped` has the reason; the robot continues without the log
+        self.reads, self.outcomes = output.reads, output.outcomes
+        self._post(output.messages)
+        for answer in self._requests.match(output.outcomes):
             if self.permits is not None:
                 self.permits.answered(answer.data)
             found = unpack(answer.data)
@@ -258,22 +254,22 @@ class LogNode:
                 self.locks.answered(found[1])
 
     def want(self, commands: Iterable[bytes], read: int | None) -> None:
-        """Take what is to be asked of the log in this tick: commands, and a read by a token that was never used."""
+        """Queue this tick's commands, and a read with a token that was never used before."""
         for command in commands:
             self.ask(command)
         self._read = read
 
-    def _admitted(self, heard: Iterable[Message]) -> list[Message]:
-        """Return what is for the replica now.
+    def _admitted(self, received: Iterable[Message]) -> list[Message]:
+        """Return the messages to pass to the replica now.
 
-        Commands of others wait while what was said before is not out, and then go into the log, and over the air,
-        together. So a leader that has more to say than budget says it in fewer, longer messages.
+        Forwarded commands wait while the mesh is congested and are then appended and sent as a batch, so a leader that
+        is short of byte budget sends fewer, longer messages.
         """
         now: list[Message] = []
-        for letter in heard:
-            (self._commands if isinstance(letter, Forward) else now).append(letter)
+        for message in received:
+            (self._commands if isinstance(message, Forward) else now).append(message)
         if len(self._commands) > BACKLOG:
-            self.shed += len(self._commands) - BACKLOG  # who sent them asks again
+            self.shed += len(self._commands) - BACKLOG  # their senders retry
             del self._commands[BACKLOG:]
         if not self.mesh.lags:
             now += self._commands
@@ -281,7 +277,7 @@ class LogNode:
         return now
 
     def _ask(self, replica: Replica, values: Values) -> None:
-        """Propose what this robot has to say."""
+        """Propose this robot's commands."""
         every = self._orders.report
         if every and (self._tick + self._own) % every == 0 and not self._requests:
             self._requests.ask(pack("reports", pack_report(Report(self._own, self._tick))))
@@ -291,19 +287,19 @@ class LogNode:
         if self.permits is not None:
             for command in self.permits.due(replica.node.lead is not None):
                 if not self._requests.ask(command):
-                    self.permits.answered(command)  # too many wait
+                    self.permits.answered(command)  # the queue is full
         if self.locks is not None:
             self.locks.act(self._tick, replica.node.lead is not None)
         data = self._requests.due(self._tick)
-        unsaid = b"" if data is None else self._unsaid(replica, data, self._own)
-        if unsaid and not replica.node.propose(unsaid):
+        fresh = b"" if data is None else self._unsaid(replica, data, self._own)
+        if fresh and not replica.node.propose(fresh):
             self._requests.failed()
 
     def _unsaid(self, replica: Replica, data: bytes, asker: int) -> bytes:
-        """Return what the leader is to put into the log of a command; b'' if it stands there already.
+        """Return what the leader should append for a command; b'' if the log already has it.
 
-        Who asks does so until it knows the answer. Over a slow network the copies would be most of what there is to
-        settle, and hold up the very entries that answer it. What others said in the same words is left out as well.
+        A client retries until it sees the result. On a slow network the duplicates would dominate the log and delay the
+        very entries that answer them. Content that another robot has already proposed is stripped too.
         """
         lead, log = replica.node.lead, replica.node.state.log
         if lead is None:
@@ -319,24 +315,24 @@ class LogNode:
         return b"" if data in under_way else data
 
     def take_lock(self, lock: str) -> int:
-        """Ask for a lock without waiting, until it is given back; return its token while it holds, else 0."""
+        """Request a lock without blocking, until it is released; return its fencing token if it is held, else 0."""
         assert self.locks is not None
         self.locks.wanted.add(lock)
         return self.locks.token(lock, self._tick)
 
     @property
     def state(self) -> State:
-        """How the replica stands; before the first tick what its disk holds."""
+        """The replica's state; before the first tick, the stored state."""
         if self._replica is None:
             return State(self._own, self._orders.settings, self._storage.load())
         return self._replica.node.state
 
     def efforts(self, room: int) -> tuple[Raw, ...]:
-        """Return what is to be said to executors in this tick's frame, as messages, in at most `room` bytes."""
+        """Return this tick's messages to job executors, at most `room` bytes."""
         return self._jobs.efforts(room)
 
     def _post(self, messages: Iterable[Message]) -> None:
-        """Send messages; those that differ only by their address go as one."""
+        """Send messages, merging those that differ only in their recipient."""
         to: dict[bytes, list[int]] = {}
         for message in messages:
             to.setdefault(_encoder.encode(msgspec.structs.replace(message, to=_NOBODY)), []).append(message.to)
@@ -344,11 +340,11 @@ class LogNode:
             self.mesh.send(robots, payload)
 
     def close(self) -> None:
-        """Let go of the disk."""
+        """Close the storage."""
         self._storage.close()
 
     def standing(self, names: Sequence[str]) -> LogStatus | None:
-        """Return how the log stands, as far as this robot knows, in the names of the roster; None before any tick."""
+        """Return this robot's view of the log, with robot names; None before the first tick."""
         if self._replica is None:
             return None
         state, stopped = self._replica.node.state, self._replica.stopped
@@ -364,7 +360,7 @@ class LogNode:
 
 
 def _waits(state: State) -> str:
-    """Say why a robot that is to vote does not, or why nobody does, or ''."""
+    """Return why this voter cannot vote yet, or why the log has not started, or ''."""
     config, own = state.members.current, state.own
     if own in config.voters and not state.knows(config.disks, state.log.last):
         return "its disk is new: it votes once the others have taken it in"

@@ -1,10 +1,10 @@
-"""What a person asks of a running robot, and what it tells: pages of its log, its snapshot and its journal.
+"""Wire format for querying a running robot's log, snapshot and journal page by page; see docs/frames.md.
 
-A question names one place; the answer is a page: what is there, as much as fits into one message. Nothing is kept from
-one question to the next, so that who asks may lose, repeat and reorder as the network likes. Bytes in docs/frames.md.
+A request names a position, and the reply is a page with as much data from there as fits into one message. The server is
+stateless, so requests and replies may be lost, duplicated or reordered.
 
-A page carries the number of its question, which was never used before, and where frames are sealed the robot's
-signature over both. So neither a page of another robot nor an older one passes for the answer.
+A page repeats the unique number of its request. If the swarm uses authentication, the robot signs both, so that neither
+another robot's page nor a replayed one is accepted.
 """
 
 from __future__ import annotations
@@ -18,75 +18,75 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import HEADER, FrameError, unwrap, wrap
 from swarm_consensus.network.keys import SIGNATURE, PrivateKey, PublicKey
 
-ASKED, TOLD = b"SA", b"ST"  # magic of a question, and of a page
+ASKED, TOLD = b"SA", b"ST"  # magic bytes of a request and of a page
 VERSION = 1
-QUESTION = 64  # bytes of a question, at most
-LARGEST = 4096  # bytes of a page, signature included
-ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes for what is told; the rest is for what stands around it
+QUESTION = 64  # maximum bytes of a request
+LARGEST = 4096  # maximum bytes of a page, signature included
+ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envelope
 PURPOSE = b"swarm told"
 
 SystemComponent: TypeAlias = Literal["log", "state", "journal"]
 
 
 class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
-    """Tell what is there, from a place on."""
+    """A request for one page."""
 
-    number: Count  # never used before
-    robot: Member  # who is asked
+    number: Count  # never reused
+    robot: Member  # the robot being queried
     part: SystemComponent
-    place: Count  # index of an entry; offset in the snapshot, bytes; line of the journal
+    place: Count  # entry index, byte offset in the snapshot, or journal line
 
 
 class Known(msgspec.Struct, array_like=True, frozen=True):
-    """How the log stands on a robot."""
+    """The state of the log on the replying robot."""
 
     term: Count
-    leader: Member | None  # of that term, as far as it knows
-    applied: Count  # index of the newest entry that took effect here
-    commit: Count  # of the newest that it knows to be settled
-    last: Count  # of the newest that it has stored
+    leader: Member | None  # of that term, if known
+    applied: Count  # index of the last applied entry
+    commit: Count  # index of the last entry known to be committed
+    last: Count  # index of the last stored entry
 
 
 class Entries(msgspec.Struct, array_like=True, frozen=True, tag="log"):
-    """Entries from the place on; if two logs agree in the term before, they agree in all before (Raft, section 3.5)."""
+    """A page of entries. Logs that agree on the preceding term agree on all earlier entries (Raft, section 3.5)."""
 
-    previous: Count | None  # term of the entry before the place; None: nothing is known of it here
+    previous: Count | None  # term of the preceding entry; None if the robot does not have it
     entries: tuple[Entry, ...]
 
 
 class Lines(msgspec.Struct, array_like=True, frozen=True, tag="journal"):
-    """Lines of the journal from the place on: rulings, and signed heads."""
+    """A page of journal lines: rulings and signed heads."""
 
-    size: Count  # lines in all
+    size: Count  # total number of lines
     lines: tuple[bytes, ...]
 
 
 class LogPage(msgspec.Struct, array_like=True, frozen=True):
-    """A page. A piece of the snapshot goes as it does from a leader to who is far behind."""
+    """A reply. Snapshot chunks have the format that a leader uses for a lagging follower."""
 
-    number: Count  # of the question
-    robot: Member  # who tells
+    number: Count  # of the request
+    robot: Member  # the sender
     known: Known
     page: Entries | Chunk | Lines
 
 
 _encoder = msgspec.msgpack.Encoder()
 _question_decoder = msgspec.msgpack.Decoder(LogQuestion)
-_told_decoder = msgspec.msgpack.Decoder(LogPage)
+_page_decoder = msgspec.msgpack.Decoder(LogPage)
 
 
 def pack_question(question: LogQuestion) -> bytes:
-    """Return a question as it is sent."""
+    """Encode a request."""
     return wrap(ASKED, VERSION, _encoder.encode(question), QUESTION)
 
 
 def read_question(data: bytes) -> LogQuestion:
-    """Return the question in the bytes.
+    """Decode a request.
 
     Raises
     ------
     FrameError
-        As `network.frame.decode`, and nothing else.
+        As `network.frame.decode` does; no other exception is raised.
     """
     payload = unwrap(ASKED, VERSION, data, QUESTION)
     try:
@@ -98,12 +98,12 @@ def read_question(data: bytes) -> LogQuestion:
 
 
 def size_of(item: Entry | bytes) -> int:
-    """Return how many bytes an entry or a line takes in a page."""
+    """Return the encoded size of an entry or line, bytes."""
     return len(_encoder.encode(item))
 
 
 def pack_told(told: LogPage, key: PrivateKey | None, swarm: bytes) -> bytes:
-    """Return a page as it is sent, signed for a swarm if there is a key.
+    """Encode a page, and sign it for a swarm if there is a key.
 
     Raises
     ------
@@ -115,12 +115,12 @@ def pack_told(told: LogPage, key: PrivateKey | None, swarm: bytes) -> bytes:
 
 
 def read_told(data: bytes) -> tuple[LogPage, bytes]:
-    """Return the page in the bytes, and the signature behind it, b'' if there is none; nobody has looked at it yet.
+    """Decode a page; return it with its unverified signature, or b'' if it has none.
 
     Raises
     ------
     FrameError
-        As `network.frame.decode`, and nothing else.
+        As `network.frame.decode` does; no other exception is raised.
     """
     cut = HEADER + int.from_bytes(data[HEADER - 2 : HEADER], "big")
     signature = data[cut:]
@@ -128,7 +128,7 @@ def read_told(data: bytes) -> tuple[LogPage, bytes]:
         raise FrameError("oversized" if data[:2] == TOLD else "garbage")
     payload = unwrap(TOLD, VERSION, data[:cut], LARGEST - SIGNATURE)
     try:
-        return _told_decoder.decode(payload), signature
+        return _page_decoder.decode(payload), signature
     except msgspec.ValidationError:
         raise FrameError("value") from None
     except UNREADABLE:
@@ -136,5 +136,5 @@ def read_told(data: bytes) -> tuple[LogPage, bytes]:
 
 
 def is_told_by(data: bytes, signature: bytes, key: PublicKey, swarm: bytes) -> bool:
-    """Tell whether a page, as it came, was signed by a robot for a swarm."""
+    """Verify the signature of a received page."""
     return key.verify(PURPOSE + swarm, data[: len(data) - len(signature)], signature)

@@ -1,10 +1,10 @@
-"""Asking a running robot for its log or its journal, page by page, over a network that loses, repeats and reorders.
+"""Client that reads a running robot's log or journal page by page over an unreliable network.
 
-A state machine without clock and network: `due` says what is to be sent, `hear` takes in what came. What it ends with
-is what the robot's disk holds at one moment, as a run folder has it.
+It is a state machine without I/O: `due` returns the request to send and `take_page` handles a reply. The result is what
+the robot's disk held at one moment, as in a run folder.
 
-The log may grow, be cut or be compacted while it is read. A page says in which term the entry before it was written;
-where that differs from what is here, an end that was never settled has been replaced, and is asked for again.
+The log may grow, be truncated or be compacted during the read. Each page carries the term of the preceding entry. If
+that differs from the local copy, an uncommitted suffix was replaced, and the client requests it again.
 """
 
 from __future__ import annotations
@@ -27,28 +27,28 @@ from swarm_consensus.systems.shared_log.queries import (
     read_told,
 )
 
-AGAIN_S = 0.5  # s without an answer, after which a question is sent again
-LAST = 2**53  # the largest place that a question can name
-RESTARTS = 8  # from the beginning, after which a log changes too fast to be read
+AGAIN_S = 0.5  # retransmission timeout
+LAST = 2**53  # largest position in a request
+RESTARTS = 8  # restarts after which the log is considered to change too fast
 
 Wanted: TypeAlias = Literal["log", "journal"]
 
 
 class QueryClient:
-    """Asks one robot.
+    """Queries one robot.
 
     Parameters
     ----------
     robot
-        Its place in the roster.
+        Robot index.
     wanted
         The log with its snapshot, or the journal.
     number
-        Of the first question: drawn at random from 0 to 2^52, so that no page for anybody else answers it.
+        First request number, random between 0 and 2^52 so that replies to other clients do not match.
     accept
-        Tells from a page as it came, and the signature behind it, whether the robot told it.
+        Verifies a received page and its signature.
     again
-        s without an answer, after which a question is sent again.
+        Retransmission timeout, s.
     """
 
     def __init__(
@@ -60,83 +60,77 @@ class QueryClient:
         again: float = AGAIN_S,
     ) -> None:
         self.done = False
-        self.fault = ""  # why it will never be done
-        self.known: Known | None = None  # how the log stood when the newest page was told
+        self.fault = ""  # why the query has failed, or ''
+        self.known: Known | None = None  # state of the log in the latest page
         self.lines: list[bytes] = []  # of the journal
-        self.refused: Counter[str] = Counter()  # pages that were not taken, by cause
-        self.sent = 0  # questions, with those that were sent again
+        self.refused: Counter[str] = Counter()  # rejected pages, by cause
+        self.sent = 0  # requests, including retransmissions
         self._robot, self._number, self._accept, self._again = robot, number, accept, again
         self._part: SystemComponent = "journal" if wanted == "journal" else "state"
         self._place = 0
-        self._said: float | None = None  # when the present question was sent last
-        self._alive: float | None = None  # when the newest page came, or the first question was sent
+        self._last_sent: float | None = None  # when the current request was last sent
+        self._alive: float | None = None  # time of the latest page, or of the first request
         self._incoming = Incoming()
         self._snapshot: Snapshot | None = None
         self._entries: list[Entry] = []
-        self._sure = 0  # index up to which what is here is settled for good
+        self._committed = 0  # index up to which the local copy is committed
         self._restarts = 0
 
     @property
     def saved(self) -> Saved:
-        """What the robot's disk holds of the log, once it is `done`."""
+        """The robot's stored log; available once `done` is set."""
         if self._snapshot is None or self.known is None:
             raise RuntimeError("the log was not read")
         return Saved(Vote(self.known.term), self._snapshot, tuple(self._entries))
 
     def due(self, now: float) -> bytes | None:
-        """Return the question that is to be sent now, or None.
-
-        Parameters
-        ----------
-        now
-            Of a clock that never jumps, s.
-        """
-        if self.done or self.fault or (self._said is not None and now - self._said < self._again):
+        """Return the request to send at monotonic time `now`, s, or None."""
+        if self.done or self.fault or (self._last_sent is not None and now - self._last_sent < self._again):
             return None
-        self._said = now
+        self._last_sent = now
         self._alive = now if self._alive is None else self._alive
         self.sent += 1
         return pack_question(LogQuestion(self._number, self._robot, self._part, self._place))
 
     def silence(self, now: float) -> float:
-        """Return for how long nothing of use has come, s."""
+        """Return the time since the last accepted page, s."""
         return 0.0 if self._alive is None else now - self._alive
 
     def take_page(self, data: bytes, now: float) -> None:
-        """Take in a page, or refuse and count it; the bytes may be anything at all."""
+        """Handle untrusted bytes: accept a valid page, or count the rejection."""
         if self.done or self.fault:
             return
         try:
-            told, signature = read_told(data)
+            reply, signature = read_told(data)
         except FrameError as error:
             self.refused[error.reason] += 1
             return
-        if told.number != self._number:
-            self.refused["late"] += 1  # or for somebody else
+        if reply.number != self._number:
+            self.refused["late"] += 1  # or meant for another client
         elif not self._accept(data, signature):
             self.refused["forged" if signature else "unsigned"] += 1
-        elif told.robot != self._robot:
+        elif reply.robot != self._robot:
             self.refused["stranger"] += 1
-        elif not self._fits(told):
+        elif not self._fits(reply):
             self.refused["value"] += 1
         else:
-            self.known, self._alive, self._said = told.known, now, None
+            self.known, self._alive, self._last_sent = reply.known, now, None
             self._number += 1
-            self._take(told)
+            self._take(reply)
 
-    def _fits(self, told: LogPage) -> bool:
-        """Tell whether a page is of the kind that was asked for, from the place that was asked for."""
+    def _fits(self, reply: LogPage) -> bool:
+        """Return whether a page has the requested kind and position."""
         if self._part == "state":
-            return isinstance(told.page, Chunk) and told.page.offset == self._place
-        return isinstance(told.page, Entries if self._part == "log" else Lines)
+            return isinstance(reply.page, Chunk) and reply.page.offset == self._place
+        return isinstance(reply.page, Entries if self._part == "log" else Lines)
 
-    def _take(self, told: LogPage) -> None:
-        if isinstance(told.page, Lines):
-            self._take_lines(told.page)
-        elif isinstance(told.page, Chunk):
-            self._take_piece(told.page)
+    def _take(self, reply: LogPage) -> None:
+        if isinstance(reply.page, Lines):
+            self._take_lines(reply.page)
+        elif isinstance(reply.page, Chunk):
+            self._take_piece(reply.page)
         else:
-            self._take_entries(told.page, told.known)
+            self._take_entries(reply.page, reply.known)
 
     def _take_lines(self, page: Lines) -> None:
         self.lines += page.lines
@@ -146,11 +140,11 @@ class QueryClient:
     def _take_piece(self, piece: Chunk) -> None:
         snapshot = self._incoming.add(piece)
         if snapshot is not None:
-            self._snapshot, self._entries, self._sure = snapshot, [], snapshot.index
+            self._snapshot, self._entries, self._committed = snapshot, [], snapshot.index
             self._ask("log", snapshot.index + 1, True)
             return
         place = self._incoming.offset_of(piece)
-        if place == 0:  # another snapshot has taken its place
+        if place == 0:  # a newer snapshot has replaced it
             self._restart()
         else:
             self._ask("state", place, bool(piece.data))
@@ -159,26 +153,26 @@ class QueryClient:
         assert self._snapshot is not None
         end = self._snapshot.index + len(self._entries)
         if page.previous is None and known.last >= end:
-            self._restart()  # what is asked for is in a newer snapshot
+            self._restart()  # the requested entries have been compacted
         elif page.previous != (self._entries[-1].term if self._entries else self._snapshot.term):
-            if end == self._sure:
+            if end == self._committed:
                 self.fault = f"it contradicts what it told before of entry {end}, which was settled"
-            del self._entries[self._sure - self._snapshot.index :]
-            self._ask("log", self._sure + 1, True)
+            del self._entries[self._committed - self._snapshot.index :]
+            self._ask("log", self._committed + 1, True)
         else:
             self._entries += page.entries
             end += len(page.entries)
-            self._sure = max(self._sure, min(known.commit, end))
+            self._committed = max(self._committed, min(known.commit, end))
             self.done = end >= known.last
             self._ask("log", end + 1, bool(page.entries))
 
-    def _ask(self, part: SystemComponent, place: int, is_news: bool) -> None:
-        """Ask for what follows."""
+    def _ask(self, part: SystemComponent, place: int, progressed: bool) -> None:
+        """Set the next request."""
         self._part, self._place = part, min(place, LAST)
         where = {"log": "entry", "state": "byte", "journal": "line"}[part]
         if place > LAST:
             self.fault = f"it tells of {where} {place - 1}, beyond any that can be"
-        elif not self.done and not is_news:
+        elif not self.done and not progressed:
             self.fault = f"it tells nothing from {where} {place} on, though it has more"
 
     def _restart(self) -> None:

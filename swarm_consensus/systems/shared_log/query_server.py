@@ -1,7 +1,7 @@
-"""What a running robot tells who asks: pages of its log and its journal. Asking changes nothing and costs little.
+"""Read-only server for pages of a running robot's log and journal.
 
-It has no part in the tick. So a robot that is cut off from all others, that has no majority, or whose disk has failed
-answers all the same. How often it does so is bounded, whoever asks how often: who gets no answer asks again.
+It runs outside the tick, so a robot answers even if it is partitioned, has no quorum, or its disk has failed. A token
+bucket limits the reply rate across all clients; a client that gets no reply retries.
 """
 
 from __future__ import annotations
@@ -28,27 +28,17 @@ from swarm_consensus.systems.shared_log.queries import (
     size_of,
 )
 
-ANSWERS_S = 40.0  # answers a second, however many ask
-BURST = 8  # answers that may come at once after a silence
+ANSWERS_S = 40.0  # replies per second, for all clients together
+BURST = 8  # size of the token bucket
 
 Item = TypeVar("Item", Entry, bytes)
 
 
 class QueryServer:
-    """One robot's answers.
+    """Answers queries to robot `own`.
 
-    Parameters
-    ----------
-    own
-        Its place in the roster.
-    state
-        Returns how its replica stands.
-    journal
-        Returns the lines of its journal.
-    key
-        Signs pages; None: frames are not sealed in this swarm, and pages are not signed.
-    swarm
-        For which swarm.
+    `state` returns the replica's state and `journal` the journal lines. `key` signs pages for `swarm`; it is None if
+    the swarm uses no authentication.
     """
 
     def __init__(
@@ -59,38 +49,30 @@ class QueryServer:
         key: PrivateKey | None,
         swarm: bytes,
     ) -> None:
-        self.refused: Counter[str] = Counter()  # questions that were not answered, by cause
+        self.refused: Counter[str] = Counter()  # unanswered requests, by cause
         self._own, self._state, self._journal = own, state, journal
         self._key, self._swarm = key, swarm
-        self._left = float(BURST)  # answers that may come at once
-        self._counted: float | None = None  # s, when that was so
-        self._going: Outgoing | None = None  # the snapshot as it is told
-        self._of: object = None  # of which it was made
+        self._left = float(BURST)  # tokens in the bucket
+        self._counted: float | None = None  # s, time of the last refill
+        self._going: Outgoing | None = None  # the serialised snapshot
+        self._of: object = None  # the snapshot that it was made from
 
     def answer(self, data: bytes, now: float) -> bytes | None:
-        """Return the answer to a question, or None; what is not answered is counted.
-
-        Parameters
-        ----------
-        data
-            Anything at all.
-        now
-            Of a clock that never jumps, s.
-        """
+        """Answer untrusted bytes at monotonic time `now`, s; return None and count the cause if there is no reply."""
         try:
             question = read_question(data)
             if question.robot != self._own:
                 self.refused["stranger"] += 1
-            elif not self._may(now):
+            elif not self._take_token(now):
                 self.refused["crowded"] += 1
             else:
-                return pack_told(self._told(question), self._key, self._swarm)
+                return pack_told(self._page(question), self._key, self._swarm)
         except FrameError as error:
             self.refused[error.reason] += 1
         return None
 
-    def _may(self, now: float) -> bool:
-        """Take one of the answers that are left, if there is one."""
+    def _take_token(self, now: float) -> bool:
+        """Take a token from the bucket, if there is one."""
         passed = 0.0 if self._counted is None else max(now - self._counted, 0.0)
         self._left, self._counted = min(self._left + passed * ANSWERS_S, float(BURST)), now
         if self._left < 1.0:
@@ -98,7 +80,7 @@ class QueryServer:
         self._left -= 1.0
         return True
 
-    def _told(self, question: LogQuestion) -> LogPage:
+    def _page(self, question: LogQuestion) -> LogPage:
         state, place = self._state(), question.place
         log = state.log
         known = Known(state.term, state.leader, log.applied, log.commit, log.saved)
@@ -110,7 +92,7 @@ class QueryServer:
         return LogPage(question.number, self._own, known, _entries(log, place))
 
     def _piece(self, state: State, offset: int) -> Chunk:
-        """Return a piece of the newest snapshot, which is packed once."""
+        """Return a chunk of the latest snapshot, which is serialised only once."""
         snapshot = state.log.snapshot
         if self._going is None or self._of is not snapshot:
             self._going, self._of = Outgoing(snapshot), snapshot
@@ -120,18 +102,18 @@ class QueryServer:
 
 
 def _entries(log: Log, place: int) -> Entries:
-    """Return the stored entries from a place on that fit into a page."""
+    """Return as many stored entries from an index as fit into a page."""
     before = log.term_at(place - 1) if place > 0 else -1
     if before < 0:
         return Entries(None, ())
-    last = min(log.saved, place - 1 + ROOM // 4)  # an entry takes four bytes at least
+    last = min(log.saved, place - 1 + ROOM // 4)  # an entry takes at least four bytes
     return Entries(before, _fitting(log.between(place, last), 0) if place <= last else ())
 
 
 def _fitting(items: Sequence[Item], first: int) -> tuple[Item, ...]:
-    """Return the items from the first on that fit into a page."""
-    room, end = ROOM, first
-    while end < len(items) and (size := size_of(items[end])) <= room:
-        room -= size
+    """Return as many items from index `first` as fit into a page."""
+    budget, end = ROOM, first
+    while end < len(items) and (size := size_of(items[end])) <= budget:
+        budget -= size
         end += 1
     return tuple(items[first:end])

@@ -1,6 +1,6 @@
-"""The log that a swarm shares, from what each robot's disk holds in a run folder, or from what one told: ``swarm log``.
+"""``swarm log``: display the replicated log from the robots' files in a run folder, or from a query to one robot.
 
-The swarm may still be running: nothing is locked, and nothing is written.
+Nothing is locked or written, so the swarm may still be running.
 """
 
 from __future__ import annotations
@@ -29,23 +29,23 @@ from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
 
-REAL = 1_000_000_000  # s: a second beyond this one is of a real clock, since 1970, and no time of a simulation
+REAL = 1_000_000_000  # s; a larger value is Unix time rather than simulation time
 _request_decoder: msgspec.msgpack.Decoder[Open | Command] = msgspec.msgpack.Decoder(Open | Command)
 _config_decoder = msgspec.msgpack.Decoder(Config)
 
 
 @dataclass(frozen=True, slots=True)
 class SharedLog:
-    """What the robots of a run hold."""
+    """The stored logs of the robots of a run."""
 
     names: tuple[str, ...]  # the roster
-    rate: int  # ticks a second
+    rate: int  # ticks per second
     saved: dict[str, Saved]  # by robot
-    commits: Mapping[str, int] = field(default_factory=dict)  # by robot: up to where it knows its entries to be settled
+    commits: Mapping[str, int] = field(default_factory=dict)  # by robot: its commit index
     layout: LogLayout = ONE
 
     def entry(self, robot: str, index: int) -> Entry | None:
-        """Return an entry as a robot holds it; None if it has none, or a snapshot in its place."""
+        """Return a robot's entry at an index; None if it is missing or compacted."""
         saved = self.saved[robot]
         place = index - saved.snapshot.index - 1
         return saved.entries[place] if 0 <= place < len(saved.entries) else None
@@ -56,23 +56,23 @@ class SharedLog:
 
     @property
     def voters(self) -> set[str]:
-        """Names of those who decide, by the newest word of it."""
+        """Names of the voters in the newest configuration."""
         newest = max(self.saved.values(), key=lambda saved: saved.vote.term)
         configs = [_config_decoder.decode(entry.data) for entry in newest.entries if entry.kind == MEMBERS]
         config = configs[-1] if configs else newest.snapshot.config
         return {name_of(self.names, voter) for voter in config.voters}
 
     def is_settled(self, index: int, holders: Collection[str]) -> bool:
-        """Tell whether an entry that some hold is settled.
+        """Return whether an entry is committed.
 
-        It is if more than half of the voters hold it, a snapshot covers it, or a holder knows that it is.
+        It is if a majority of the voters hold it, a snapshot covers it, or a holder's commit index has reached it.
         """
         covered = any(saved.snapshot.index >= index for saved in self.saved.values())
         known = any(self.commits.get(robot, 0) >= index for robot in holders)
         return covered or known or len(self.voters.intersection(holders)) >= majority(len(self.voters))
 
     def holders(self, index: int) -> list[tuple[Entry, list[str]]]:
-        """Return the entries that are held at an index, each with by whom, the most frequent first."""
+        """Return the distinct entries at an index with their holders, the most frequent first."""
         found: dict[Entry, list[str]] = {}
         for robot in self.saved:
             entry = self.entry(robot, index)
@@ -82,14 +82,14 @@ class SharedLog:
 
 
 def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
-    """Read the log of a run folder; where squads have one each, that of a robot's squad, or of the first.
+    """Read the log of a run folder; with squads, that of `robot`'s squad or else of the first squad.
 
     Raises
     ------
     InputError
-        If it is no run folder, or its world shares no log.
+        If `folder` is not a run folder, or its world has no replicated log.
     StorageError
-        If a robot's file is not what it wrote.
+        If a robot's file is corrupt.
     """
     folder = Path(folder)
     if not (folder / "world.yaml").is_file():
@@ -108,7 +108,7 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
 
 
 def robots_table(log: SharedLog) -> Table:
-    """Return one row for each robot: its term, and up to where its log goes."""
+    """Return one row per robot, with its role, term and last index."""
     shown = Table("robot", "", "term", "entries", "snapshot up to")
     voters = log.voters
     for robot, saved in log.saved.items():
@@ -119,10 +119,9 @@ def robots_table(log: SharedLog) -> Table:
 
 
 def entries_table(log: SharedLog, robot: str | None = None) -> Table:
-    """Return one row for each entry, of one robot or of all.
+    """Return one row per entry, of one robot or of all.
 
-    What more than half of the voters hold, or a robot knows to be settled, is settled; behind the last settled one
-    robots may hold different entries, of which one will go away.
+    After the last committed entry, robots may hold conflicting entries, of which at most one survives.
 
     Raises
     ------
@@ -144,7 +143,7 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
 
 
 def say(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:
-    """Say in words what an entry is about."""
+    """Describe an entry."""
     if entry.kind == MEMBERS:
         config = _config_decoder.decode(entry.data)
         return f"voters {', '.join(name_of(names, voter) for voter in config.voters)}"
@@ -158,23 +157,25 @@ def say(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) 
         return f"{name_of(names, request.nonce % 256)} opens a session"
     found = unpack(request.data)
     machine, data = found or ("nobody", request.data)
-    return _say_command(machine, data, names, rate) or layout.say(machine, data) or f"{len(data)} bytes for {machine}"
+    return (
+        _describe_command(machine, data, names, rate) or layout.say(machine, data) or f"{len(data)} bytes for {machine}"
+    )
 
 
-def _say_command(machine: str, data: bytes, names: Sequence[str], rate: int) -> str:
-    """Say what a command tells its machine; nothing if it tells nothing."""
+def _describe_command(machine: str, data: bytes, names: Sequence[str], rate: int) -> str:
+    """Describe a state machine command; return '' if it is unknown or malformed."""
     if machine == "reports":
         report = read_report(data)
         return "" if report is None else f"{name_of(names, report.robot)} reports at {report.tick / rate:.2f} s"
     if machine in (PERMITS, LOCKS):
         permit = semaphore.read(data)
-        return "" if permit is None else _say_permit(permit, names, rate)
+        return "" if permit is None else _describe_permit(permit, names, rate)
     job = trigger.read(data) if machine == JOBS else None
-    return "" if job is None else _say_job(job, names)
+    return "" if job is None else _describe_job(job, names)
 
 
-def _say_job(request: trigger.Request, names: Sequence[str]) -> str:
-    """Say what became of a job: the index of the entry that begins an attempt is its token."""
+def _describe_job(request: trigger.Request, names: Sequence[str]) -> str:
+    """Describe a job command. An attempt's token is the index of the entry that begins it."""
     if isinstance(request, trigger.Begin):
         return f"{name_of(names, request.robot)} is to do {request.job}, occurrence {when(request.number)}"
     if isinstance(request, trigger.End):
@@ -187,13 +188,13 @@ def _say_job(request: trigger.Request, names: Sequence[str]) -> str:
 
 
 def when(number: int) -> str:
-    """Return an occurrence in words: the second of a simulation, a time of day, or the number of one by condition."""
+    """Format an occurrence: a simulation second, a UTC time, or the number of a conditional occurrence."""
     if number < REAL:
         return str(number)
     return datetime.fromtimestamp(number, timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC")
 
 
-def _say_permit(request: semaphore.Request, names: Sequence[str], rate: int) -> str:
+def _describe_permit(request: semaphore.Request, names: Sequence[str], rate: int) -> str:
     if isinstance(request, semaphore.Ask):
         return f"{name_of(names, request.robot)} asks for {request.place}"
     if isinstance(request, semaphore.Renew):
@@ -206,5 +207,5 @@ def _say_permit(request: semaphore.Request, names: Sequence[str], rate: int) -> 
 
 
 def name_of(names: Sequence[str], robot: int) -> str:
-    """Return the name of a place in the roster."""
+    """Return the name for a robot index."""
     return names[robot] if robot < len(names) else f"robot {robot}"

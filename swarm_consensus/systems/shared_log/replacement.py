@@ -1,11 +1,12 @@
-"""Who votes when voters die: the leader lets a learner take the place of one that it has not heard for long.
+"""Voter replacement: the leader promotes a learner in place of a voter that has been silent for too long.
 
-One change at a time, through the log, and the silent one goes before another comes: a majority of 2k + 1 voters, of 2k
-and of 2k + 1 again is k + 1. The other way round it would be k + 2 for a while, and for ever if the new voter died just
-then. A change is asked for only if more than half of the voters were heard lately, before it and after it, so that a
-leader that is cut off changes nothing. All of that is for the swarm to go on; that two majorities always share a voter
-does not rest on it, nor on whether the silent one is really dead (`raft/membership`). Who was silent and comes back
-learns, and may vote another time.
+Changes go through the log one at a time, and the silent voter is removed before the new one is added. The quorum of
+2k + 1, of 2k and again of 2k + 1 voters is then always k + 1. In the other order it would temporarily be k + 2, and
+permanently if the new voter failed just then. A change is proposed only if a majority of the voters before and after it
+have been heard from recently, so a partitioned leader changes nothing.
+
+These rules serve liveness only. Quorum intersection depends neither on them nor on whether the silent voter has really
+failed (`raft/membership`). A removed voter that returns is a learner and may be promoted again.
 """
 
 from __future__ import annotations
@@ -20,27 +21,17 @@ from swarm_consensus.agreement.raft.node import Node
 
 
 def next_config(config: Config, own: int, heard: Collection[int], fit: Collection[int], wanted: int) -> Config | None:
-    """Return the configuration that is one step better, or None if none is.
+    """Return the next configuration on the way to `wanted` responsive voters, or None if there is none.
 
-    Parameters
-    ----------
-    config
-        In force.
-    own
-        The leader, who stays.
-    heard
-        Members that were heard lately.
-    fit
-        Learners that may become voters: heard lately, and with nearly all of the log.
-    wanted
-        So many voters there are to be.
+    `own` is the leader, which always stays. `heard` are the members heard from recently, and `fit` those learners among
+    them that have nearly the whole log.
     """
     voters, living = set(config.voters), {own, *heard}
     silent = sorted(voters - living)
     if fit and len(voters) < wanted:
         after = voters | {min(fit)}
     elif len(voters) > wanted or (silent and fit):
-        after = voters - {silent[0] if silent else max(voters - {own})}  # if nobody is silent, the last of the roster
+        after = voters - {silent[0] if silent else max(voters - {own})}  # else the highest robot index
     else:
         return None
     if not (has_majority(voters, living) and has_majority(after, living)):
@@ -50,32 +41,22 @@ def next_config(config: Config, own: int, heard: Collection[int], fit: Collectio
 
 
 class VoterReplacement:
-    """What a leader knows of who is silent; forgotten when it leads no longer.
-
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    wanted
-        So many voters there are to be.
-    silence
-        Ticks after which a voter is taken for dead.
-    """
+    """The leader's failure detector: keeps `wanted` voters and replaces any that is silent for `silence` ticks."""
 
     def __init__(self, own: int, wanted: int, silence: int) -> None:
         self._own = own
         self._wanted = wanted
         self._silence = silence
-        self._since: int | None = None  # tick at which this robot began to lead; before, nobody answers to it
-        self._heard: dict[int, int] = {}  # by member: when
+        self._since: int | None = None  # tick at which this robot became leader; members do not reply to it before that
+        self._heard: dict[int, int] = {}  # by member: tick of its last message
 
     def note_heard(self, senders: Iterable[int], tick: int) -> None:
-        """Take note of who was heard in this tick."""
+        """Record the senders of this tick's messages."""
         for sender in senders:
             self._heard[sender] = tick
 
     def act(self, node: Node, tick: int) -> None:
-        """Ask for a change of members if this robot leads and one is due."""
+        """Propose a membership change if this robot is the leader and one is due."""
         lead = node.lead
         if lead is None:
             self._since = None
@@ -87,16 +68,16 @@ class VoterReplacement:
         heard = {member for member, when in self._heard.items() if tick - when < self._silence}
         log, config = node.state.log, node.state.members.current
         if not all(lead.counts(voter) for voter in config.voters if voter != self._own):
-            return  # one has lost its memory, and is taken in anew first
+            return  # a voter has lost its storage and must be readmitted first
         near = {m for m, progress in lead.followers.items() if log.last - progress.match <= node.state.settings.window}
-        wish = self._next(config, heard, near.intersection(config.learners, heard))
-        if wish is None:
+        target = self._next(config, heard, near.intersection(config.learners, heard))
+        if target is None:
             return
         try:
-            node.change(wish)
+            node.change(target)
         except AgreementError:
-            return  # another change must be settled first, or leadership is being handed over: asked again
+            return  # another change or a leadership transfer is in progress; retried in the next tick
 
     def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
-        """Return the configuration that is one step better, or None, as `next_config`."""
+        """Return the next configuration or None, as `next_config` does."""
         return next_config(config, self._own, heard, fit, self._wanted)

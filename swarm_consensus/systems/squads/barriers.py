@@ -1,21 +1,21 @@
-"""The root log's machine: which squads were at a barrier, and the global state that follows from that.
+"""State machine of the root log: collects the squads' reports at each barrier and derives the global state.
 
-One delegate of each squad votes there. A squad reports what it settled up to its mark. The barrier is closed when all
-have reported, or by its deadline with more than half of the squads; who is missing is absent. Only then a new global
-state comes into force:
+One delegate per squad votes in the root log. Each squad reports what it committed up to its mark. The barrier closes
+when all squads have reported, or at its deadline if a majority have; the rest are absent. Only then does a new global
+state take effect:
 
-- a squad that was there keeps what it owns for another term;
-- what an absent squad owned, and its term is over, goes to the squad that owns least;
-- of a squad that has two docks more than another one title is not renewed, so that it goes there after its term;
-- a robot that has lost its squad changes to the one that it asked for, unless its squad was there;
-- so does one that stands apart from its squad, one at a time, if that can spare it;
-- the changes that concern all and were asked for by then are in force, in the order in which they came here.
+- a present squad keeps its docks and jobs for another term;
+- those of an absent squad whose term has expired go to the squad that owns the fewest;
+- if a squad has two more docks than another, one ownership is not renewed and moves when its term ends;
+- a robot that has lost contact with its squad moves to the squad it requested, unless its own squad is present;
+- a robot with no neighbour from its squad moves too, one robot at a time, if the squad can spare it;
+- the global changes proposed so far are applied in the order of the root log.
 
-Changes are kept until all squads have them. A squad that was away for more than `KEPT` of them is at no barrier any
-more, so that its robots go to others.
+Changes are kept until all squads have them. A squad that misses more than `KEPT` changes is excluded from all later
+barriers, so its robots move to other squads.
 
-A squad that was missing at more than `TERM` states in a row does not count among those of which more than half must be
-there. That takes no right from it: nothing happens here at all without a majority of the delegates.
+A squad that is absent from more than `TERM` consecutive states does not count towards the majority of squads. That is
+safe, since every step here still needs a majority of the delegates.
 """
 
 from __future__ import annotations
@@ -32,34 +32,34 @@ from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.systems.squads.ledger import Summary
 from swarm_consensus.systems.squads.orders import KEYS, LEAST, TERM, GlobalChange, GlobalState, SquadConfig, Title
 
-BARRIERS = "barriers"  # the machine's name
+BARRIERS = "barriers"  # name of the state machine
 PENDING = 128  # changes that may wait for the next barrier
-KEPT = 128  # changes in force that are kept for squads that are away
+KEPT = 128  # applied changes that are kept for absent squads
 
 
 class SquadReport(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """A squad is at a barrier."""
+    """A squad's report for a barrier."""
 
     squad: Member
     summary: Summary
 
 
 class Plea(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """A robot hears nothing of its squad, or stands apart from it, and would change to another one."""
+    """A request to change squads, from a robot that has lost contact with its squad or is separated from it."""
 
     robot: Member
     squad: Member
-    apart: bool = False  # it only stands apart
+    apart: bool = False  # separated, but still in contact
 
 
 class Close(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """All are here, or the deadline has passed."""
+    """Closes a barrier: all squads have reported, or the deadline has passed."""
 
     number: Count
 
 
 class Propose(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """A change that concerns all is asked for."""
+    """Proposes a global change."""
 
     change: GlobalChange
 
@@ -74,60 +74,54 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def pack(request: _Request) -> bytes:
-    """Return a request as a command of the machine."""
+    """Encode a request as a state machine command."""
     return _encoder.encode(request)
 
 
 class Barriers:
-    """The global state, and what is known so far for the next one.
-
-    Parameters
-    ----------
-    config
-        The same for all.
-    """
+    """The global state, and the reports and requests collected for the next one."""
 
     def __init__(self, config: SquadConfig) -> None:
         self.state, self._docks, self._delegates = config.first_state(), len(config.docks), config.delegates
-        self.open = 0  # the barrier for which reports come in
-        self.reports: dict[int, SquadReport] = {}  # for it, by squad
+        self.open = 0  # number of the barrier that is collecting reports
+        self.reports: dict[int, SquadReport] = {}  # for that barrier, by squad
         self.pleas: dict[int, Plea] = {}  # by robot
-        self._missed = dict.fromkeys(range(len(config.squads)), 0)  # by squad: states since the last one it was there
-        self.changes: list[GlobalChange] = []  # the newest, also those that are not in force yet
-        self.base = 0  # number of the last one before them
-        self._have = dict.fromkeys(range(len(config.squads)), 0)  # by squad: how many changes it said are in force
-        self._keys: list[bytes] = []  # of the newest
+        self._missed = dict.fromkeys(range(len(config.squads)), 0)  # by squad: consecutive absences
+        self.changes: list[GlobalChange] = []  # recent changes, including pending ones
+        self.base = 0  # number of the last discarded change
+        self._have = dict.fromkeys(range(len(config.squads)), 0)  # by squad: applied changes that it has reported
+        self._keys: list[bytes] = []  # of the recent changes
 
     @property
     def counting(self) -> set[int]:
-        """Squads of which more than half must be there."""
+        """The squads of which a majority must report."""
         return {squad for squad, missed in self._missed.items() if missed <= TERM}
 
     @property
     def pending(self) -> list[GlobalChange]:
-        """Changes that are not in force yet."""
+        """The changes that are not applied yet."""
         return self.changes[self.state.changes - self.base :]
 
     def after(self, first: int, last: int) -> list[GlobalChange]:
-        """Return the changes after one number up to another, as far as they are here."""
+        """Return the changes numbered `first` + 1 to `last`; none if the first of them has been discarded."""
         return self.changes[first - self.base : max(last - self.base, 0)] if first >= self.base else []
 
     def knows(self, change: GlobalChange) -> bool:
-        """Tell whether a change was asked for here."""
+        """Return whether a change has already been proposed."""
         return change.key in self._keys
 
     @property
     def is_complete(self) -> bool:
-        """Tell whether nobody is waited for."""
+        """Whether all squads that count have reported."""
         return self.open > self.state.number and self.counting <= self.reports.keys()
 
     @property
     def may_close(self) -> bool:
-        """Tell whether enough squads are there."""
+        """Whether a majority of the squads have reported."""
         return self.open > self.state.number and has_majority(self.counting, self.reports)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request; the answer is 1 if it changed anything."""
+        """Apply a request; the result is 1 if it changed the state, else 0."""
         try:
             request = _decoder.decode(command)
         except UNREADABLE:
@@ -166,27 +160,27 @@ class Barriers:
         return True
 
     def _forget_changes(self) -> None:
-        """Keep no changes that all squads have, and not too many for those that are away."""
+        """Discard changes that all squads have, and keep at most `KEPT` for absent squads."""
         self._have |= {squad: report.summary.changes for squad, report in self.reports.items()}
         past = max(min(self._have.values()), self.state.changes - KEPT) - self.base
         if past > 0:
             self.changes, self.base = self.changes[past:], self.base + past
 
     def _next(self) -> GlobalState:
-        """Return the state that follows from what is here."""
+        """Compute the next global state."""
         before, number, here = self.state, self.open, tuple(sorted(self.reports))
         squads = self._moved(here)
         self._missed = {squad: 0 if squad in here else missed + 1 for squad, missed in self._missed.items()}
         titles, epoch = self._titles(here)
-        told = [self.reports[title.squad].summary.tallies if title.squad in here else () for title in before.titles]
-        tallies = [each[n] if each else before.tallies[n] for n, each in enumerate(told)]
-        news = (*(self.reports[squad] for squad in here), *self.pending)
-        leaves = [before.root, *map(_encoder.encode, news)]
+        reported = [self.reports[title.squad].summary.tallies if title.squad in here else () for title in before.titles]
+        tallies = [each[n] if each else before.tallies[n] for n, each in enumerate(reported)]
+        additions = (*(self.reports[squad] for squad in here), *self.pending)
+        leaves = [before.root, *map(_encoder.encode, additions)]
         root, changes = MerkleTree(leaves).root(), self.base + len(self.changes)
         return GlobalState(number, epoch, squads, titles, tuple(tallies), here, root, changes)
 
     def _moved(self, here: Collection[int]) -> bytes:
-        """Return the squad of each robot: of one that is there at most one robot leaves at a time."""
+        """Return each robot's new squad. A present squad loses at most one robot per barrier."""
         squads, left = bytearray(self.state.squads), set[int]()
         for robot, plea in sorted(self.pleas.items()):
             old, new = squads[robot], plea.squad
@@ -199,7 +193,7 @@ class Barriers:
         return bytes(squads)
 
     def _titles(self, here: Collection[int]) -> tuple[tuple[Title, ...], int]:
-        """Return who owns what, and the newest epoch."""
+        """Return the new ownerships and the newest epoch."""
         epoch, number, found = self.state.epoch, self.open, list(self.state.titles)
         leaving = self._leaving(here)
         for place, title in enumerate(found):
@@ -207,13 +201,13 @@ class Barriers:
                 found[place] = Title(title.squad, title.epoch, number)
             elif title.last and number > title.last + TERM:
                 epoch += 1
-                found[place] = Title(min(here, key=lambda squad: self._wealth(squad, found, place)), epoch, number)
+                found[place] = Title(min(here, key=lambda squad: self._holdings(squad, found, place)), epoch, number)
         return tuple(found), epoch
 
     def _leaving(self, here: Collection[int]) -> int:
-        """Return the dock whose title is not renewed, since its squad has two more than another; -1: none is.
+        """Return the dock whose ownership is not renewed because its squad has two more than another, or -1.
 
-        It is the same one each time until it has gone: its last barrier is the oldest.
+        The choice is stable until the dock has moved, since its last renewal stays the oldest.
         """
         titles = self.state.titles[: self._docks]
         owned = Counter(title.squad for title in titles)
@@ -222,17 +216,17 @@ class Barriers:
             return -1
         return min([place for place, each in enumerate(titles) if each.squad == rich], key=lambda n: titles[n].last)
 
-    def _wealth(self, squad: int, titles: Sequence[Title], place: int) -> tuple[int, int, int]:
-        """Return how many docks a squad has, or jobs if it is about one, then how much in all, then its number."""
+    def _holdings(self, squad: int, titles: Sequence[Title], place: int) -> tuple[int, int, int]:
+        """Return a sort key: how many items of this kind (dock or job) a squad owns, its total, and its number."""
         alike = titles[: self._docks] if place < self._docks else titles[self._docks :]
         return sum(each.squad == squad for each in alike), sum(each.squad == squad for each in titles), squad
 
     def snapshot(self) -> bytes:
-        """Return everything."""
+        """Serialise the state."""
         changes = self._have, self.changes, self.base, self._keys
         return _encoder.encode((self.state, self.open, self.reports, self.pleas, self._missed, changes))
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Load a snapshot."""
         self.state, self.open, self.reports, self.pleas, self._missed, changes = _state_decoder.decode(state)
         self._have, self.changes, self.base, self._keys = changes

@@ -1,4 +1,4 @@
-"""Squads: that there are some, that their times leave room for clocks, and that nothing needs one log for all."""
+"""World-file validation of squads: their number, timing margins, and features that need a single log."""
 
 from __future__ import annotations
 
@@ -15,11 +15,10 @@ from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, pack
 from swarm_consensus.systems.squads.logs import AROUND
 from swarm_consensus.systems.squads.orders import TERM, GlobalState, Title
 
-LEAST = 3  # squads: fewer than that can't go on without one
+LEAST = 3  # squads; fewer cannot tolerate the loss of one
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with squads, and with what is expected of them."""
     given, agreement = scenario.squads, scenario.agreement
     if given is None:
         yield "expect.barriers_at_least is given, but squads, which meet at barriers, is missing"
@@ -55,7 +54,7 @@ def _time_problems(scenario: Scenario, given: Squads, agreement: Agreement) -> I
 
 
 def _expiry_problems(scenario: Scenario, given: Squads) -> Iterator[str]:
-    """By the log's time a request must not be too old when a barrier settles it."""
+    """Check that a request cannot become too old, in log time, before a barrier commits it."""
     wait = given.barrier_s / 3 if given.wait_s is None else given.wait_s
     if any(operator.expires_s is not None for operator in scenario.operators) and given.barrier_s + wait > APART:
         most = f"{APART} s together with squads.wait_s where keys of operators expire"
@@ -63,7 +62,7 @@ def _expiry_problems(scenario: Scenario, given: Squads) -> Iterator[str]:
 
 
 def _single_log_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
-    """Say what can't be had so far where there is no log that all robots share."""
+    """Check for features that need one log shared by all robots."""
     one = {
         "agreement.voters": agreement.voters is not None,
         "expect.minority_commits": scenario.expect.minority_commits is not None,
@@ -81,7 +80,7 @@ def _single_log_problems(scenario: Scenario, agreement: Agreement) -> Iterator[s
 
 
 def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
-    """Who keeps one dock while he waits for the next must go by the same order as all others."""
+    """Check that tours visit docks in the world file's order; this lock ordering prevents deadlock across squads."""
     names = [dock.name for dock in scenario.docks]
     for robot, tour in ({} if agreement.permits is None else agreement.permits.tours).items():
         places = [names.index(dock) for dock in tour if dock in names]
@@ -92,8 +91,8 @@ def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
 
 
 def _state_size(scenario: Scenario, count: int) -> int:
-    """Return how many bytes the adoption of a global state takes in a log, at most."""
-    log, large = facts_of(scenario), 2**32 - 1  # seconds since 1970, and barriers
+    """Return an upper bound on the size of the entry that adopts a global state, bytes."""
+    log, large = facts_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
     if log is None:
         return 0
     things = (
@@ -106,7 +105,7 @@ def _state_size(scenario: Scenario, count: int) -> int:
 
 
 def notes(scenario: Scenario) -> Iterator[str]:
-    """Say what the number of squads means for barriers."""
+    """Yield a warning if the number of squads gives the root log poor fault tolerance."""
     if scenario.squads is not None:
         squads = len(robot_names(scenario)) // scenario.squads.size
         words = advice(members(range(max(squads, 1))))

@@ -1,8 +1,8 @@
-"""Which robots form a squad: equal groups of robots that are near each other, each connected by its own links.
+"""Partition the robots into squads of nearby robots, equal in size and each connected by its own links.
 
-It is k-means with equal groups: each robot gets a place in one of k groups so that the sum of squared distances from
-the groups' middles is least (an assignment problem), and the middles follow. Who is not linked to most of its group
-goes to one that it is linked to.
+The method is balanced k-means: an assignment problem minimises the sum of squared distances to the k centroids, and the
+centroids are then updated. Robots that are not connected to the bulk of their group join a group that they are linked
+to.
 """
 
 from __future__ import annotations
@@ -19,25 +19,19 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.systems.squads.orders import LEAST
 
 Links = NDArray[np.bool_]  # (n, n), symmetric
-ROUNDS = 20  # after which the middles are good enough
+ROUNDS = 20  # maximum k-means iterations
 
 
 def form_squads(places: Array, links: Links, size: int) -> tuple[tuple[int, ...], ...]:
-    """Return the squads, each sorted, in the order of their first robots.
+    """Return the squads, each sorted, ordered by their first robot.
 
-    Parameters
-    ----------
-    places
-        Where robots are, shape (n, 2), m.
-    links
-        Who hears whom.
-    size
-        Robots that a squad has at least, as far as links allow; never fewer than `LEAST` if there are so many.
+    `places` are the positions, (n, 2) m, and `links` is the adjacency matrix. `size` is the minimum squad size as far
+    as the links allow; no squad is smaller than `LEAST` if there are that many robots.
     """
     return _form(np.asarray(places, dtype=float).tobytes(), links.tobytes(), len(links), size)
 
 
-@lru_cache(maxsize=4)  # each robot of a world asks for the same
+@lru_cache(maxsize=4)  # all robots of a world make the same call
 def _form(places: bytes, links: bytes, count: int, size: int) -> tuple[tuple[int, ...], ...]:
     joined = np.frombuffer(links, dtype=bool).reshape(count, count)
     squads = _group(np.frombuffer(places).reshape(count, 2), max(count // size, 1))
@@ -52,9 +46,9 @@ def _form(places: bytes, links: bytes, count: int, size: int) -> tuple[tuple[int
 
 
 def _group(places: Array, wanted: int) -> list[set[int]]:
-    """Return groups of equal size, but for one robot."""
+    """Return k-means groups whose sizes differ by at most one."""
     middles = [places[np.square(places - places.mean(axis=0)).sum(axis=1).argmax()]]
-    while len(middles) < wanted:  # far from each other
+    while len(middles) < wanted:  # farthest-point initialisation
         away = np.square(places[:, None] - np.array(middles)).sum(axis=2).min(axis=1)
         middles.append(places[away.argmax()])
     middle, most = np.array(middles), -(-len(places) // wanted)
@@ -70,7 +64,7 @@ def _group(places: Array, wanted: int) -> list[set[int]]:
 
 
 def _parts(links: Links, robots: Collection[int]) -> list[set[int]]:
-    """Return the groups of robots that are connected by links among themselves."""
+    """Return the connected components of the subgraph of `robots`."""
     left, found = set(robots), []
     while left:
         edge = [min(left)]
@@ -87,12 +81,12 @@ def _parts(links: Links, robots: Collection[int]) -> list[set[int]]:
 
 
 def is_whole(links: Links, robots: Collection[int]) -> bool:
-    """Tell whether robots are connected by links among themselves."""
+    """Return whether the subgraph of `robots` is connected."""
     return len(_parts(links, robots)) == 1
 
 
 def farther(links: Links, squads: tuple[tuple[int, ...], ...]) -> int:
-    """Return how many times as many links lie between the farthest robots of all as between those of one squad."""
+    """Return the rounded ratio of the network's diameter to the largest diameter of a squad, at least 1."""
     return _farther(links.tobytes(), len(links), squads)
 
 
@@ -104,6 +98,6 @@ def _farther(links: bytes, count: int, squads: tuple[tuple[int, ...], ...]) -> i
 
 
 def _hops(links: Links) -> int:
-    """Return over how many links the farthest robots hear each other, of those that do at all; at least 1."""
+    """Return the diameter in hops, ignoring disconnected pairs; at least 1."""
     away = shortest_path(links, unweighted=True)
     return max(int(away[np.isfinite(away)].max()), 1)

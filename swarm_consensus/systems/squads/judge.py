@@ -1,4 +1,4 @@
-"""What became of the logs of squads, judged from outside: one log in each, and one order of global states for all."""
+"""Evaluator for squads: each squad's log is consistent, and all squads see the same sequence of global states."""
 
 from __future__ import annotations
 
@@ -17,38 +17,27 @@ from swarm_consensus.systems.shared_log.judge import LogJudge
 
 
 class SquadsJudge(LogJudge):
-    """Watches all logs of a run, tick by tick.
-
-    Parameters
-    ----------
-    scenario
-        Checked, with squads.
-    robots
-        The roster.
-    tell
-        Takes what happened, and when, s.
-    """
+    """Tracks all logs of a run, and reports barriers and squad changes through `tell`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         super().__init__(scenario, robots)
         self._tell = tell
-        self.roots: dict[int, str] = {}  # by barrier: the root that somebody told first
-        self._squad: dict[int, int] = {}  # of each robot, as it told last
+        self.roots: dict[int, str] = {}  # by barrier: the first Merkle root reported
+        self._squad: dict[int, int] = {}  # as each robot last reported
         self.moves = 0  # robots that changed squads
-        self._stands = np.full((2, len(robots)), -1.0)  # squad of each robot, and the barrier by whose state it goes
-        self._series: list[NDArray[np.float64]] = []  # tick by tick
+        self._current = np.full((2, len(robots)), -1.0)  # each robot's squad, and the barrier of its global state
+        self._series: list[NDArray[np.float64]] = []  # per tick
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         super().look(record)
         for robot, status in enumerate(record.status):
-            told = {} if status is None or not record.alive[robot] else status.systems.get("squads", {})
-            if told:
-                self._note_squad(record.time, robot, int(float(told["squad"])))
-                self._note_state(record.time, robot, int(float(told["barrier"])), str(told["root"]))
-                self._stands[:, robot] = float(told["squad"]), float(told["barrier"])
-        self._stands[:, ~record.alive] = -1.0
-        self._series.append(self._stands.copy())
+            reported = {} if status is None or not record.alive[robot] else status.systems.get("squads", {})
+            if reported:
+                self._note_squad(record.time, robot, int(float(reported["squad"])))
+                self._note_state(record.time, robot, int(float(reported["barrier"])), str(reported["root"]))
+                self._current[:, robot] = float(reported["squad"]), float(reported["barrier"])
+        self._current[:, ~record.alive] = -1.0
+        self._series.append(self._current.copy())
 
     def _log_of(self, status: Status) -> int:
         return int(float(status.systems["squads"]["squad"]))
@@ -67,7 +56,6 @@ class SquadsJudge(LogJudge):
             self._contradict(time, f"{self._names[robot]} goes by another state of barrier {barrier} than others")
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge what the scenario expects of logs and barriers."""
         yield from super().findings()
         least = self._scenario.expect.barriers_at_least
         if least is not None:
@@ -77,17 +65,16 @@ class SquadsJudge(LogJudge):
             yield Expectation("barriers_at_least", f"at least {least}", str(found), held, detail)
 
     def metrics(self) -> dict[str, Any]:
-        """Return the numbers of the logs."""
         squads = {"squads": len({*self._squad.values()}), "squad_moves": self.moves}
         return {**super().metrics(), **squads, "barriers": len(self.roots.keys() - {0})}
 
     def series(self) -> dict[str, NDArray[Any]]:
-        """Arrays for ``series.npz``: squad and barrier (t, n), -1 of who is dead."""
-        stands = np.array(self._series).reshape(-1, 2, len(self._names))
-        return {"squad": stands[:, 0], "barrier": stands[:, 1]}
+        """Return ``squad`` and ``barrier`` for ``series.npz``, (t, n); -1 for a failed robot."""
+        history = np.array(self._series).reshape(-1, 2, len(self._names))
+        return {"squad": history[:, 0], "barrier": history[:, 1]}
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:
-    """Return who judges a run of a scenario."""
+    """Yield the evaluator if the scenario has squads."""
     if scenario.squads is not None and scenario.agreement is not None:
         yield SquadsJudge(scenario, robots, tell)

@@ -1,4 +1,4 @@
-"""The logs of squads, for who reads or judges them: which robots share one, and what its commands did."""
+"""The layout of squad logs for readers and evaluators: which robots share a log, and how to replay it."""
 
 from __future__ import annotations
 
@@ -24,13 +24,7 @@ from swarm_consensus.systems.squads.orders import SquadConfig
 
 
 class SquadLogs(LogLayout):
-    """A log for each squad.
-
-    Parameters
-    ----------
-    scenario
-        With squads. That of a run folder names all places, by which squads were formed.
-    """
+    """One log per squad. The scenario of a run folder has all start positions, from which the squads were formed."""
 
     is_one = False
 
@@ -40,13 +34,13 @@ class SquadLogs(LogLayout):
 
     @cached_property
     def _config(self) -> SquadConfig:
-        """Who is in which squad: to place a hundred robots takes long, and most who ask don't need it."""
+        """The squads, computed lazily: placing a hundred robots is slow, and most callers do not need it."""
         config = squads_of(self._scenario, place(self._scenario, np.random.default_rng(0)))
         assert config is not None
         return config
 
     def mates(self, robot: str | None) -> tuple[str, ...]:
-        """Return who begins in one squad with a robot, or in the first squad."""
+        """Return the initial members of a robot's squad, or of the first squad."""
         squads, names = self._config.squads, self.names
         if robot is not None and robot not in names:
             raise InputError([f"no robot '{robot}' in this run{nearest(robot, names)}"])
@@ -54,7 +48,7 @@ class SquadLogs(LogLayout):
         return tuple([names[member] for member in squad])
 
     def reached(self, robot: str, machines: Mapping[str, Machine]) -> Mapping[str, Machine]:
-        """Return machines as commands reach them, by what the robot's squad owns at each entry."""
+        """Wrap the state machines so that they accept only commands for what the robot's squad owns at each entry."""
         config, permits, triggers = self._config, machines.get(PERMITS), machines.get(JOBS)
         if permits is None and config.log.permits is not None:
             permits = Semaphores(config.log.permits.counts)
@@ -62,22 +56,22 @@ class SquadLogs(LogLayout):
             triggers = Triggers([name for name, _ in (*config.log.jobs, *config.log.conditions)])
         assert permits is None or isinstance(permits, Semaphores)
         assert isinstance(triggers, Triggers)
-        if permits is not None and config.log.permits is not None:  # tokens grow with those of locks, too
+        if permits is not None and config.log.permits is not None:  # locks advance the token counter too
             permits.places |= Semaphores(config.log.permits.counts).places | permits.places
         ledger = SquadLedger(config.first_state().squads[self.names.index(robot)], config, permits, triggers, {})
         found: dict[str, Machine] = {SQUAD: ledger, JOBS: OwnJobs(triggers, ledger)}
         return found if permits is None else {**found, PERMITS: OwnPermits(permits, ledger)}
 
     def say(self, machine: str, data: bytes) -> str:
-        """Say what a command tells of barriers."""
+        """Describe a command of the squad ledger."""
         return say_squad(data) if machine == SQUAD else ""
 
     def settled(self, status: Status) -> int:
-        """Return how many changes are in force that concern all squads."""
+        """Return the number of applied global changes."""
         return int(float(status.systems["squads"]["changes"])) if "squads" in status.systems else 0
 
 
 def layouts(scenario: Scenario) -> Iterator[LogLayout]:
-    """Return how the robots of a scenario share logs."""
+    """Yield the layout if the scenario has squads."""
     if scenario.squads is not None and scenario.agreement is not None:
         yield SquadLogs(scenario)

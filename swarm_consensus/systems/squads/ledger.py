@@ -1,15 +1,15 @@
-"""A squad's log: what it settles at barriers, and that it deals only in what the squad owns.
+"""State machine of a squad's log: barrier marks, the adopted global state, and ownership checks.
 
-The order of the log does it all. A *mark* ends what belongs to a barrier. Its answer to the other squads is a Merkle
-root over the state at that very entry, which is the same on each of its robots. An *adoption* brings a global state in;
-older ones than the squad has change nothing. From that entry on each robot goes by the new one.
+Everything follows from the order of the log. A *mark* ends the entries that belong to a barrier. The squad reports a
+Merkle root of its state at exactly that entry, which is the same on all of its robots. An *adoption* installs a global
+state from its entry onwards, unless the squad already has a newer one.
 
-When a dock comes to a squad its queue is empty, and its tokens are higher than any before. A job goes on behind the
-newest occurrence that its last owner reported; what that one did since the executor knows.
+When a squad acquires a dock, the queue is empty and its tokens exceed all earlier ones. An acquired job continues after
+the last occurrence that its previous owner reported; the executor knows of any later ones.
 
-What concerns all, such as orders of people, is for machines that each squad has alike. A *wish* for a change of them
-stands in the squad's log until squads have agreed on it. Then each squad's log has all changes in the same order, with
-the same numbers. Those of one barrier come into force together, with the entry that completes them.
+Swarm-wide state, such as operator orders, is kept in state machines that all squads replicate. A request to change it
+(`Wish`) waits in the squad's log until the squads have agreed on it. Every squad's log then has all changes in the same
+order and with the same numbers. The changes of one barrier are applied together, at the entry that completes them.
 """
 
 from __future__ import annotations
@@ -30,53 +30,53 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.systems.squads.orders import EPOCH, KEYS, GlobalChange, GlobalState, SquadConfig
 
-SQUAD = "squad"  # the machine's name
-WISHES = 32  # for changes, that may wait
+SQUAD = "squad"  # name of the state machine
+WISHES = 32  # maximum pending change requests
 
 
 class Mark(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """What is settled up to here belongs to a barrier."""
+    """Assigns everything committed up to this entry to a barrier."""
 
     number: Count
 
 
 class Adopt(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """The squad goes by a global state from here on."""
+    """Installs a global state."""
 
     state: GlobalState
 
 
 class Wish(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """Somebody asks for a change that concerns all squads."""
+    """Requests a global change."""
 
     change: GlobalChange
 
 
 class Changes(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """What squads agreed on, or a part of it."""
+    """Consecutive global changes that the squads have agreed on."""
 
-    first: Count  # number of the first one
+    first: Count  # number of the first change
     changes: tuple[GlobalChange, ...]
 
 
 class Summary(msgspec.Struct, array_like=True, frozen=True):
-    """How the squad stood at a mark."""
+    """The squad's state at a mark."""
 
     number: Count = 0  # of the barrier
     index: Count = 0  # of the mark
     root: bytes = b""  # of the Merkle tree over the states of all machines
-    tallies: tuple[Count, ...] = ()  # as in `GlobalState`; 0 of what others own
-    changes: Count = 0  # that are in force in the squad
+    tallies: tuple[Count, ...] = ()  # as in `GlobalState`; 0 for items of other squads
+    changes: Count = 0  # global changes that the squad has applied
 
 
 class CommonMachine(Machine, Protocol):
-    """What all squads have alike: its commands are settled at barriers, and their number stands for an index."""
+    """A state machine that all squads replicate. Commands commit at barriers; the change number acts as log index."""
 
     def subject(self, command: bytes) -> bytes:
-        """Return what a command is about: of several about the same the first one is enough."""
+        """Return a deduplication key: of several commands with the same key only the first is needed."""
 
     def hurries(self, command: bytes) -> bool:
-        """Tell whether robots are to know of a command before it is settled."""
+        """Return whether robots must see a command before it commits."""
 
 
 _Request = Mark | Adopt | Wish | Changes
@@ -88,12 +88,12 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def pack(request: _Request) -> bytes:
-    """Return a request as a command of the machine."""
+    """Encode a request as a state machine command."""
     return _encoder.encode(request)
 
 
 def read(data: bytes) -> _Request | None:
-    """Return the request that bytes spell, or None."""
+    """Decode a request; return None if it is malformed."""
     try:
         return _decoder.decode(data)
     except UNREADABLE:
@@ -101,7 +101,7 @@ def read(data: bytes) -> _Request | None:
 
 
 def say_squad(data: bytes) -> str:
-    """Say in words what a command tells the machine; nothing if it tells nothing."""
+    """Describe a command; return '' if it is malformed."""
     request = read(data)
     if isinstance(request, Mark):
         return f"what stands before this belongs to barrier {request.number}"
@@ -115,20 +115,16 @@ def say_squad(data: bytes) -> str:
 
 
 class SquadLedger:
-    """One squad's marks, and the global state by which it goes.
+    """One squad's marks and its current global state.
 
     Parameters
     ----------
-    squad
-        Its number.
-    config
-        The same for all.
     semaphores, triggers
-        The squad's permits and jobs, in the same copy of its log.
+        The squad's permits and jobs, in the same replica.
     machines
-        All whose state it vouches for, by name.
+        All state machines that the Merkle root covers, by name.
     common
-        Those of them that all squads have alike.
+        Those that all squads replicate.
     """
 
     def __init__(
@@ -141,13 +137,13 @@ class SquadLedger:
         common: Mapping[str, CommonMachine] = MappingProxyType({}),
     ) -> None:
         self.squad, self._config, self._common = squad, config, common
-        self.wishes: dict[bytes, GlobalChange] = {}  # by key: changes that are asked for, and are not in force
-        self.changes = 0  # that are in force
-        self.coming: list[GlobalChange] = []  # after those, of which some are missing
-        self._keys: list[bytes] = []  # of the newest changes that are in force
+        self.wishes: dict[bytes, GlobalChange] = {}  # by key: requested changes that are not applied yet
+        self.changes = 0  # number of applied changes
+        self.coming: list[GlobalChange] = []  # the next changes, held until their barrier's set is complete
+        self._keys: list[bytes] = []  # of the most recently applied changes
         self.state = config.first_state()
         self.summary = Summary()
-        self._first = 0  # barrier for which there was a first mark
+        self._first = 0  # barrier of the first mark
         self._semaphores, self._triggers, self._machines = semaphores, triggers, machines
         self._place = {name: place for place, name in enumerate(config.things)}
         for dock in () if semaphores is None else config.docks:
@@ -155,23 +151,23 @@ class SquadLedger:
                 semaphores.empty(dock, self.epoch(dock) * EPOCH)
 
     def owns(self, thing: str) -> bool:
-        """Tell whether a dock or job is the squad's."""
+        """Return whether the squad owns a dock or job."""
         return self.state.titles[self._place[thing]].squad == self.squad
 
     def epoch(self, thing: str) -> int:
-        """Return the epoch of a title."""
+        """Return the ownership epoch of a dock or job."""
         return self.state.titles[self._place[thing]].epoch
 
     def until(self, thing: str) -> int | None:
-        """Return the tick from which on a robot of this squad must not use a dock; None: none is set so far.
+        """Return the tick from which this squad's robots must not use a dock; None if there is no limit yet.
 
-        The first title has no end until the squad may have been at a barrier: nobody else gets it before.
+        The initial ownership is unlimited until the squad may have reported at a barrier, since it cannot move before.
         """
         last = self.state.titles[self._place[thing]].last or self._first
         return self._config.until(last) if last else None
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request; the answer is the number of the barrier, or 0 if it is behind."""
+        """Apply a request; for a mark or adoption the result is the barrier number, or 0 if it is outdated."""
         request = read(command)
         if isinstance(request, Mark):
             if request.number <= self.summary.number:
@@ -189,7 +185,7 @@ class SquadLedger:
         return _encoder.encode(request.state.number)
 
     def knows(self, key: bytes) -> bool:
-        """Tell whether a change is in force, and among the newest ones."""
+        """Return whether a change is among the most recently applied ones."""
         return key in self._keys
 
     def _wish(self, change: GlobalChange) -> bool:
@@ -200,7 +196,7 @@ class SquadLedger:
         return True
 
     def _take(self, request: Changes) -> int:
-        """Take in changes that squads agreed on; return how many are in force."""
+        """Add agreed changes; return the number of applied changes."""
         for number, change in enumerate(request.changes, request.first):
             if self.changes + len(self.coming) + 1 == number <= self.state.changes:
                 self.coming.append(change)
@@ -242,25 +238,25 @@ class SquadLedger:
         self.state = state
 
     def snapshot(self) -> bytes:
-        """Return the whole state."""
+        """Serialise the state."""
         changes = self.wishes, self.coming, self.changes, self._keys
         return _encoder.encode((self.summary, self._first, self.state, changes))
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Load a snapshot."""
         self.summary, self._first, self.state, changes = _state_decoder.decode(state)
         self.wishes, self.coming, self.changes, self._keys = changes
 
 
 class OwnPermits:
-    """The squad's permits: requests for other squads' docks are answered with 0."""
+    """Guards the squad's permits: a request for another squad's dock has the result 0."""
 
     def __init__(self, inner: Semaphores, ledger: SquadLedger) -> None:
         self._inner, self._ledger = inner, ledger
         self.snapshot, self.restore = inner.snapshot, inner.restore
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request."""
+        """Apply a request if the squad owns its dock."""
         request = read_permit(command)
         if request is None or request.place not in self._inner.places or not self._ledger.owns(request.place):
             return self._inner.apply(index, b"")
@@ -268,14 +264,14 @@ class OwnPermits:
 
 
 class OwnJobs:
-    """The squad's jobs: those of other squads are answered with 0, and tokens grow from owner to owner."""
+    """Guards the squad's jobs: a request for another squad's job has the result 0. Tokens increase across owners."""
 
     def __init__(self, inner: Triggers, ledger: SquadLedger) -> None:
         self._inner, self._ledger = inner, ledger
         self.snapshot, self.restore = inner.snapshot, inner.restore
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request."""
+        """Apply a request if the squad owns its job."""
         request = read_job(command)
         if request is None or request.job not in self._inner.jobs or not self._ledger.owns(request.job):
             return self._inner.apply(index, b"")
@@ -283,11 +279,11 @@ class OwnJobs:
 
 
 class OwnedByAll:
-    """A machine that all squads have alike: what a squad's log has for it alone is answered with nothing."""
+    """Guards a state machine that all squads replicate: only global changes may modify it."""
 
     def __init__(self, inner: Machine) -> None:
         self.snapshot, self.restore = inner.snapshot, inner.restore
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Do nothing."""
+        """Ignore the command."""
         return b""

@@ -1,7 +1,7 @@
-"""The logs of squads: each squad's own, and the root log of the delegates. Both are the swarm's log with other members.
+"""The two kinds of log with squads: each squad's own, and the delegates' root log. Both are `LogNode` instances.
 
-Who votes in the root log votes in no squad's, whatever happens: robots are either delegates or voters for good. A robot
-belongs to one squad's log at a time, which is its own affair (`member`).
+A robot is permanently either a delegate or a possible squad voter, so no robot ever votes in both kinds. Each robot
+ensures by itself that it belongs to one squad's log at a time (`member`).
 """
 
 from __future__ import annotations
@@ -39,28 +39,28 @@ from swarm_consensus.systems.squads.ledger import pack as pack_entry
 from swarm_consensus.systems.squads.orders import GlobalChange, SquadConfig
 from swarm_consensus.systems.squads.permits import SquadPermits
 
-VOTERS = 5  # of a squad, or the largest odd number that there are beside its delegates
-GUESTS = 2**40  # ticks, added in the name of the session for guests: no other is called so
-KEY = 8  # bytes by which changes are told apart
-AROUND = 48  # bytes, at most, around a command that concerns all squads
-SMALL = 64  # entries between two snapshots of a log in a small file, which is written anew each time
-QUEUE = 64  # requests of other squads' robots that wait for the log
+VOTERS = 5  # per squad; with fewer non-delegates, the largest possible odd number
+GUESTS = 2**40  # ticks added to the nonce of the guest session, to keep it unique
+KEY = 8  # bytes of a change's deduplication key
+AROUND = 48  # maximum overhead of a global change, bytes
+SMALL = 64  # entries between snapshots of a `SmallLog`, whose file is rewritten at every write
+QUEUE = 64  # maximum queued requests from robots of other squads
 
 
 def small(log: LogConfig) -> LogConfig:
-    """Return what a robot is told of a log that it keeps in a small file."""
+    """Adapt a log's configuration to storage in a `SmallLog`."""
     return replace(log, settings=replace(log.settings, snapshot_entries=SMALL))
 
 
 def log_config(config: SquadConfig, squad: int) -> LogConfig:
-    """Return what a robot is told of its squad's log as it begins."""
+    """Return the initial configuration of a squad's log."""
     able = [robot for robot in config.squads[squad] if robot not in config.delegates]
     most = min(VOTERS, len(able))
     return replace(config.log, voters=tuple(able[: most - (most % 2 == 0)]), members=config.squads[squad])
 
 
 def root_config(config: SquadConfig) -> LogConfig:
-    """Return what delegates are told of the root log: the first one of each squad votes, and its times are longer."""
+    """Return the configuration of the root log: each squad's first delegate votes, and timeouts are longer."""
     first = tuple([next(robot for robot in squad if robot in config.delegates) for squad in config.squads])
     everybody = tuple(sorted(config.delegates))
     usual, times = config.log.settings, config.farther
@@ -74,7 +74,7 @@ def root_config(config: SquadConfig) -> LogConfig:
 
 
 class _SquadMembership(VoterReplacement):
-    """Who belongs to a squad's log: who does by the global state, and voters who are no delegates."""
+    """Keeps a squad log's members equal to the squad in the global state; delegates are never promoted."""
 
     def __init__(self, own: int, orders: LogConfig, log: SquadLog) -> None:
         super().__init__(own, len(orders.voters), orders.replace)
@@ -92,30 +92,10 @@ class _SquadMembership(VoterReplacement):
 
 
 class SquadLog(LogNode):
-    """One robot's part in its squad's log.
+    """One robot's replica of its squad's log.
 
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    squad
-        Its number.
-    config
-        The same for all.
-    orders
-        What it is told of the log.
-    rate
-        Ticks a second.
-    post
-        Brings what it says to the others of the squad.
-    storage
-        Its disk.
-    permits
-        This robot's dealings in permits, which outlast a change of squads; None: there are no docks.
-    machines
-        Further ones behind the log, by name, each in its first state; all squads have them alike.
-    devices, alone_after
-        As for `LogNode`.
+    `permits` is the robot's permit client, which outlives a change of squads, or None without docks. `machines` are the
+    state machines that all squads replicate, each in its initial state. The other arguments are as for `LogNode`.
     """
 
     ledger: SquadLedger
@@ -164,16 +144,16 @@ class SquadLog(LogNode):
 
     @property
     def leads(self) -> bool:
-        """Whether this robot leads its squad's log."""
+        """Whether this robot is the leader of its squad's log."""
         return self._replica is not None and self._replica.node.lead is not None
 
     @property
     def voters(self) -> Collection[int]:
-        """Who votes, as far as this robot knows."""
+        """The voters, as far as this robot knows."""
         return self.state.members.current.voters
 
     def ask(self, command: bytes, *, hurries: bool = False) -> bool:
-        """Say a command in the log; what concerns all squads is only asked for there, and settled at a barrier."""
+        """Queue a command. One for a shared state machine becomes a change request, which commits at a barrier."""
         name, data = unpack(command) or ("", b"")
         machine = self._common.get(name)
         if machine is None:
@@ -182,18 +162,18 @@ class SquadLog(LogNode):
         return self.wish(GlobalChange(name, data, key, machine.hurries(data)))
 
     def wish(self, change: GlobalChange) -> bool:
-        """Ask for a change that concerns all squads."""
+        """Request a global change."""
         wish = pack(SQUAD, pack_entry(Wish(change)))
         return change.key in self.ledger.wishes or super().ask(wish, hurries=change.hurries)
 
     def bring(self, command: bytes) -> None:
-        """Bring a request of another squad's robot into the log; it may be lost, and whoever asked does so again."""
+        """Queue a request from a robot of another squad. It may be dropped; the sender retries."""
         fits = len(command) + SESSION <= self._orders.settings.message_bytes
         if fits and command not in self._guests and len(self._guests) < QUEUE:
             self._guests.append(command)
 
     def serve(self) -> None:
-        """Say what guests ask for, if this robot leads: all at once, in a session of their own."""
+        """As leader, propose all queued guest requests at once, in a separate session."""
         replica = self._replica
         for outcome in self.outcomes:
             self._note(outcome)
@@ -216,7 +196,7 @@ class SquadLog(LogNode):
 
 
 class _RootMembership(VoterReplacement):
-    """Who votes in the root log: of each squad one, as the mission begins; its next one where that is silent."""
+    """Keeps one root voter per initial squad, and replaces a silent one with that squad's next delegate."""
 
     def __init__(self, own: int, config: SquadConfig, silence: int) -> None:
         super().__init__(own, len(config.squads), silence)
@@ -229,13 +209,7 @@ class _RootMembership(VoterReplacement):
 
 
 class RootLog(LogNode):
-    """One delegate's part in the root log.
-
-    Parameters
-    ----------
-    own, config, rate, post, storage, alone_after
-        As for `SquadLog`.
-    """
+    """One delegate's replica of the root log; the arguments are as for `SquadLog`."""
 
     def __init__(
         self, own: int, config: SquadConfig, rate: int, post: Post, storage: LogStorage, alone_after: int = 0
@@ -250,5 +224,5 @@ class RootLog(LogNode):
 
     @property
     def leads(self) -> bool:
-        """Whether this robot leads the root log."""
+        """Whether this robot is the leader of the root log."""
         return self._replica is not None and self._replica.node.lead is not None

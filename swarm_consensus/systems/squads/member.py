@@ -1,10 +1,10 @@
-"""One robot among squads: the log of the squad that it belongs to, and what it does so that squads agree.
+"""A squad member: runs its squad's log, takes part in barriers, and changes squads when necessary.
 
-**No robot votes in two squads**, since it has one squad's log at a time. Who changes squads writes that down first,
-then leaves its old log for good, and then begins with the other one as a new member. A squad that goes on lets it go
-before, by a change of members. To one that does not it is as if the robot had died, which a log allows for.
+**No robot votes in two squads**, since it has only one squad log at a time. To change squads it first stores the
+decision, then leaves its old log permanently, and then joins the other as a new member. A working squad removes it
+beforehand with a membership change. To any other squad the departure looks like a crash, which Raft tolerates.
 
-Each tick: `begin`, `take_in` for each message that came over the mesh, then `act`.
+In each tick call `begin`, `take_in` for every message from the mesh, then `act`.
 """
 
 from __future__ import annotations
@@ -50,31 +50,31 @@ from swarm_consensus.systems.squads.orders import TERM, GlobalChange, GlobalStat
 from swarm_consensus.systems.squads.permits import SquadPermits
 from swarm_consensus.systems.squads.small_log import SmallLog
 
-FILE, ROOT_FILE = "squad", "root"  # on the robot's disk: to which squad it changed, and the root log
-PATIENCE = TERM + 2  # barriers without news after which a robot asks for another squad
-APART = 2  # barriers without a neighbour of its squad after which it does so, too
-SPREAD = 3  # times that others are told of what hurries
-SILENT = 60  # ticks without a word of a robot of its squad after which a leader has others help
-TRIED = 80  # ticks for which everybody passes on then what it says
-HELPED = 400  # the same, after one was heard by that
+FILE, ROOT_FILE = "squad", "root"  # file names: the robot's current squad, and the root log
+PATIENCE = TERM + 2  # barriers without a new global state after which a robot requests another squad
+APART = 2  # barriers without a neighbour from its squad after which it does the same
+SPREAD = 3  # transmissions of an urgent change
+SILENT = 60  # ticks without a message from a squad member after which the leader asks all robots to relay
+TRIED = 80  # ticks for which all robots then relay its messages
+HELPED = 400  # the same, if that reached a silent member
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Placed)
 
 
 class Reach:
-    """Whether a squad's leader and its robots hear each other without others, so that these need pass nothing on.
+    """Detects whether a squad's leader reaches all members without robots of other squads as relays.
 
-    It is taken for so until the leader hears one of them no more. Then everybody helps for a moment. Who is heard by
-    that needs help, and has it for long; who stays silent is dead, and needs none.
+    It assumes so until a member falls silent, and then briefly lets all robots relay. If the member responds, relaying
+    continues for much longer. If it stays silent, it is presumed failed and needs no relays.
     """
 
     def __init__(self) -> None:
-        self._heard: dict[int, int] = {}  # by robot: when last, or since when this one leads
+        self._heard: dict[int, int] = {}  # by robot: tick of its last message, or of this robot's election
         self._silent: set[int] = set()
-        self._helped = 0  # tick until which everybody helps
+        self._helped = 0  # tick until which all robots relay
 
     def suffices(self, mesh: SquadMesh, squad: Iterable[int], tick: int) -> bool:
-        """Tell whether it is so in a tick; the leader asks once a tick."""
+        """Return whether relaying within the squad suffices. The leader calls this once per tick."""
         for robot in squad:
             if mesh.distance(robot) != UNKNOWN:
                 self._helped = tick + HELPED if robot in self._silent and tick < self._helped else self._helped
@@ -87,31 +87,25 @@ class Reach:
 
 
 class SquadMember:
-    """One robot.
+    """The squad protocol of robot `own`.
 
     Parameters
     ----------
-    own
-        Place in the roster.
-    config
-        The same for all.
-    rate
-        Ticks a second.
     mesh
-        Brings messages to other robots; somebody else drives it.
+        Transport; the caller steps it.
     storage
-        The disk for the log of its first squad.
+        Storage for the log of the robot's initial squad.
     files
-        The disk for everything else.
+        Storage for everything else.
     devices, alone_after
         As for `LogNode`.
     machines
-        Those that all squads have alike, by name, each in its first state.
+        State machines that all squads replicate, by name, each in its initial state.
 
     Raises
     ------
     StorageError
-        If what a disk holds can't be read.
+        If stored data is unreadable.
     """
 
     def __init__(
@@ -127,7 +121,7 @@ class SquadMember:
         machines: Mapping[str, CommonMachine] = MappingProxyType({}),
     ) -> None:
         self.config = config
-        self._storage = storage  # open until the end: others keep more on it than the log of the first squad
+        self._storage = storage  # stays open after a change of squads, since other components use it too
         self._machines = machines
         self._first = {name: machine.snapshot() for name, machine in machines.items()}
         self._own, self._rate, self._mesh, self._files, self._devices = own, rate, mesh, files, devices
@@ -135,7 +129,7 @@ class SquadMember:
         docks = config.log.permits
         self.permits = None if docks is None else SquadPermits(own, docks, config, self._again)
         self._words = LogChannel(mesh, WORDS)
-        self._files_of_logs: list[SmallLog] = []  # that are to be numbered if they are new
+        self._files_of_logs: list[SmallLog] = []  # files that still need a number if they are new
         self._placed = self._read_place()
         if self._placed.number:
             self.log = self._change_to(self._placed)
@@ -145,14 +139,15 @@ class SquadMember:
         if own in config.delegates:
             disk = self._small_log(ROOT_FILE, root_config(config).config(0))
             self.root = RootLog(own, config, rate, LogChannel(mesh, ROOT), disk, alone_after)
-        self._tick = self._since = -1  # `_since`: tick of the newest news of its squad at a barrier
-        self._apart = 0  # ticks for which it has had neighbours, and none of its squad
-        self._known = 0  # barrier of the newest global state that its squad went by
-        self._kin: tuple[bytes, dict[int, frozenset[int]]] = (b"", {})  # by squad: its robots
+        self._tick = self._since = -1  # `_since`: tick at which the squad last adopted a global state
+        self._apart = 0  # ticks with neighbours, but none from its own squad
+        self._known = 0  # barrier of the squad's newest global state
+        self._kin: tuple[bytes, dict[int, frozenset[int]]] = (b"", {})  # cache of each squad's members
         mesh.kin = self._kin_of
-        self._heard: dict[bytes, tuple[GlobalChange, int]] = {}  # by key: what other squads told that hurries, and when
-        self._spread: dict[bytes, tuple[int, int]] = {}  # by key: how often others were told, and when last
-        self._shown: dict[tuple[int, int], tuple[bytes, int]] = {}  # by dock and guest: what it was told, and when
+        # by key: urgent changes of other squads, and their arrival
+        self._heard: dict[bytes, tuple[GlobalChange, int]] = {}
+        self._spread: dict[bytes, tuple[int, int]] = {}  # by key: number of transmissions, and tick of the last
+        self._shown: dict[tuple[int, int], tuple[bytes, int]] = {}  # by dock and guest: last queue sent, and when
 
     def _read_place(self) -> Placed:
         data = self._files.load(FILE)
@@ -163,11 +158,11 @@ class SquadMember:
         return found or Placed(0, self.config.first_state().squads[self._own])
 
     def _change_to(self, placed: Placed) -> SquadLog:
-        """Return the log of a squad to which the robot changed, on a disk that is new each time."""
+        """Return the log of the robot's new squad, in a new file."""
         for name, machine in self._machines.items():
-            machine.restore(self._first[name])  # the new log tells all of it anew
+            machine.restore(self._first[name])  # the new log replays the whole state
         orders = small(log_config(self.config, placed.squad))
-        others = [voter for voter in orders.voters if voter != self._own]  # it votes once it has been taken in
+        others = [voter for voter in orders.voters if voter != self._own]  # it votes only after admission
         storage = self._small_log(f"log_{placed.number}", members(others, [self._own]))
         return self._join(placed.squad, orders, storage, 0)
 
@@ -176,7 +171,7 @@ class SquadMember:
         return self._files_of_logs[-1]
 
     def _begin_log(self) -> None:
-        """Let the squad's log go on to this tick; files that are new are numbered before."""
+        """Number any new files, then advance the squad's log to this tick."""
         for file in self._files_of_logs:
             file.begin(NUMBERED + 256 * self._tick + self._own)
         self._files_of_logs = []
@@ -190,11 +185,11 @@ class SquadMember:
 
     @property
     def state(self) -> GlobalState:
-        """The global state by which its squad goes, as far as this robot knows."""
+        """The squad's current global state, as far as this robot knows."""
         return self.log.ledger.state
 
     def _kin_of(self, robot: int) -> frozenset[int]:
-        """Return the robots of another one's squad."""
+        """Return the members of a robot's squad."""
         squads = self.state.squads
         if self._kin[0] is not squads:
             self._kin = squads, {squad: frozenset(self.state.members(squad)) for squad in set(squads)}
@@ -203,7 +198,7 @@ class SquadMember:
     # each tick
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
+        """Advance to a tick."""
         self._since = tick if self._tick < 0 else self._since
         self._tick = tick
         self._begin_log()
@@ -211,7 +206,7 @@ class SquadMember:
             self.root.begin(tick)
 
     def take_in(self, origin: int, payload: bytes) -> bool:
-        """Take in a message that came over the mesh; False if it is no squads' business."""
+        """Handle a message from the mesh; return False if it is not a squad message."""
         if payload[:1] != MARK:
             return False
         head, rest = payload[1:2], payload[2:]
@@ -220,11 +215,11 @@ class SquadMember:
         elif head == bytes([ROOT]) and self.root is not None:
             self.root.take_in(origin, rest)
         elif head == bytes([WORDS]):
-            self._take_word(origin, rest)
+            self._take_message(origin, rest)
         return True
 
     def act(self, values: Values = nothing) -> None:
-        """Do what is due."""
+        """Step the logs and the protocols between squads."""
         if not self.log.leads:
             self._reach = Reach()
         squad = self._kin_of(self._own) - {self._own}
@@ -234,14 +229,14 @@ class SquadMember:
         if self.root is not None:
             self.root.act()
             self._attend_barrier(self.root)
-            self._pass_wishes(self.root)
-        self._hurry()
+            self._propose_changes(self.root)
+        self._spread_urgent()
         self._ask_abroad()
-        self._tell_guests()
-        self._mind_squad()
+        self._update_guests()
+        self._check_membership()
 
     def close(self) -> None:
-        """Let go of the disks."""
+        """Close the storage."""
         self._storage.close()
         if self.root is not None:
             self.root.close()
@@ -249,54 +244,59 @@ class SquadMember:
     # barriers
 
     def _attend_barrier(self, root: RootLog) -> None:
-        """Do a delegate's part: have a mark set, report what it settled, close the barrier, bring back the outcome."""
-        settled, number = self.log.ledger, self._tick // self.config.barrier
+        """As delegate: propose the mark, report the summary, close the barrier, and have the squad adopt the result."""
+        squad_ledger, number = self.log.ledger, self._tick // self.config.barrier
         after = self._tick - number * self.config.barrier
         if after < self._turn():
-            return  # another delegate of the squad does so, unless it is dead
-        if settled.summary.number < number:
+            return  # an earlier delegate does this, unless it has failed
+        if squad_ledger.summary.number < number:
             self.log.ask(pack(ledger.SQUAD, ledger.pack(ledger.Mark(number))))
-        known, summary = root.barriers, settled.summary
+        known, summary = root.barriers, squad_ledger.summary
         is_new = summary.number > known.state.number and summary.number >= known.open
-        if is_new and not (summary.number == known.open and settled.squad in known.reports):
-            root.ask(pack(barriers.BARRIERS, barriers.pack(barriers.SquadReport(settled.squad, summary))))
+        if is_new and not (summary.number == known.open and squad_ledger.squad in known.reports):
+            root.ask(pack(barriers.BARRIERS, barriers.pack(barriers.SquadReport(squad_ledger.squad, summary))))
         late = self._tick >= known.open * self.config.barrier + self.config.wait
         if root.leads and known.may_close and (known.is_complete or late):
             root.ask(pack(barriers.BARRIERS, barriers.pack(barriers.Close(known.open))))
-        if known.state.number > settled.state.number and settled.squad in known.state.present:
+        if known.state.number > squad_ledger.state.number and squad_ledger.squad in known.state.present:
             self.log.ask(pack(ledger.SQUAD, ledger.pack(ledger.Adopt(known.state))))
         self._bring_changes(known)
 
     def _bring_changes(self, known: barriers.Barriers) -> None:
-        """Bring what squads agreed on into the log of this one, as much as fits into an entry."""
-        settled = self.log.ledger
-        have, room = settled.changes + len(settled.coming), self.config.log.settings.message_bytes - logs.AROUND
+        """Propose as many agreed changes to the squad's log as fit into one entry."""
+        squad_ledger = self.log.ledger
+        have, budget = (
+            squad_ledger.changes + len(squad_ledger.coming),
+            self.config.log.settings.message_bytes - logs.AROUND,
+        )
         found: list[GlobalChange] = []
-        for change in known.after(have, settled.state.changes):
-            room -= len(_encoder.encode(change))
-            if found and room < 0:
+        for change in known.after(have, squad_ledger.state.changes):
+            budget -= len(_encoder.encode(change))
+            if found and budget < 0:
                 break
             found.append(change)
         if found:
             self.log.ask(pack(ledger.SQUAD, ledger.pack(ledger.Changes(have + 1, tuple(found)))))
 
-    # what concerns all squads
+    # global changes
 
-    def _pass_wishes(self, root: RootLog) -> None:
-        """Ask the other delegates for the changes that the squad wishes."""
+    def _propose_changes(self, root: RootLog) -> None:
+        """Propose the squad's change requests to the root log."""
         for change in self.log.ledger.wishes.values():
             if not root.barriers.knows(change):
                 root.ask(pack(barriers.BARRIERS, barriers.pack(barriers.Propose(change))))
 
-    def _hurry(self) -> None:
-        """Tell all other squads at once of what hurries, and this one of what others told; who leads does."""
-        settled, oldest, told = self.log.ledger, self._tick - PATIENCE * self.config.barrier, {}
-        self._heard = {key: (each, at) for key, (each, at) in self._heard.items() if at > oldest and key in self._hot}
-        for key, change in self._hot.items() if self.log.leads else ():
+    def _spread_urgent(self) -> None:
+        """As leader, send urgent changes straight to the other squads, and propose theirs in this squad."""
+        squad_ledger, oldest, told = self.log.ledger, self._tick - PATIENCE * self.config.barrier, {}
+        self._heard = {
+            key: (each, at) for key, (each, at) in self._heard.items() if at > oldest and key in self._urgent
+        }
+        for key, change in self._urgent.items() if self.log.leads else ():
             times, when = self._spread.get(key, (0, -self._again))
             if times < SPREAD and self._tick - when >= self._again:
                 times, when = times + 1, self._tick
-                if key in settled.wishes:
+                if key in squad_ledger.wishes:
                     squads = enumerate(self.state.squads)
                     self._words.say([robot for robot, squad in squads if squad != self.log.squad], Hurried(change))
                 else:
@@ -305,18 +305,18 @@ class SquadMember:
         self._spread = told
 
     @property
-    def _hot(self) -> dict[bytes, GlobalChange]:
-        """Changes that hurry and are not in force, by their keys."""
-        settled = self.log.ledger
-        wishes = {key: change for key, change in settled.wishes.items() if change.hurries}
-        return wishes | {key: change for key, (change, _) in self._heard.items() if not settled.knows(key)}
+    def _urgent(self) -> dict[bytes, GlobalChange]:
+        """The urgent changes that are not applied yet, by key."""
+        squad_ledger = self.log.ledger
+        wishes = {key: change for key, change in squad_ledger.wishes.items() if change.hurries}
+        return wishes | {key: change for key, (change, _) in self._heard.items() if not squad_ledger.knows(key)}
 
     def hurried(self) -> list[GlobalChange]:
-        """Return the changes that hurry and are not settled, as far as this robot knows of them."""
-        return [*self._hot.values()]
+        """Return the known urgent changes that are not committed yet."""
+        return [*self._urgent.values()]
 
     def _turn(self) -> int:
-        """Return for how many ticks after a barrier this delegate leaves it to those before it."""
+        """Return how many ticks after a barrier this delegate waits for the delegates ahead of it."""
         squad = [robot for robot in self.state.members(self.log.squad) if robot in self.config.delegates]
         return self.config.wait // 2 * squad.index(self._own) if self._own in squad else 0
 
@@ -330,8 +330,8 @@ class SquadMember:
             owner = self.state.titles[self.config.things.index(dock)].squad
             self._words.say(self.state.members(owner), PermitRequest(command))
 
-    def _tell_guests(self) -> None:
-        """Tell robots of other squads how the queues stand in which they are; the leader does."""
+    def _update_guests(self) -> None:
+        """As leader, send each dock's queue to the robots of other squads that are in it."""
         orders = self.config.log.permits
         if not self.log.leads or orders is None or self.permits is None:
             self._shown = {}
@@ -340,7 +340,7 @@ class SquadMember:
         for number, dock in enumerate(self.config.docks):
             place = self.permits.semaphores.places[dock] if self.log.ledger.owns(dock) else None
             robots = () if place is None else (*(grant.robot for grant in place.grants), *place.waiting)
-            # who has left hears so once: until then it can't get into line again
+            # a robot that has left gets one last update, without which it cannot queue again
             left = () if place is None else (robot for which, robot in self._shown if which == number)
             for robot in {*robots, *left} - mine:
                 assert place is not None
@@ -355,16 +355,16 @@ class SquadMember:
                     shown[number, robot] = (queue, when)
         self._shown = shown
 
-    # other squads
+    # changing squads
 
-    def _mind_squad(self) -> None:
-        """Go where the robot belongs by now; ask for another squad if this one was lost, or is elsewhere."""
+    def _check_membership(self) -> None:
+        """Follow a reassignment, or request one if the robot has lost contact with its squad or is separated."""
         state, own = self.state, self._own
         if state.number > self._known:
             self._known, self._since = state.number, self._tick
         config = self.log.state.members.current
         if state.squads[own] != self.log.squad and own not in (*config.voters, *config.learners):
-            self._change(Placed(state.number, state.squads[own]))  # its squad has let it go
+            self._change(Placed(state.number, state.squads[own]))  # the old squad has removed it
             return
         often = max(self.config.barrier // 4, self._again)
         if self._tick % often != own % often:
@@ -375,26 +375,32 @@ class SquadMember:
         self._apart = self._apart + often if alone else 0
         lost = self._tick - self._since >= PATIENCE * self.config.barrier
         if lost or self._apart >= APART * self.config.barrier:
-            word = Lost(self.log.squad, pack_ids(near), self._placed.number, apart=not lost)
-            self._words.say(self.config.delegates, word)
+            message = Lost(self.log.squad, pack_ids(near), self._placed.number, apart=not lost)
+            self._words.say(self.config.delegates, message)
             if self.root is not None:
-                self._take_lost(own, word, self.root)
+                self._take_lost(own, message, self.root)
 
-    def _take_word(self, origin: int, payload: bytes) -> None:
-        word = read_word(payload)
-        if isinstance(word, PermitRequest):
-            self._take_request(origin, word)
-        elif isinstance(word, QueueView) and self.permits is not None:
-            self.permits.take_view(word)
-        elif isinstance(word, Hurried) and word.change.machine in self._machines and len(self._heard) < ledger.WISHES:
-            self._heard[word.change.key] = word.change, self._tick
-        elif isinstance(word, Lost) and self.root is not None:
-            self._take_lost(origin, word, self.root)
-        elif isinstance(word, Placed) and origin in self.config.delegates and word.squad < len(self.config.squads):
-            self._change(word)
+    def _take_message(self, origin: int, payload: bytes) -> None:
+        message = read_word(payload)
+        if isinstance(message, PermitRequest):
+            self._take_request(origin, message)
+        elif isinstance(message, QueueView) and self.permits is not None:
+            self.permits.take_view(message)
+        elif (
+            isinstance(message, Hurried)
+            and message.change.machine in self._machines
+            and len(self._heard) < ledger.WISHES
+        ):
+            self._heard[message.change.key] = message.change, self._tick
+        elif isinstance(message, Lost) and self.root is not None:
+            self._take_lost(origin, message, self.root)
+        elif (
+            isinstance(message, Placed) and origin in self.config.delegates and message.squad < len(self.config.squads)
+        ):
+            self._change(message)
 
     def _take_request(self, origin: int, asked: PermitRequest) -> None:
-        """Take a request of another squad's robot, in its own name, if this robot leads."""
+        """As leader, accept a permit request that a robot of another squad makes in its own name."""
         found = unpack(asked.command)
         request = read_permit(found[1]) if found is not None and found[0] == PERMITS else None
         named = isinstance(request, Ask | GiveBack) and request.robot == origin
@@ -402,13 +408,13 @@ class SquadMember:
             self.log.bring(asked.command)
 
     def _take_lost(self, origin: int, lost: Lost, root: RootLog) -> None:
-        """Tell a robot where it belongs by now, or ask for a change at the next barrier; who leads does."""
+        """As root leader, send a robot its new squad, or propose a move for the next barrier."""
         if not root.leads:
             return
         state = root.barriers.state
         if state.number > lost.number and state.squads[origin] != lost.squad:
             if lost.apart:
-                return  # its squad lets it go first
+                return  # its squad must remove it first
             placed = Placed(state.number, state.squads[origin])
             if origin == self._own:
                 self._change(placed)
@@ -423,7 +429,7 @@ class SquadMember:
             root.ask(pack(barriers.BARRIERS, barriers.pack(plea)))
 
     def _change(self, placed: Placed) -> None:
-        """Leave the squad for good and begin with another one; what is written down first holds after a crash."""
+        """Leave the squad permanently and join another. The decision is stored first, so it survives a crash."""
         if placed.number <= self._placed.number or placed.squad == self.log.squad:
             return
         self._files.save(FILE, _encoder.encode(placed))
@@ -432,10 +438,10 @@ class SquadMember:
         self._begin_log()
         self._since, self._known, self._apart = self._tick, 0, 0
 
-    # for whoever asks
+    # status
 
     def told(self) -> Mapping[str, float | str]:
-        """Return what a person, and the judge, should know."""
+        """Return the status for operators and the evaluator."""
         state = self.state
         changes = self.log.ledger.changes
         return {"squad": self.log.squad, "barrier": state.number, "root": state.root.hex()[:16], "changes": changes}

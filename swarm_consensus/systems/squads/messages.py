@@ -1,7 +1,7 @@
-"""What robots of different squads say to each other, and how many logs share one mesh.
+"""Messages between squads, and multiplexing of several logs over one mesh.
 
-Each message begins with a byte that no log without squads begins with, and one for the log that it is of. So what was
-said in one log is never taken in by another, whoever has changed squads meanwhile.
+Each message starts with a marker byte that no message of a single log starts with, followed by the number of its log. A
+message of one log is therefore never delivered to another, even if a robot has changed squads in the meantime.
 """
 
 from __future__ import annotations
@@ -17,44 +17,44 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Bitmap
 from swarm_consensus.systems.squads.orders import GlobalChange, Title
 
-MARK = b"\xc1"  # stands for nothing in MessagePack
-ROOT, WORDS = 255, 254  # the root log, and messages of no log; squads have their numbers
+MARK = b"\xc1"  # never used in MessagePack
+ROOT, WORDS = 255, 254  # channels of the root log and of messages outside any log; squads use their numbers
 
 
 class PermitRequest(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """To the squad that owns a dock: a request for its log."""
+    """A permit request, sent to the squad that owns the dock."""
 
     command: bytes
 
 
 class QueueView(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """To who holds or awaits a permit of another squad's dock: how it stands there."""
+    """The state of a dock's queue, sent to holders and waiters from other squads."""
 
-    dock: Count  # place among all that squads own
+    dock: Count  # index in `SquadConfig.things`
     title: Title
-    index: Count  # of the log: what is newer is higher, for one title
+    index: Count  # log index, which orders the views of one ownership
     grants: tuple[PermitGrant, ...]
     waiting: tuple[Member, ...]
 
 
 class Lost(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """To delegates: the robot has lost its squad, and would change to that of its neighbours."""
+    """Sent to the delegates by a robot that has lost its squad and wants to join that of its neighbours."""
 
-    squad: Member  # its own
-    near: Bitmap  # robots that are neighbours
-    number: Count  # of the barrier at which it was told its squad; 0: of none
-    apart: bool = False  # it hears of its squad, but has no neighbour of it
+    squad: Member  # its current squad
+    near: Bitmap  # its neighbours
+    number: Count  # barrier at which it was assigned to that squad; 0: initially
+    apart: bool = False  # it is in contact with its squad, but has no neighbour from it
 
 
 class Placed(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """To a robot that is lost: the squad to which it belongs, by a barrier."""
+    """Sent to a robot that has lost its squad: the squad assigned to it at a barrier."""
 
     number: Count
     squad: Member
 
 
 class Hurried(msgspec.Struct, array_like=True, frozen=True, tag=4):
-    """To all other squads: a change is asked for of which robots are to know before it is settled."""
+    """Sent to all other squads: an urgent change that robots must see before it commits."""
 
     change: GlobalChange
 
@@ -65,17 +65,17 @@ _decoder: msgspec.msgpack.Decoder[Word] = msgspec.msgpack.Decoder(Word)
 
 
 class SquadMesh(Protocol):
-    """A robot's mesh."""
+    """The mesh interface that squads need."""
 
-    kin: Callable[[int], Collection[int]]  # of each robot: who alone passes on what it says among its own group
+    kin: Callable[[int], Collection[int]]  # by sender: the robots that relay its messages within its group
 
     @property
     def lags(self) -> bool:
-        """Whether there is more to say than room."""
+        """Whether more is queued than the byte budget can carry."""
         ...
 
     def send(self, to: Iterable[int], payload: bytes, among: bool = False) -> int | None:
-        """Send a message, which may be lost; `among`: only the own group passes it on."""
+        """Send a message, which may be lost. With `among`, only the sender's group relays it."""
         ...
 
     def distance(self, robot: int) -> int:
@@ -84,15 +84,15 @@ class SquadMesh(Protocol):
 
 
 class LogChannel:
-    """One log's way to its members over a mesh that others use, too."""
+    """One log's channel on a shared mesh."""
 
     def __init__(self, mesh: SquadMesh, log: int) -> None:
         self._mesh, self._head = mesh, MARK + bytes([log])
-        self.among = False  # whether members reach each other without other robots
+        self.among = False  # whether the members reach each other without other relays
 
     @property
     def lags(self) -> bool:
-        """Whether there is more to say than room."""
+        """Whether more is queued than the byte budget can carry."""
         return self._mesh.lags
 
     def send(self, to: Iterable[int], payload: bytes) -> int | None:
@@ -101,12 +101,12 @@ class LogChannel:
         return self._mesh.send(robots, self._head + payload, self.among and len(robots) > 1)
 
     def say(self, to: Iterable[int], word: Word) -> None:
-        """Send a message of no log."""
+        """Send a message that belongs to no log."""
         self.send(to, _encoder.encode(word))
 
 
 def read_word(payload: bytes) -> Word | None:
-    """Return what a message says, without its head, or None."""
+    """Decode a message without its two-byte header; return None if it is malformed."""
     try:
         return _decoder.decode(payload)
     except UNREADABLE:

@@ -1,4 +1,4 @@
-"""What every robot is told of squads, and what they settle at a barrier."""
+"""Configuration of squads, and the global state that they agree on at each barrier."""
 
 from __future__ import annotations
 
@@ -11,47 +11,47 @@ from msgspec import Meta
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
-LEAST = 4  # robots of a squad: a delegate, and three that vote in its log
-TERM = 3  # barriers: a squad keeps what it owns for so long after the last one that it was at
-KEYS = 256  # of the newest changes, that are remembered
-EPOCH = 10**9  # tokens that a title has: those of a later one are higher, and no two squads have the same
+LEAST = 4  # robots per squad: one delegate and three voters
+TERM = 3  # barriers for which a squad keeps its docks and jobs after the last barrier it attended
+KEYS = 256  # recent change keys kept for deduplication
+EPOCH = 10**9  # tokens per ownership epoch, so that later owners issue higher tokens and no two squads the same
 
 
 class Title(msgspec.Struct, array_like=True, frozen=True):
-    """Which squad's log gives permits for a dock, or has a job done.
+    """Ownership of a dock or job: which squad's log grants its permits or runs it.
 
-    It ends `TERM` barriers after the last one that the squad was at. Another squad gets it at the next one after that
-    at the earliest, so that clocks may differ by a whole period.
+    It expires `TERM` barriers after the last barrier that the squad attended. Another squad gets it at the following
+    barrier at the earliest, so clocks may differ by a whole period.
     """
 
     squad: Member
-    epoch: Count = 0  # grows with each title that is given to another squad
-    last: Count = 0  # barrier; 0: the squad was at none so far, and nobody else gets it
+    epoch: Count = 0  # increases with each transfer
+    last: Count = 0  # last barrier attended; 0: none yet, and ownership cannot move
 
 
 class GlobalChange(msgspec.Struct, array_like=True, frozen=True):
-    """A command for a machine that all squads have alike, such as an order of people: they settle it at a barrier."""
+    """A command for a state machine that all squads replicate, such as an operator order; it commits at a barrier."""
 
     machine: Annotated[str, Meta(max_length=32)]
     data: bytes
-    key: Annotated[bytes, Meta(max_length=16)]  # of two with the same key only the first counts
-    hurries: bool = False  # robots are to know of it before it is settled
+    key: Annotated[bytes, Meta(max_length=16)]  # of changes with the same key only the first counts
+    hurries: bool = False  # urgent: robots must see it before it commits
 
 
 class GlobalState(msgspec.Struct, array_like=True, frozen=True):
-    """What the swarm agreed on at a barrier. Each one is whole: who missed some needs only the newest."""
+    """The state agreed at a barrier. It is complete, so a squad that missed some barriers needs only the newest."""
 
-    number: Count = 0  # of the barrier: one is due each time that the clock reaches a multiple of its period
-    epoch: Count = 0  # of the newest title
+    number: Count = 0  # of the barrier; one is due at each multiple of the period
+    epoch: Count = 0  # of the newest ownership
     squads: bytes = b""  # by robot: its squad
     titles: tuple[Title, ...] = ()  # in the order of `SquadConfig.things`
-    tallies: tuple[Count, ...] = ()  # likewise: who has or awaits a permit, or the newest occurrence that is done
-    present: tuple[Member, ...] = ()  # squads that were there
-    root: bytes = b""  # of the Merkle tree over the state before, what these squads reported, and new changes
-    changes: Count = 0  # that are in force, of all that were ever asked for, in one order for all squads
+    tallies: tuple[Count, ...] = ()  # likewise: number of holders and waiters, or the last completed occurrence
+    present: tuple[Member, ...] = ()  # squads that reported
+    root: bytes = b""  # Merkle root of the previous root, the reports and the new changes
+    changes: Count = 0  # total number of applied global changes, which are totally ordered
 
     def fits(self, other: GlobalState) -> bool:
-        """Tell whether it is about as many robots and things as another one."""
+        """Return whether another state has the same numbers of robots, docks and jobs."""
         mine, its = [(len(each.squads), len(each.titles), len(each.tallies)) for each in (self, other)]
         return mine == its
 
@@ -62,33 +62,33 @@ class GlobalState(msgspec.Struct, array_like=True, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class SquadConfig:
-    """The same for all robots."""
+    """Configuration of squads; identical on all robots."""
 
-    squads: tuple[tuple[int, ...], ...]  # robots of each, places in the roster, as the mission begins
-    delegates: frozenset[int]  # who may vote at barriers, and in no squad's log
-    log: LogConfig  # of each squad's log, but for its members
+    squads: tuple[tuple[int, ...], ...]  # initial robot indexes of each squad
+    delegates: frozenset[int]  # may vote in the root log, and never in a squad's
+    log: LogConfig  # template of each squad's log, apart from its members
     barrier: int  # ticks between two barriers
     wait: int  # ticks after which a squad that has not reported is absent
-    owners: tuple[int, ...] = ()  # squad that owns each thing, as the mission begins
-    farther: int = 1  # how many times as far delegates are from each other as the robots of a squad
+    owners: tuple[int, ...] = ()  # initial owner of each of `things`
+    farther: int = 1  # hop distance between delegates, relative to that within a squad
 
     @property
     def docks(self) -> tuple[str, ...]:
-        """Names of the queues for docks."""
+        """Names of the dock queues."""
         return () if self.log.permits is None else tuple(name for name, _ in self.log.permits.queues)
 
     @property
     def things(self) -> tuple[str, ...]:
-        """Names of all that squads own: docks, then jobs."""
+        """Names of everything that squads own: docks, then jobs."""
         return (*self.docks, *(name for name, _ in (*self.log.jobs, *self.log.conditions)))
 
     def first_state(self) -> GlobalState:
-        """Return what holds before the first barrier."""
+        """Return the global state before the first barrier."""
         count = sum(map(len, self.squads))
         table = bytes([next(n for n, squad in enumerate(self.squads) if robot in squad) for robot in range(count)])
         titles = tuple([Title(squad, epoch) for epoch, squad in enumerate(self.owners, start=1)])
         return GlobalState(epoch=len(titles), squads=table, titles=titles, tallies=(0,) * len(titles))
 
     def until(self, last: int) -> int:
-        """Return the tick at which a title ends whose squad was at a barrier last."""
+        """Return the tick at which an ownership that was last renewed at barrier `last` expires."""
         return (last + TERM) * self.barrier

@@ -1,4 +1,4 @@
-"""The disk of a log that says little: one small file that is replaced as a whole at each write."""
+"""Storage for a low-traffic log: one small file that is replaced as a whole at each write."""
 
 from __future__ import annotations
 
@@ -12,29 +12,20 @@ from swarm_consensus.agreement.raft.messages import Config, Saved
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.robot.disk import Disk
 
-SUM = 16  # bytes of the checksum before the data
+SUM = 16  # bytes of the checksum that precedes the data
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Saved)
 
 
 class SmallLog(MemoryStorage):
-    """What a log needs to remember.
+    """A log with the initial members `config`, stored in the file `name`.
 
-    A file that is new gets a number before the log begins (`begin`), so that the others know when one was lost.
-
-    Parameters
-    ----------
-    files
-        The robot's disk.
-    name
-        Of the file.
-    config
-        Members at the beginning of the log.
+    A new file gets a number before the log starts (`begin`), so that the other members can detect lost storage.
 
     Raises
     ------
     StorageError
-        If the file is there, and is not what was written.
+        If the file exists and is corrupt.
     """
 
     def __init__(self, files: Disk, name: str, config: Config) -> None:
@@ -53,13 +44,13 @@ class SmallLog(MemoryStorage):
         self._entries = list(saved.entries)
 
     def begin(self, number: int) -> None:
-        """Give a new file its number, which no earlier one of this robot had."""
+        """Give a new file a number that no earlier file of this robot had."""
         if not self._disk:
             self._disk = number
             self._write()
 
     def sync(self) -> None:
-        """Make everything that was written survive."""
+        """Make all writes durable."""
         super().sync()
         self._write()
 

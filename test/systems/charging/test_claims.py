@@ -331,7 +331,7 @@ class Times:
             return False
         claims = self.robots[robot]
         known = enumerate(claims._known[0])
-        return any(held.robot == robot and claims._given.get((0, slot)) == held.version for slot, held in known)
+        return any(held.robot == robot and claims._released.get((0, slot)) == held.version for slot, held in known)
 
     def restart(self, which: int) -> None:
         """Let a robot, or the dock, come back with what it has stored, which for a robot is nothing."""

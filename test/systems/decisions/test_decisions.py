@@ -194,7 +194,7 @@ def test_who_has_no_vote_takes_the_value_with_its_proof_and_nothing_less() -> No
     votes = tuple(cast(signer, "commit", b"council", 0, digest_of(b"false"), member) for member in range(3))
     fresh = Council(6, members=[1, 2, 3, 4])
     fresh.off = {1, 2, 3, 4}
-    forged = _encoder.encode(_DecisionMessage(0, council.robots[1]._seats[0].decision.__class__(b"false", votes)))  # type: ignore[union-attr]
+    forged = _encoder.encode(_DecisionMessage(0, council.robots[1]._replicas[0].decision.__class__(b"false", votes)))  # type: ignore[union-attr]
     for sheet in cut(forged):
         fresh.robots[5].take_in(0, sheet)
     fresh.step(3)
@@ -234,7 +234,7 @@ def test_a_robot_that_forgets_what_it_said_is_shown_to_lie() -> None:
     council.step(2)
     council.disks[0] = MemoryDisk()
     council.robots[0] = council.make(0)
-    council.robots[0]._seats, council.robots[0]._waiting = [], {}
+    council.robots[0]._replicas, council.robots[0]._waiting = [], {}
     council.robots[0].start(np.array([9.0, 9.0, 0.0]))
     council.step(30)
     assert council.proven() == {"r0"}
