@@ -1,1 +1,1 @@
-"""Facts agree: a replicated log over an unreliable radio, and what stands on it."""
+"""Consensus over an unreliable radio: a Raft log, the state machines built on it, and Byzantine agreement."""

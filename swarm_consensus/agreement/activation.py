@@ -1,8 +1,8 @@
-"""When a bundle counts: all robots go over to it at one index of the log, once all that need it have the whole of it.
+"""Atomic activation of bundles (distributed files): all robots switch to a new version at one log index.
 
-A deterministic state machine for the log. A commander announces a bundle and whom it is for; each of these says when
-it is whole; the entry of the last one is the index at which it becomes the active one of its name. A robot acts by a
-bundle only if it is active, whole on this robot, and the log is applied up to there: never by half of one.
+This is a deterministic state machine. A commander announces a bundle and the robots that need it. Each of them reports
+when its copy is complete, and the last report activates the bundle. A robot uses a bundle only if it is active, its own
+copy is complete, and it has applied the log up to that index.
 """
 
 from __future__ import annotations
@@ -23,16 +23,16 @@ Name = Annotated[str, Meta(max_length=64)]
 
 
 class Announce(msgspec.Struct, array_like=True, frozen=True, tag="aa"):
-    """A bundle is on its way to some robots; the answer is '' or why not."""
+    """Announces a bundle. The result is '' or the reason for rejection."""
 
     manifest: Manifest
-    needed: Annotated[tuple[Member, ...], Meta(max_length=256)]  # nobody: a robot reports what it refused
-    robot: Member = 0  # that brings it
-    tick: Count = 0  # of its clock
+    needed: Annotated[tuple[Member, ...], Meta(max_length=256)]  # empty: a robot reports a bundle it rejected
+    robot: Member = 0  # the robot that submits the announcement
+    tick: Count = 0  # by that robot's clock
 
 
 class Whole(msgspec.Struct, array_like=True, frozen=True, tag="aw"):
-    """A robot has all of a bundle; the answer is '' or why that does not matter."""
+    """Reports that a robot's copy of a bundle is complete. The result is '' or the reason why it is ignored."""
 
     name: Name
     number: Count
@@ -40,17 +40,17 @@ class Whole(msgspec.Struct, array_like=True, frozen=True, tag="aw"):
 
 
 class Active(msgspec.Struct, array_like=True, frozen=True):
-    """The bundle that counts."""
+    """The active version of a bundle."""
 
     manifest: Manifest
-    index: int  # of the log, from which on it counts
+    index: int  # log index of the activation
 
 
 class Coming(msgspec.Struct, array_like=True, frozen=True):
-    """A bundle that was announced."""
+    """A bundle that is announced but not yet active."""
 
     manifest: Manifest
-    missing: tuple[int, ...]  # robots that have not said that they have it
+    missing: tuple[int, ...]  # robots that have not reported a complete copy
 
 
 Request = Announce | Whole
@@ -61,31 +61,31 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def pack(request: Request) -> bytes:
-    """Return a request as a command for the log."""
+    """Encode a request as a log command."""
     return _encoder.encode(request)
 
 
 def unwritten(index: int, announced: Announce, proven: bool, why: str) -> str:
-    """Keep no journal."""
+    """Keep no journal; the default for `Activations.journal`."""
     return ""
 
 
 def answer_of(data: bytes) -> str:
-    """Return what an answer says."""
+    """Decode the result of a request."""
     return msgspec.msgpack.decode(data, type=str)
 
 
 @dataclass(slots=True)
 class Activations:
-    """The bundles, as a machine behind the log.
+    """The state machine of active and announced bundles.
 
     Parameters
     ----------
     commanders
-        Returns the keys of those who may command *as of the entry that is applied*: part of the replicated state.
+        Returns the commanders' keys *as of the entry being applied*. Part of the replicated state.
     journal
-        Writes down an announcement with its index, whether its commander's signature is proven, and why it is refused
-        or ''; returns why nothing may be allowed, or ''. SystemComponent of the replicated state, too.
+        Records an announcement, given its index, whether the signature is valid, and the reason for rejection or ''.
+        Returns '' or a reason to reject every announcement. Also part of the replicated state.
     """
 
     commanders: Callable[[], Collection[PublicKey]]
@@ -94,7 +94,7 @@ class Activations:
     coming: dict[str, Coming] = field(default_factory=dict)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request; a refused one changes nothing and is answered with a sentence."""
+        """Apply a request. A rejected one changes nothing and returns the reason."""
         try:
             request = _decoder.decode(command)
         except UNREADABLE:
@@ -104,7 +104,7 @@ class Activations:
         return _encoder.encode(self._whole(index, request))
 
     def subject(self, command: bytes) -> bytes:
-        """Return what a command is about: of several about the same the first one is enough."""
+        """Return a command's deduplication key: of several commands with the same key, the first is enough."""
         try:
             request = _decoder.decode(command)
         except UNREADABLE:
@@ -112,14 +112,14 @@ class Activations:
         return _encoder.encode((request.manifest, request.needed)) if isinstance(request, Announce) else command
 
     def hurries(self, command: bytes) -> bool:
-        """Tell whether robots are to know of a command before it is settled: of none."""
+        """Return whether robots must learn of a command before it is committed; never true for bundles."""
         return False
 
     def _announce(self, index: int, request: Announce) -> str:
         manifest = request.manifest
         known = [each[manifest.name].manifest for each in (self.active, self.coming) if manifest.name in each]
         proven, why = self._objection(request, max([each.number for each in known], default=-1))
-        if manifest in known:  # told once more: nothing new to write down
+        if manifest in known:  # a duplicate, already in the journal
             return why
         why = self.journal(index, request, proven, why) or why
         if not why:
@@ -127,7 +127,7 @@ class Activations:
         return why
 
     def _objection(self, request: Announce, newest: int) -> tuple[bool, str]:
-        """Tell whether a commander vouches for a bundle, and why it is refused, or ''."""
+        """Return whether a commander signed the bundle, and the reason for rejection or ''."""
         manifest = request.manifest
         try:
             check(manifest, self.commanders())
@@ -154,9 +154,9 @@ class Activations:
         return ""
 
     def snapshot(self) -> bytes:
-        """Return the bundles that count and those on their way."""
+        """Serialise the active and announced bundles."""
         return _encoder.encode((dict(sorted(self.active.items())), dict(sorted(self.coming.items()))))
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self.active, self.coming = _state_decoder.decode(state)

@@ -1,16 +1,17 @@
-"""The light tool: where a place can arbitrate alone, a compare-and-set there does without a log.
+"""Reservation by compare-and-set at a resource that can arbitrate for itself, such as a dock. No log is needed.
 
-One dock, one flag: who wants it says which *version* it has seen; if that is still the present one, and free, it gets
-the place, and the version grows. Two messages and no majority. What it lacks: a queue (who comes second has to ask
-again), and any memory of the swarm's: if the place is lost, so is who held it. Where several places must be agreed upon
-together, or waiting must be fair, or history be kept, take `semaphore`.
+A robot sends the *version* of the slot that it last saw. If that version is current and the slot is free, the robot
+gets the slot and the version increases. This takes two messages and no quorum. However, there is no queue (a robot that
+loses must retry), and the record of holders is lost with the resource. Use `semaphore` to reserve several resources
+together, to queue fairly or to keep a history.
 
-The version is a fencing token: it grows whenever a place changes hands, also to nobody, and the place refuses whoever
-shows another. Of several places side by side they are drawn from one counter, so that the older of two claims shows.
+The version is a fencing token: it increases whenever a slot is acquired or freed, and the resource rejects any other
+version. The slots of one resource share a counter, so any two claims can be ordered.
 
-Time is as in `lease`: each request carries the tick of its **asker's** clock, from which the holder counts; the place
-counts by its own clock from when it hears the request, which is later. Of a holder's requests those count that are
-newer than the newest: a release that comes late takes nothing from a holder that has forgotten it in a crash.
+Timing is as in `lease`. Each request carries a tick of the **requester's** clock, from which the holder measures its
+lease. The resource measures by its own clock from the arrival of the request, which is later. A holder's request counts
+only if it is newer than the last one accepted, so a delayed release cannot take the slot from a holder that crashed and
+has no memory of sending it.
 """
 
 from __future__ import annotations
@@ -25,20 +26,20 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.errors import UNREADABLE
 
 NOBODY = 256
-MOST = 16  # places side by side
+MOST = 16  # slots per resource
 
 
 class Claim(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """A robot takes a free place whose version it has seen, or keeps the one that it has."""
+    """Acquires a free slot at the given version, or renews the robot's own lease."""
 
     robot: Member
     place: Annotated[int, Meta(ge=0, lt=MOST)]
     version: Count
-    asked: Count  # tick of the robot's clock, which only grows
+    asked: Count  # tick of the robot's monotonic clock
 
 
 class Release(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """The holder is done."""
+    """Releases a slot."""
 
     robot: Member
     place: Annotated[int, Meta(ge=0, lt=MOST)]
@@ -50,10 +51,10 @@ Request: TypeAlias = Claim | Release
 
 
 class Held(msgspec.Struct, array_like=True, frozen=True, order=True):
-    """One place: what is answered, and what must be stored before. The greater of two is the newer."""
+    """The state of one slot, persisted before it is sent as a reply. A newer state compares greater."""
 
     version: Count = 0
-    renewed: Count = 0  # newest tick of the holder's clock at which it asked
+    renewed: Count = 0  # tick of the holder's clock in its latest request
     robot: Annotated[int, Meta(ge=0, le=NOBODY)] = NOBODY
 
 
@@ -64,33 +65,29 @@ _state_decoder: msgspec.msgpack.Decoder[State] = msgspec.msgpack.Decoder(State)
 
 
 class Arbiter:
-    """A place, or several equal ones side by side, that arbitrates alone. Time is the tick of its own clock.
+    """The arbiter at a resource with one or more equivalent slots. Times are ticks of its own clock.
 
-    What `state` is after a request must be stored before anybody is told.
+    Persist `state` after each request, before sending a reply.
 
     Parameters
     ----------
     places
-        How many.
+        Number of slots.
     lease
-        After `lease_ticks` without a word of its holder a place is free again.
+        A slot is freed after `lease_ticks` without a request from its holder.
     stored
-        The state as it was stored.
+        The persisted state, after a restart.
     now
-        When it starts: a holder that it finds has a whole lease from then on, whatever its clock did meanwhile.
+        Tick at startup. A holder in `stored` gets a full lease from then, regardless of the time that has passed.
     """
 
     def __init__(self, places: int, lease: LeaseSettings, stored: tuple[Held, ...] = (), now: int = 0) -> None:
         self.state = (*stored, *[Held()] * places)[:places]
         self._lease = lease
-        self._since = [now] * places  # since when each is held
+        self._since = [now] * places  # tick of each slot's last grant or renewal
 
     def decide(self, request: Request, now: int) -> None:
-        """Decide on a request.
-
-        One that comes twice changes nothing the second time; one that comes late names a version that is past, or a
-        tick that is.
-        """
+        """Process a request. A duplicate or delayed one has no effect, because its version or tick is stale."""
         self.look(now)
         if request.place >= len(self.state):
             return
@@ -106,19 +103,19 @@ class Arbiter:
         self._since[request.place] = now
 
     def fits(self, held: Held, request: Request) -> bool:
-        """Compare: the asker has seen the place as it is, and it is free, or its own since before this was asked."""
+        """Compare step: the version is current, and the slot is free or this is a newer request from its holder."""
         if request.version != held.version:
             return False
         return held.robot == NOBODY or (held.robot == request.robot and request.asked > held.renewed)
 
     def look(self, now: int) -> None:
-        """Let time pass: a holder that was silent for a lease holds it no more."""
+        """Free the slots whose leases have expired."""
         for place, held in enumerate(self.state):
             if held.robot != NOBODY and now - self._since[place] >= self._lease.lease_ticks:
                 self._free(place)
 
     def admits(self, place: int, version: int) -> bool:
-        """Tell whether whoever shows a version may use a place: nobody but its present holder."""
+        """Return whether a version is the fencing token of the slot's current holder."""
         held = self.state[place] if place < len(self.state) else Held()
         return held.robot != NOBODY and held.version == version
 
@@ -134,12 +131,12 @@ class Arbiter:
 
 
 def pack(said: Request | tuple[Held, ...]) -> bytes:
-    """Return a request, or a state, as bytes."""
+    """Encode a request or a state."""
     return _encoder.encode(said)
 
 
 def read_request(data: bytes | msgspec.Raw) -> Request | None:
-    """Return the request that bytes spell, or None."""
+    """Decode a request, or return None if it is malformed."""
     try:
         return _request_decoder.decode(data)
     except UNREADABLE:
@@ -147,7 +144,7 @@ def read_request(data: bytes | msgspec.Raw) -> Request | None:
 
 
 def read_state(data: bytes | msgspec.Raw) -> tuple[Held, ...] | None:
-    """Return the state that bytes spell, or None."""
+    """Decode a state, or return None if it is malformed."""
     try:
         return _state_decoder.decode(data)
     except UNREADABLE:

@@ -1,54 +1,36 @@
-"""What time it is by the log: from the times that robots state there, such that no one clock can move it.
+"""Log time: a replicated wall clock that no single faulty clock can move.
 
-Each robot states its time with every request that it brings, and now and then by itself. The log's time is the second
-newest of the robots' latest statements, and never goes back. So one clock that is ahead can't push it on, and one that
-is behind can't hold it back while two others state theirs. With fewer than three robots there is nothing to compare
-with: then the newest counts, since it is better that a key expires too early than too late.
-
-All of it is a function of the log, so that every robot comes to the same.
+Each robot reports its time with every request that it submits, and also periodically. Log time is the second highest of
+the robots' latest reports, and never decreases. One fast clock therefore cannot advance it, and one slow clock cannot
+hold it back while two others report. With fewer than three robots the highest report is used, because a key should
+expire too early rather than too late. Log time depends only on the log, so all robots agree on it.
 """
 
 from __future__ import annotations
 
-APART = 60  # s, by which a request's stated time may lie before the log's: a longer way, or a clock that is behind
+APART = 60  # s; largest lag of a request's timestamp behind log time, from latency or a slow clock
 
 
 class Clocks:
-    """The robots' statements, in s since 1970.
-
-    Parameters
-    ----------
-    count
-        Robots in the swarm.
-    """
+    """The times reported by a swarm of `count` robots, in Unix seconds."""
 
     def __init__(self, count: int) -> None:
         self._count = count
-        self._stated: dict[int, int] = {}  # by robot: its latest one
-        self.now: int | None = None  # the log's time; None: too few robots have stated theirs
+        self._stated: dict[int, int] = {}  # latest report of each robot
+        self.now: int | None = None  # log time; None until enough robots have reported
 
     def state(self, robot: int, second: int) -> None:
-        """Take in what a robot says the time is."""
+        """Record a robot's report of the time."""
         if robot >= self._count:
             return
         self._stated[robot] = second
-        place = 2 if self._count > 2 else 1
-        if len(self._stated) >= place:
-            agreed = sorted(self._stated.values())[-place]
+        rank = 2 if self._count > 2 else 1
+        if len(self._stated) >= rank:
+            agreed = sorted(self._stated.values())[-rank]
             self.now = agreed if self.now is None else max(self.now, agreed)
 
     def objection(self, name: str, expires: int, stated: int) -> str:
-        """Return why a key that expires does not count, or ''.
-
-        Parameters
-        ----------
-        name
-            Whose key it is.
-        expires
-            s since 1970.
-        stated
-            Time that the robot stated which brought the request.
-        """
+        """Return why the key of `name`, valid until `expires`, is rejected for a request timed `stated`, or ''."""
         if self.now is None:
             return f"the key of {name} expires, and the log does not know the time so far: too few robots stated theirs"
         if max(self.now, stated) >= expires:
@@ -62,9 +44,9 @@ class Clocks:
         return ""
 
     def snapshot(self) -> tuple[dict[int, int], int | None]:
-        """Return all."""
+        """Return the reports and the log time."""
         return dict(sorted(self._stated.items())), self.now
 
     def restore(self, state: tuple[dict[int, int], int | None]) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self._stated, self.now = dict(state[0]), state[1]

@@ -1,4 +1,4 @@
-"""What a person or a program did wrong with the log, in sentences."""
+"""Exceptions of the consensus protocols and their storage."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from swarm_consensus.errors import InputError, SwarmError
 
 
 class AgreementError(SwarmError):
-    """Something asked of the log that it refuses; the sentence says why."""
+    """A request was rejected; the message gives the reason."""
 
 
 class SettingsError(InputError):
-    """Settings or members that can't work, one sentence each."""
+    """Invalid settings or membership, with one message per problem."""
 
 
 class StorageError(SwarmError):
-    """The disk holds something else than what was written, belongs to another, or takes no more."""
+    """The storage is corrupt, belongs to another robot, or cannot be written."""

@@ -1,13 +1,12 @@
-"""Time for permits: the holder stops by its own clock before anybody may give its place to another.
+"""Leases: the holder stops by its own clock before the resource can be granted to another robot.
 
-A renewal carries the tick of its holder's clock at which it was **proposed**. *The holder* may use its permit for
-`hold_ticks` after the newest such tick that was committed, so not at all before a renewal was. *The grantor*, whoever
-leads, asks for a permit back when it has seen no new renewal for `lease_ticks` since it **applied** the last one, or
-since it began to lead. Applying comes after proposing, whatever the delays. So with clocks within the stated drift
-the holder has stopped by then, and no message needs to arrive for that. Copies that come late are older than what is
-known, and prolong nothing.
+A renewal carries the tick of the holder's clock at which it was **proposed**. The *holder* may use the resource for
+`hold_ticks` from that tick of its latest committed renewal, and not before the first renewal is committed. The
+*grantor*, the current leader, reclaims a lease `lease_ticks` after it **applied** the last renewal or became leader. A
+renewal is always applied after it is proposed. So if clock drift is within its bound, the holder has stopped by then,
+even if no message reaches it. Delayed duplicates carry old ticks and extend nothing.
 
-*The place* itself keeps the highest token it has seen and refuses lower ones. That holds without any clock.
+The *resource* stores the highest fencing token that it has seen and rejects lower ones, which needs no clock.
 """
 
 from __future__ import annotations
@@ -22,27 +21,27 @@ from swarm_consensus.agreement.semaphore import Place, Reclaim
 
 @dataclass(frozen=True, slots=True)
 class LeaseSettings:
-    """Times of a lease, the same on all robots."""
+    """Lease timing. Must be the same on all robots."""
 
-    lease_ticks: int = 60  # after which the grantor asks back, by its clock
-    renew_ticks: int = 10  # between renewals
-    delay_ticks: int = 20  # largest usual time from proposing a renewal to knowing that it is committed
-    # Share by which any robot's tick may be shorter or longer than the nominal one: THAT THE HOLDER STOPS IN TIME
-    # ASSUMES THIS. The token at the place does not.
+    lease_ticks: int = 60  # lease duration, by the grantor's clock
+    renew_ticks: int = 10  # renewal interval
+    delay_ticks: int = 20  # longest typical time from proposing a renewal to learning of its commit
+    # Bound on the relative error of any robot's tick length. THE HOLDER STOPS IN TIME ONLY IF THIS HOLDS. Fencing
+    # tokens do not depend on it.
     clock_drift: float = 0.01
 
     @property
     def hold_ticks(self) -> int:
-        """Ticks for which the holder goes on: floor((lease - 1)(1 - drift) / (1 + drift)), as in the log's settings."""
+        """Lease duration for the holder: floor((lease - 1)(1 - drift) / (1 + drift)), as for Raft's leader lease."""
         return math.floor((self.lease_ticks - 1) * (1 - self.clock_drift) / (1 + self.clock_drift))
 
     def validate(self) -> None:
-        """Check how the times fit together.
+        """Check that the settings are consistent.
 
         Raises
         ------
         SettingsError
-            If a lease would lapse while all is well.
+            If a value is out of range, or a lease would expire in normal operation.
         """
         if not 0.0 <= self.clock_drift < 0.5:
             raise SettingsError([f"clock_drift is {self.clock_drift}, must be at least 0 and less than 0.5"])
@@ -52,23 +51,23 @@ class LeaseSettings:
         if self.renew_ticks < 1:
             raise SettingsError([f"renew_ticks is {self.renew_ticks}, must be at least 1"])
         if self.hold_ticks <= least:
-            words = (
+            problem = (
                 f"lease_ticks is {self.lease_ticks}, of which the holder may use {self.hold_ticks}; "
                 f"that must be more than {least}: renew_ticks {self.renew_ticks} and delay_ticks {self.delay_ticks}"
             )
-            raise SettingsError([words])
+            raise SettingsError([problem])
 
 
 class Holder:
-    """One permit on its holder's side; time is the holder's tick, from 1 on.
+    """The holder's side of one lease. Times are ticks of the holder's clock, starting at 1.
 
     Parameters
     ----------
     settings
-        Of the lease.
+        Lease timing.
     since
-        Tick at which the robot started. What it renewed before a crash it may have given back, and forgotten that; so
-        it goes on only once a renewal of its own is committed.
+        Tick at which the robot started. Earlier renewals do not count, because the robot may have released the lease
+        before it crashed.
     """
 
     def __init__(self, settings: LeaseSettings, since: int = 0) -> None:
@@ -77,11 +76,11 @@ class Holder:
         self._proposed = 0
 
     def may_use(self, now: int, renewed: int) -> bool:
-        """Tell whether the permit may be used in this tick; `renewed` as it stands in the grant."""
+        """Return whether the lease is valid in this tick; `renewed` is taken from the grant."""
         return max(self._since, 1) <= renewed <= now < renewed + self._settings.hold_ticks
 
     def renewal_due(self, now: int) -> bool:
-        """Tell whether a renewal with this tick is to be proposed; to be called once a tick."""
+        """Return whether to propose a renewal in this tick. Call once per tick."""
         if self._proposed and now - self._proposed < self._settings.renew_ticks:
             return False
         self._proposed = now
@@ -89,14 +88,14 @@ class Holder:
 
 
 class Grantor:
-    """Watches over the permits that are out, on every robot; only the leader's requests are proposed."""
+    """Detects expired leases. It runs on every robot, but only the leader's instance reclaims them."""
 
     def __init__(self, settings: LeaseSettings) -> None:
         self._settings = settings
-        self._seen: dict[tuple[str, int], tuple[int, int]] = {}  # by place and token: renewal, and since when
+        self._seen: dict[tuple[str, int], tuple[int, int]] = {}  # (resource, token): (renewal, tick first seen)
 
     def overdue(self, places: Mapping[str, Place], now: int, leads: bool) -> list[Reclaim]:
-        """Return what is to be proposed; to be called once a tick."""
+        """Return the `Reclaim` commands to propose. Call once per tick."""
         if not leads:
             self._seen.clear()
             return []
@@ -114,19 +113,19 @@ class Grantor:
 
 
 class TokenGate:
-    """The place itself: lets in who has the highest token so far. Of several equal places each has its own.
+    """The fencing check at a resource: admits only the highest token seen so far. Use one gate per slot.
 
     Parameters
     ----------
     highest
-        As it was stored. The new one must be stored before anybody is let in.
+        The persisted highest token. Persist each new value before admitting its holder.
     """
 
     def __init__(self, highest: int = 0) -> None:
         self.highest = highest
 
     def admits(self, token: int) -> bool:
-        """Tell whether a token is good, and remember it."""
+        """Return whether a token is current, and record it if so."""
         if token < max(self.highest, 1):
             return False
         self.highest = token

@@ -1,4 +1,4 @@
-"""Several machines behind one log, and a digest of everything that they were told."""
+"""Several named state machines on one log, with a running digest of all applied commands."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from swarm_consensus.errors import UNREADABLE
 
 
 class _Addressed(msgspec.Struct, array_like=True, frozen=True):
-    """A command, and whose it is."""
+    """A command and the name of its state machine."""
 
     machine: str
     data: bytes
 
 
 class Report(msgspec.Struct, array_like=True, frozen=True):
-    """A robot says that it is there."""
+    """A robot's liveness report."""
 
     robot: Member
-    tick: Count  # of its clock, at which it said so
+    tick: Count  # by the robot's clock
 
 
 _State = tuple[int, bytes, dict[str, bytes]]
@@ -36,12 +36,12 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def pack(machine: str, data: bytes) -> bytes:
-    """Return a command for one of the machines."""
+    """Encode a command for the named state machine."""
     return _encoder.encode(_Addressed(machine, data))
 
 
 def unpack(command: bytes) -> tuple[str, bytes] | None:
-    """Return whose a command is, and what it says; None if it is none."""
+    """Decode a command into the state machine's name and the payload, or return None if it is malformed."""
     try:
         found = _decoder.decode(command)
     except UNREADABLE:
@@ -50,12 +50,12 @@ def unpack(command: bytes) -> tuple[str, bytes] | None:
 
 
 def pack_report(report: Report) -> bytes:
-    """Return a report as a command of the machine ``reports``."""
+    """Encode a report as a command for the state machine ``reports``."""
     return _encoder.encode(report)
 
 
 def read_report(data: bytes) -> Report | None:
-    """Return a report, or None if it is none."""
+    """Decode a report, or return None if it is malformed."""
     try:
         return _report_decoder.decode(data)
     except UNREADABLE:
@@ -64,28 +64,28 @@ def read_report(data: bytes) -> Report | None:
 
 @runtime_checkable
 class Terse(Protocol):
-    """A machine whose commands come from many robots in the same words."""
+    """A state machine that can deduplicate identical commands from many robots."""
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
-        """Return a command that does the same after entries that wait, and is shorter if they say the same."""
+        """Return a command with the same effect after the pending entries, shortened if it duplicates them."""
 
 
 class Machines:
-    """Machines by name; a command that is for none of them, or is none, is answered with nothing.
+    """Routes commands to state machines by name. A malformed or misaddressed command has an empty result.
 
     Parameters
     ----------
     machines
-        Each in its first state; the same on all robots.
+        The state machines in their initial states. Must be the same on all robots.
     """
 
     def __init__(self, machines: Mapping[str, Machine]) -> None:
-        self.index = 0  # of the last command that was carried out
-        self.digest = b""  # of all commands up to there and their places: equal only if all of them are
+        self.index = 0  # of the last applied command
+        self.digest = b""  # hash chain over all applied commands and their indexes, to compare replicas
         self._machines = {name: machines[name] for name in sorted(machines)}
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a command."""
+        """Apply a command and return its result."""
         self.index = index
         self.digest = blake2b(self.digest + index.to_bytes(8, "big") + command, digest_size=8).digest()
         found = unpack(command)
@@ -93,19 +93,19 @@ class Machines:
         return machine.apply(index, found[1]) if machine and found else b""
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
-        """Return what is left to be said of a command after the entries that wait, if its machine minds copies."""
+        """Deduplicate a command against the pending entries, if its state machine is `Terse`."""
         found = unpack(command)
         machine = self._machines.get(found[0]) if found else None
         return pack(found[0], machine.shorten(found[1], waiting)) if found and isinstance(machine, Terse) else command
 
     def snapshot(self) -> bytes:
-        """Return the states of all."""
+        """Serialise all state machines."""
         return _encoder.encode(
             (self.index, self.digest, {name: machine.snapshot() for name, machine in self._machines.items()})
         )
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self.index, self.digest, states = _state_decoder.decode(state)
         for name, each in states.items():
             if name in self._machines:
@@ -113,13 +113,13 @@ class Machines:
 
 
 class Reports:
-    """How often each robot reported, and when it did last; the answer is how often."""
+    """A state machine that counts each robot's liveness reports."""
 
     def __init__(self) -> None:
-        self.of: dict[int, tuple[int, int]] = {}  # by robot: how many, and the newest tick
+        self.of: dict[int, tuple[int, int]] = {}  # by robot: (count, latest tick)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Take in a report; anything else is answered with 0."""
+        """Apply a report and return the robot's count, or 0 for a malformed command."""
         report = read_report(command)
         if report is None:
             return _encoder.encode(0)
@@ -128,9 +128,9 @@ class Reports:
         return _encoder.encode(count + 1)
 
     def snapshot(self) -> bytes:
-        """Return all."""
+        """Serialise the counts."""
         return _encoder.encode(dict(sorted(self.of.items())))
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self.of = _reports_decoder.decode(state)

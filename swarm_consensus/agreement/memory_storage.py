@@ -1,4 +1,4 @@
-"""A disk in memory, with faults by script: the twin of `storage` for simulations."""
+"""In-memory log storage with fault injection, which replaces `storage` in simulations."""
 
 from __future__ import annotations
 
@@ -10,15 +10,7 @@ from swarm_consensus.agreement.raft.messages import Config, Entry, Ready, Saved,
 
 
 class MemoryStorage:
-    """What a disk would hold.
-
-    Parameters
-    ----------
-    config
-        Members at the beginning of the log, the same for all.
-    disk
-        Its number, as `Saved` has it; 0: it stands for one that nobody loses.
-    """
+    """A simulated disk. `config` is the initial membership; `disk` is the disk ID, or 0 if it is never lost."""
 
     def __init__(self, config: Config, disk: int = 0) -> None:
         self._disk = disk
@@ -27,13 +19,11 @@ class MemoryStorage:
         self._entries: list[Entry] = []
         self._unsynced: list[Ready] = []
         self._journal: list[bytes] = []
-        self.broken: str | None = None  # says why every later write fails
-        self.power_cut: Literal["before", "after"] | None = (
-            None  # at the next write: is it lost, or the last that is kept?
-        )
+        self.broken: str | None = None  # if set, every write fails with this message
+        self.power_cut: Literal["before", "after"] | None = None  # relative to the next sync
 
     def load(self) -> Saved:
-        """Return what is stored."""
+        """Return the persistent state."""
         return Saved(self._vote, self._snapshot, tuple(self._entries), self._disk)
 
     def save(self, ready: Ready) -> None:
@@ -46,23 +36,23 @@ class MemoryStorage:
             raise StorageError("power was cut while storing")
 
     def write(self, ready: Ready) -> None:
-        """Write; a crash before `sync` loses it."""
+        """Write without syncing; a crash before `sync` loses the data."""
         if self.broken:
             raise StorageError(self.broken)
         self._unsynced.append(ready)
 
     def sync(self) -> None:
-        """Make everything that was written survive."""
+        """Make all writes durable."""
         for ready in self._unsynced:
-            self._take(ready)
+            self._persist(ready)
         self._unsynced.clear()
 
     def crash(self) -> None:
-        """Lose what was not synced."""
+        """Discard the writes that were not synced."""
         self._unsynced.clear()
 
     def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Keep lines, all or none."""
+        """Append lines to the journal atomically."""
         if self.broken:
             raise StorageError(self.broken)
         self._journal += lines
@@ -72,9 +62,9 @@ class MemoryStorage:
         return list(self._journal)
 
     def close(self) -> None:
-        """Do nothing: what it holds stays."""
+        """Do nothing; the contents remain available."""
 
-    def _take(self, ready: Ready) -> None:
+    def _persist(self, ready: Ready) -> None:
         self._vote = ready.vote or self._vote
         if ready.snapshot:
             drop = len(self._entries) if ready.restore else ready.snapshot.index - self._snapshot.index

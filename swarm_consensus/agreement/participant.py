@@ -1,7 +1,4 @@
-"""Locks, lines and jobs of a user's own robots: everything behind one log, tick by tick, without clock or network.
-
-`swarm_consensus.member` gives it both.
-"""
+"""The tick-driven core of `swarm_consensus.member`: locks, lines and jobs on one log, without clock or network."""
 
 from __future__ import annotations
 
@@ -27,22 +24,22 @@ from swarm_consensus.agreement.trigger import read as read_job
 from swarm_consensus.agreement.turns import LOCKS, LockTurns
 from swarm_consensus.errors import UNREADABLE
 
-LINES, JOBS = "lines", "jobs"  # names of machines
-MOST = 10_000  # lines; when there are so many nothing is added any more
-WAITED = 256  # results of lines that nobody took so far
-SLEPT = 4  # election timeouts: time that passed at once is counted up to there
+LINES, JOBS = "lines", "jobs"  # names of state machines
+MOST = 10_000  # capacity of the ledger, lines
+WAITED = 256  # uncollected results that are retained
+SLEPT = 4  # at most this many election timeouts are replayed after a jump in time
 
 
 class AddedLine(msgspec.Struct, array_like=True, frozen=True):
-    """A line as a member asks for it."""
+    """A command that appends a line."""
 
     member: Member
-    number: Count  # of its lines, so that two that say the same are two
+    number: Count  # distinguishes a member's identical lines
     data: bytes
 
 
 class KeptLine(msgspec.Struct, array_like=True, frozen=True):
-    """A line of the log."""
+    """An applied line."""
 
     index: int
     member: int
@@ -56,14 +53,14 @@ _request_decoder = msgspec.msgpack.Decoder(tuple[str, bytes])
 
 
 class NamedLocks(Semaphores):
-    """Places that are there as soon as somebody asks for one, each for one at a time unless it is said otherwise."""
+    """Semaphores created on first use, with one permit unless configured otherwise."""
 
     def __init__(self, permits: Mapping[str, int]) -> None:
         super().__init__(permits)
         self._given = frozenset(permits)
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request."""
+        """Apply a request, and delete the unconfigured locks that have become idle."""
         request = read_permit(command)
         if isinstance(request, Ask):
             self.places.setdefault(request.place, Place(1))
@@ -74,37 +71,37 @@ class NamedLocks(Semaphores):
         return answer
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         _, places = msgspec.msgpack.decode(state, type=tuple[int, dict[str, msgspec.Raw]])
         self.places = {name: self.places.get(name) or Place(1) for name in {*self._given, *places}}
         super().restore(state)
 
 
 class NamedJobs(Triggers):
-    """Jobs that are there as soon as somebody begins one."""
+    """Jobs created on first use."""
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request."""
+        """Apply a request."""
         request = read_job(command)
         if request is not None:
             self.jobs.setdefault(request.job, JobState())
         return super().apply(index, command)
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self.jobs = {name: JobState() for name in msgspec.msgpack.decode(state, type=dict[str, msgspec.Raw])}
         super().restore(state)
 
 
 class LineLedger:
-    """Lines that members add, in one order for all; the answer is how many there are, or 0 if it is full."""
+    """A state machine that stores lines in log order."""
 
     def __init__(self, most: int = MOST) -> None:
         self.lines: list[KeptLine] = []
         self._most = most
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Add a line."""
+        """Append a line; return the new number of lines, or 0 if the ledger is full or the command is malformed."""
         try:
             line = _line_decoder.decode(command)
         except UNREADABLE:
@@ -115,33 +112,20 @@ class LineLedger:
         return _encoder.encode(len(self.lines))
 
     def snapshot(self) -> bytes:
-        """Return all lines."""
+        """Serialise the lines."""
         return _encoder.encode(self.lines)
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         self.lines = _lines_decoder.decode(state)
 
 
 class LogParticipant:
-    """One member: its replica, and what it wants of the log.
+    """One member's replica and pending requests.
 
-    Parameters
-    ----------
-    own
-        Its place among the members, who all know the same order.
-    storage
-        Its disk.
-    rng
-        Seeded differently from the others'.
-    settings, lease
-        The same for all.
-    places
-        How many may hold a lock at a time, where that is not one; the same for all.
-    rate
-        Ticks a second.
-    patience
-        Ticks after which a job that a member began, and has not ended, is given to another.
+    `own` is the member's index, and `rng` must be seeded differently on each member. `settings`, `lease` and `places`
+    (the permits of each lock that has more than one) must be the same on all. `rate` is in ticks per second. A job that
+    has not ended after `patience` ticks is reassigned.
     """
 
     turns: type[LockTurns] = LockTurns
@@ -159,68 +143,61 @@ class LogParticipant:
     ) -> None:
         lease.validate()
         self.ledger = LineLedger()
-        self.results: dict[int, int] = {}  # by number of a line: how many there were with it; 0: it was not taken
-        self.due: dict[str, Attempt] = {}  # what this member is to do now, by job
+        self.results: dict[int, int] = {}  # by request number: the line's position, or 0 if rejected
+        self.due: dict[str, Attempt] = {}  # by job: the attempt that this member must run
         self._own, self._rate = own, rate
         locks, self._jobs = NamedLocks(places), NamedJobs(())
         machines = Machines({LOCKS: locks, LINES: self.ledger, JOBS: self._jobs})
         self._storage = storage
         self._replica = Replica(own, settings, storage, Sessions(machines), rng)
         self._requests = Requests(own, again=6 * max(settings.delay_ticks, 1))
-        self._turns = self.turns(own, lease, locks, lambda data: self._ask(LOCKS, data))
-        self._lines = 0  # that this member asked for
+        self._turns = self.turns(own, lease, locks, lambda data: self._submit(LOCKS, data))
+        self._lines = 0  # number of lines submitted
         self._schedules: dict[str, Times] = {}
         self._missed: dict[str, MissedRule] = {}
-        self._did: dict[str, int] = {}  # by job: token of the attempt that this member made last
+        self._last_attempt: dict[str, int] = {}  # by job: token of this member's latest attempt
         self._foreman: Foreman | None = None
         self._patience = patience
         self._most = SLEPT * settings.election_ticks
         self._tick = 0
 
-    # what is asked of it
-
     @property
     def wanted(self) -> set[str]:
-        """Locks that this member wants, or uses: add to it to ask for one."""
+        """The locks that this member requests or holds. Add a name to request that lock."""
         return self._turns.wanted
 
     def token(self, lock: str, tick: int) -> int:
-        """Return the fencing token of a lock that may be used in a tick, or 0."""
+        """Return the lock's fencing token if the lease is valid in this tick, else 0."""
         return self._turns.token(lock, tick)
 
     def give_back(self, lock: str) -> None:
-        """Use a lock no more, from now on, whatever the log says for a while."""
+        """Release a lock at once, even though the log shows it as held until the release is applied."""
         self._turns.give_back(lock)
 
     def append(self, line: bytes) -> int:
-        """Ask for a line; return its number, under which `results` tells what became of it. 0: too many wait."""
+        """Submit a line; return its key in `results`, or 0 if too many requests are pending."""
         self._lines += 1
         number = self._tick * 2**16 + self._lines % 2**16
-        return number if self._ask(LINES, _encoder.encode(AddedLine(self._own, number, line))) else 0
+        return number if self._submit(LINES, _encoder.encode(AddedLine(self._own, number, line))) else 0
 
     def keep_job(self, name: str, every: int, missed: MissedRule) -> None:
-        """Have a job done at each multiple of so many seconds, by whichever member leads then."""
+        """Schedule a job at each multiple of `every` seconds, to run on the leader at that time."""
         self._schedules[name], self._missed[name] = Every(every), missed
 
     def end_job(self, name: str, attempt: Attempt, done: bool) -> None:
-        """Tell what came of an attempt."""
+        """Report the outcome of an attempt."""
         self.due.pop(name, None)
-        self._ask(JOBS, pack_job(End(name, attempt.token, "done" if done else "failed")))
+        self._submit(JOBS, pack_job(End(name, attempt.token, "done" if done else "failed")))
 
     @property
     def leader(self) -> int | None:
-        """Who leads, as far as this member knows."""
+        """The leader's index, if known."""
         return self._replica.node.state.leader
 
-    # what happens
+    def act(self, tick: int, received: Iterable[Message]) -> list[Message]:
+        """Advance to `tick`, process the received messages, and return the messages to send.
 
-    def act(self, tick: int, heard: Iterable[Message]) -> list[Message]:
-        """Go on to a tick with what was heard since the last one; return what is to be sent.
-
-        Raises
-        ------
-        StorageError
-            Of the disk. Nothing that was not stored has left this member.
+        Raises `StorageError` if storage fails; no message that depends on unpersisted state has then been returned.
         """
         node = self._replica.node
         if self._foreman is None:
@@ -230,37 +207,37 @@ class LogParticipant:
         for _ in range(min(max(tick - self._tick, 0), self._most)):
             node.tick()
         self._tick = max(tick, self._tick)
-        for message in heard:
+        for message in received:
             node.step(message)
         self._turns.act(self._tick, node.lead is not None)
-        self._mind_jobs(self._foreman, node.lead is not None)
+        self._update_jobs(self._foreman, node.lead is not None)
         data = self._requests.due(self._tick)
         if data is not None and not node.propose(data):
             self._requests.failed()
-        news = self._replica.pump()
-        for answer in self._requests.match(news.outcomes):
-            self._take_answer(answer.data, answer.answer if answer.known else b"")
-        return news.messages
+        output = self._replica.pump()
+        for answer in self._requests.match(output.outcomes):
+            self._record_result(answer.data, answer.answer if answer.known else b"")
+        return output.messages
 
     def close(self) -> None:
-        """Let go of the disk."""
+        """Close the storage."""
         self._storage.close()
 
-    def _ask(self, machine: str, data: bytes) -> bool:
+    def _submit(self, machine: str, data: bytes) -> bool:
         return self._requests.ask(pack(machine, data))
 
-    def _mind_jobs(self, foreman: Foreman, leads: bool) -> None:
+    def _update_jobs(self, foreman: Foreman, leads: bool) -> None:
         known = {name: self._jobs.jobs.get(name) or JobState() for name in self._schedules}
         for request in foreman.due(known, self._tick // self._rate, self._tick, leads):
-            self._ask(JOBS, pack_job(request))
+            self._submit(JOBS, pack_job(request))
         for name, job in known.items():
             attempt = job.open
-            if attempt is not None and attempt.robot == self._own and attempt.token > self._did.get(name, 0):
-                self._did[name] = attempt.token
+            if attempt is not None and attempt.robot == self._own and attempt.token > self._last_attempt.get(name, 0):
+                self._last_attempt[name] = attempt.token
                 self.due[name] = attempt
 
-    def _take_answer(self, data: bytes, answer: bytes) -> None:
-        """Note what became of a line, and that a renewal is over; all else shows in the state."""
+    def _record_result(self, data: bytes, answer: bytes) -> None:
+        """Record the result of a line or the completion of a renewal; other results are visible in the state."""
         try:
             machine, line = _request_decoder.decode(data)
             if machine == LOCKS:

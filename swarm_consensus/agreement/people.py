@@ -1,4 +1,4 @@
-"""Who has a role in a swarm, and for how long a robot's view of that counts."""
+"""Operator roles, and how long a robot may rely on its view of them."""
 
 from __future__ import annotations
 
@@ -11,42 +11,35 @@ from swarm_consensus.agreement.errors import SettingsError
 
 
 class Person(msgspec.Struct, array_like=True, frozen=True):
-    """Somebody with a role."""
+    """An operator and the role granted to them."""
 
     name: str
     role: str
     expires: int
-    index: int  # of the entry that gave the role; 0: from the beginning
+    index: int  # log index of the grant; 0 for an initial role
 
 
 @dataclass(frozen=True, slots=True)
 class Freshness:
-    """Times of a view, the same on all robots."""
+    """Staleness bounds for a robot's view of the roles. Must be the same on all robots."""
 
-    fresh_ticks: int = 20  # for which a view counts as fresh, from the moment its read was asked for
-    ask_ticks: int = 4  # between reads
-    delay_ticks: int = 6  # largest usual time from asking to being allowed
-    # Share by which any robot's tick may be shorter or longer than the nominal one. THE BOUND ASSUMES THIS, and that a
-    # robot which was suspended counts the ticks it slept through before it obeys anything. The log's own settings say
-    # what its lease reads assume beyond that.
+    fresh_ticks: int = 20  # validity of a view, from the request of its linearizable read
+    ask_ticks: int = 4  # interval between reads
+    delay_ticks: int = 6  # longest typical latency of a read
+    # Bound on the relative error of any robot's tick length. `bound_ticks` ASSUMES THIS, and that a suspended robot
+    # counts the ticks it missed before it obeys an order. Lease reads add the assumptions in Raft's `Settings`.
     clock_drift: float = 0.01
 
     @property
     def bound_ticks(self) -> float:
-        """Nominal ticks after the commit of a revocation within which the last command can be obeyed.
+        """Longest time, in nominal ticks, for which an order can still be obeyed after a revocation is committed.
 
-        Asked for within tick a, obeyed within tick t: less than t - a + 1 ticks of the robot lie between.
+        Fewer than t - a + 1 local ticks pass between a read requested in tick a and an order obeyed in tick t.
         """
         return (self.fresh_ticks + 1) * (1 + self.clock_drift)
 
     def validate(self) -> None:
-        """Check how the times fit together.
-
-        Raises
-        ------
-        SettingsError
-            If robots would deny while all is well.
-        """
+        """Raise `SettingsError` if a value is out of range or a view would expire in normal operation."""
         problems = [
             f"{name} is {getattr(self, name)}, must be at least {least}"
             for name, least in (("fresh_ticks", 1), ("ask_ticks", 1), ("delay_ticks", 0))
@@ -58,7 +51,7 @@ class Freshness:
         if not problems and self.fresh_ticks <= least:
             problems.append(
                 f"fresh_ticks is {self.fresh_ticks}, must be more than {least}: ask_ticks {self.ask_ticks} and "
-                f"delay_ticks {self.delay_ticks}, or robots deny between two reads"
+                f"delay_ticks {self.delay_ticks}, or robots reject orders between two reads"
             )
         if problems:
             raise SettingsError(problems)

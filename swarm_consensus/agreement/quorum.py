@@ -1,7 +1,7 @@
-"""The one place of quorum arithmetic: how many are enough.
+"""Quorum sizes.
 
-A *majority* quorum stands crashes: any two of them share a member. A *Byzantine* quorum stands liars: any two of them
-share an honest member, however the f liars are chosen, and the honest alone can fill one.
+A *majority* quorum tolerates crashes: any two share a member. A *Byzantine* quorum tolerates f Byzantine members: any
+two share an honest member, and the honest members can form one on their own.
 """
 
 from __future__ import annotations
@@ -12,33 +12,27 @@ from swarm_consensus.agreement.errors import AgreementError
 
 
 def majority(members: int) -> int:
-    """Return the least number that is more than half: floor(n / 2) + 1.
-
-    Raises
-    ------
-    AgreementError
-        If there are no members: nobody decides nothing.
-    """
+    """Return floor(n / 2) + 1. Raises `AgreementError` if n < 1."""
     if members < 1:
         raise AgreementError(f"a majority of {members} members does not exist; there must be at least 1")
     return members // 2 + 1
 
 
 def founding_quorum(members: int) -> int:
-    """Return how many begin a log: any two sets of so many share two members, so one that forgot may be among them.
+    """Return the number of votes needed to bootstrap a log: the least q with 2 q - n >= 2, but at most n.
 
-    The least q with 2 q - n >= 2, or all; any such set also shares two members with any majority.
+    Such a set shares two members with any other and with any majority, so one of the two may have lost its disk.
     """
     return min(members, majority(members + 1))
 
 
-def has_majority(members: Collection[int], said_yes: Collection[int]) -> bool:
-    """Tell whether more than half of the members said yes; each counts once, and strangers do not."""
-    return len(members) > 0 and len(set(members).intersection(said_yes)) >= majority(len(members))
+def has_majority(members: Collection[int], in_favour: Collection[int]) -> bool:
+    """Return whether more than half of the members are in favour; duplicates and non-members do not count."""
+    return len(members) > 0 and len(set(members).intersection(in_favour)) >= majority(len(members))
 
 
 def reached_by_majority(values: Iterable[int]) -> int:
-    """Return the largest number that a majority of the members has reached, one value a member."""
+    """Given one value per member, return the largest value that a majority has reached."""
     ranked = sorted(values, reverse=True)
     return ranked[majority(len(ranked)) - 1]
 
@@ -49,21 +43,18 @@ def liars_tolerated(members: int) -> int:
 
 
 def byzantine_quorum(members: int, liars: int) -> int:
-    """Return the least q of which any two sets of q share more than f members: floor((n + f) / 2) + 1.
+    """Return the least q for which any two sets of q share more than f members: floor((n + f) / 2) + 1.
 
-    With n = 3f + 1 this is the familiar 2f + 1. With more members 2f + 1 is too few: of 6 with one liar, two sets of
-    3 need not share anybody.
-
-    Raises
-    ------
-    AgreementError
-        If n < 3f + 1: then the honest alone can't fill a quorum, or two quorums may share liars only.
+    For n = 3f + 1 this is the familiar 2f + 1, which is too few for larger n: with n = 6 and f = 1, two sets of 3 can
+    be disjoint. Raises `AgreementError` if n < 3f + 1, where either the honest members cannot form a quorum or two
+    quorums may share only Byzantine members.
     """
     if liars < 0 or members < 3 * liars + 1:
-        raise AgreementError(f"{members} members can't stand {liars} liars; they stand {liars_tolerated(members)}")
+        most = liars_tolerated(members)
+        raise AgreementError(f"{members} members tolerate f = {most} Byzantine faults, not {liars} (n >= 3f + 1)")
     return (members + liars) // 2 + 1
 
 
 def one_honest(liars: int) -> int:
-    """Return the least number of members of which one at least is honest: f + 1."""
+    """Return f + 1, the smallest number of members that must include an honest one."""
     return liars + 1

@@ -1,4 +1,4 @@
-"""A node with its disk and its state machine: the one place that stores before it sends."""
+"""A Raft node combined with its storage and state machine. This module enforces *persist before sending*."""
 
 from __future__ import annotations
 
@@ -16,56 +16,52 @@ from swarm_consensus.agreement.sessions import Outcome, Sessions
 
 
 class LogStorage(Protocol):
-    """A disk."""
+    """Durable storage for a replica."""
 
     def load(self) -> Saved:
-        """Return what is stored; StorageError if it is not what was written."""
+        """Return the persistent state; raise `StorageError` if it is corrupt."""
 
     def save(self, ready: Ready) -> None:
-        """Store vote, snapshot and entries, all or nothing, and return once they survive a loss of power.
-
-        StorageError if they can't be.
-        """
+        """Persist vote, snapshot and entries atomically, safe from power loss on return; else raise `StorageError`."""
 
     def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Keep lines of the journal, all or none."""
+        """Append lines to the journal atomically."""
 
     def journal(self) -> Iterable[bytes]:
         """Return the lines of the journal."""
 
     def close(self) -> None:
-        """Let go of the disk."""
+        """Close the storage."""
 
 
 class ReplicaNews(msgspec.Struct):
-    """What came out since last time."""
+    """The output of one call to `Replica.pump`."""
 
     messages: list[Message]
     outcomes: list[Outcome]
-    reads: list[int]  # tokens of reads that may be served from the machine now
+    reads: list[int]  # tokens of the reads that may be served from the state machine
 
 
 class Replica:
-    """One member of the log on one robot.
+    """One robot's replica of the log.
 
-    Once the disk has refused, nothing is promised to anybody any more: the replica is stopped, and a new one must be
-    made from the disk.
+    After a storage error the replica is stopped and acknowledges nothing more. Create a new one from the storage.
 
     Parameters
     ----------
     own, settings, rng, alone_after
-        As in `Node`.
+        As for `Node`.
     storage
-        What survives a crash.
+        Holds the persistent state.
     sessions
-        The machine, in its first state.
+        The state machine, in its initial state.
     node
-        Another kind of node, in tests.
+        A subclass of `Node`, for tests.
 
     Raises
     ------
     StorageError
-        If what the disk holds can't be read.
+        If the persistent state cannot be read.
     """
 
     def __init__(
@@ -84,42 +80,42 @@ class Replica:
         self.stopped: StorageError | None = None
         self._storage = storage
         self._sessions = sessions
-        self._every = settings.snapshot_entries
+        self._snapshot_interval = settings.snapshot_entries
 
     def pump(self) -> ReplicaNews:
-        """Store, then send, apply and read, until nothing is left to do.
+        """Persist and apply all pending work; return the messages to send, the outcomes and the confirmed reads.
 
         Raises
         ------
         StorageError
-            Of the disk, or of a snapshot that can't be read, now or earlier. Nothing that was not stored has left this
-            robot.
+            If storage failed or a snapshot was unreadable, in this or an earlier call. No message that depends on
+            unpersisted state has been returned.
         """
         if self.stopped:
             raise self.stopped
-        news = ReplicaNews([], [], [])
+        output = ReplicaNews([], [], [])
         while ready := self.node.ready():
             try:
-                if ready.restore and ready.snapshot:  # before it is stored: what can't be read stays out
+                if ready.restore and ready.snapshot:  # restore first, so that an unreadable one is never stored
                     self._sessions.restore(ready.snapshot.state)
                 self._storage.save(ready)
             except StorageError as error:
                 self.stopped = error
                 raise
             self.node.advance()
-            self._carry_out(ready, news)
-        return news
+            self._carry_out(ready, output)
+        return output
 
-    def _carry_out(self, ready: Ready, news: ReplicaNews) -> None:
-        news.messages += ready.messages
+    def _carry_out(self, ready: Ready, output: ReplicaNews) -> None:
+        output.messages += ready.messages
         for index, entry in ready.committed:
             if entry.kind == COMMAND:
-                news.outcomes.append(self._sessions.apply(index, entry.data))
-        news.reads += [read.token for read in ready.reads]
+                output.outcomes.append(self._sessions.apply(index, entry.data))
+        output.reads += [read.token for read in ready.reads]
         log = self.node.state.log
-        if log.applied - log.snapshot.index >= self._every:
+        if log.applied - log.snapshot.index >= self._snapshot_interval:
             self.compact()
 
     def compact(self) -> None:
-        """Let a snapshot stand for everything that is applied."""
+        """Take a snapshot of the applied state and compact the log."""
         self.node.compact(self._sessions.snapshot())

@@ -1,4 +1,4 @@
-"""What a robot asks of the log: one command after the other, each until it is answered, each carried out once."""
+"""The client side of a session: submits commands one at a time and retries each, for exactly-once execution."""
 
 from __future__ import annotations
 
@@ -9,14 +9,11 @@ import msgspec
 
 from swarm_consensus.agreement.sessions import Command, Open, Outcome, pack
 
-MOST = 32  # commands that wait; more are refused, not stored up
+MOST = 32  # limit on pending commands; further ones are rejected
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """What became of a command.
-
-    `known` is False if its session had been closed: whether it was carried out isn't known any more.
-    """
+    """The result of a command. If `known` is False, the session expired and the command may have been applied."""
 
     data: bytes
     answer: bytes
@@ -24,17 +21,11 @@ class Answer(msgspec.Struct, frozen=True):
 
 
 class Requests:
-    """One robot's commands, in a session of its own; without a clock, disk or network.
+    """One robot's command queue and client session. It has no clock, disk or network.
 
-    Each tick `match` the outcomes and propose what is `due`. A robot that starts anew opens a new session, and what it
-    had asked before may be carried out or not.
-
-    Parameters
-    ----------
-    own
-        Place in the roster.
-    again
-        Ticks after which a command without an answer is proposed again: more than a round trip takes.
+    In each tick, `match` the outcomes and propose what is `due`. A restarted robot opens a new session; its earlier
+    commands may or may not be applied. `own` is the robot index, and `again` the retry interval in ticks, which should
+    exceed a round trip.
     """
 
     def __init__(self, own: int, again: int) -> None:
@@ -48,10 +39,9 @@ class Requests:
         return len(self._waiting)
 
     def ask(self, data: bytes, *, hurries: bool = False) -> bool:
-        """Add a command, behind the others or next after the present one; False if too many wait.
+        """Queue a command, or with `hurries` insert it after the current one; return False if the queue is full.
 
-        One that waits already is not added: who is patient for less time than the log takes asks again and again, and
-        everything else would wait behind that.
+        Duplicates of a pending command are dropped, or a caller that retries faster than the log would fill the queue.
         """
         if data in self._waiting:
             return True
@@ -61,21 +51,21 @@ class Requests:
         return True
 
     def due(self, tick: int) -> bytes | None:
-        """Return what is to be proposed in this tick, if anything."""
+        """Return the command to propose in this tick, if any."""
         if not self._waiting or tick - self._asked < self._again:
             return None
         self._asked = tick
         if self._session:
             return pack(Command(self._session, self._number, self._waiting[0]))
-        self._nonce = self._nonce or tick * 256 + self._own  # nobody else's, and none of before a restart
+        self._nonce = self._nonce or tick * 256 + self._own  # unique across robots and restarts
         return pack(Open(self._nonce))
 
     def failed(self) -> None:
-        """Note that nobody took the proposal: it is due again in the next tick."""
+        """Record that the proposal was not accepted, so that it is retried in the next tick."""
         self._asked = -self._again
 
     def match(self, outcomes: Iterable[Outcome]) -> list[Answer]:
-        """Look for answers among what was carried out."""
+        """Return the results of this session's commands among the applied outcomes."""
         found = []
         for outcome in outcomes:
             if not self._session:

@@ -1,11 +1,10 @@
-"""Permits for places: first come first served, each grant with a fencing token that only grows.
+"""Replicated counting semaphores: first-come, first-served permits with increasing fencing tokens.
 
-A deterministic state machine for the log. It knows no time: that a holder's lease is over is a command as well,
-proposed by whoever leads (see `lease`), and it names the renewal that was seen last. A renewal that was committed
-before it wins.
+This is a deterministic state machine without a clock. Lease expiry is itself a command, which the leader proposes (see
+`lease`). It names the last renewal that the leader saw, so a renewal committed before it takes precedence.
 
-Asking, renewing or reclaiming again changes nothing. A late copy of a give-back takes back a later permit of the same
-robot only before that one is in use. Sent through a session no copy comes.
+`Ask`, `Renew` and `Reclaim` are idempotent. A delayed duplicate of `GiveBack` can release a later permit of the same
+robot only before that permit is in use. Commands sent through a session are never duplicated.
 """
 
 from __future__ import annotations
@@ -21,14 +20,14 @@ from swarm_consensus.errors import UNREADABLE
 
 
 class Ask(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """A robot wants a permit, or to keep the one that it has; the answer is its token, or 0 while it waits."""
+    """Requests a permit, or keeps the robot's current one. The result is the token, or 0 while it is queued."""
 
     place: str
     robot: Member
 
 
 class Renew(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """The holder is alive and goes on; the answer is 0 if it holds the permit no more."""
+    """Renews a lease. The result is the token, or 0 if the permit is no longer held."""
 
     place: str
     token: Count
@@ -36,10 +35,10 @@ class Renew(msgspec.Struct, array_like=True, frozen=True, tag=1):
 
 
 class GiveBack(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """The holder is done, or who waits waits no more; a renewal that was proposed later wins.
+    """Releases a permit or leaves the queue. A renewal that was proposed later takes precedence.
 
-    Otherwise one that is late would take a permit from a robot that has crashed meanwhile, knows nothing of having
-    given it back, and goes on; or would take away its next one.
+    Otherwise a delayed release could take away the robot's next permit, or one that it has resumed using after a crash
+    erased its memory of the release.
     """
 
     place: str
@@ -48,18 +47,18 @@ class GiveBack(msgspec.Struct, array_like=True, frozen=True, tag=2):
 
 
 class Reclaim(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """The lease is over unless the holder has renewed it since."""
+    """Revokes an expired lease, unless the holder has renewed it in the meantime."""
 
     place: str
     token: Count
-    renewed: Count  # as it was seen in the grant
+    renewed: Count  # the grant's `renewed`, as the leader saw it
 
 
 class ExchangePermit(msgspec.Struct, array_like=True, frozen=True, tag=4):
-    """The holder can't use the place that its permit is for: it gets the next one that is free, before all who wait.
+    """Exchanges an unusable slot for the next free one, ahead of the queue.
 
-    Until then it keeps what it has, so that nobody else is sent there, and does not use it, since that goes to another
-    at once. A renewal that was proposed later wins, as over a `GiveBack`.
+    Until then the robot keeps its slot, so that no other robot is sent there. It must not use that slot, which is
+    reassigned as soon as the exchange happens. As with `GiveBack`, a renewal proposed later takes precedence.
     """
 
     place: str
@@ -71,21 +70,21 @@ Request = Ask | Renew | GiveBack | Reclaim | ExchangePermit
 
 
 class PermitGrant(msgspec.Struct, array_like=True, frozen=True):
-    """A permit that is out."""
+    """A granted permit."""
 
     robot: int
     token: int
-    renewed: int = 0  # tick of the holder's clock at which the newest renewal was proposed; 0: none yet
-    slot: int = 0  # which of the equal places it is for: no two permits that are out at a time have the same
+    renewed: int = 0  # tick of the holder's clock at which the latest renewal was proposed; 0 if none
+    slot: int = 0  # which of the resource's slots; unique among current grants
 
 
 @dataclass(slots=True)
 class Place:
-    """One place, or several equal ones."""
+    """A resource with one or more equivalent slots."""
 
     permits: int
-    grants: list[PermitGrant] = field(default_factory=list)  # in the order of tokens
-    waiting: list[int] = field(default_factory=list)  # robots, first come first
+    grants: list[PermitGrant] = field(default_factory=list)  # ordered by token
+    waiting: list[int] = field(default_factory=list)  # FIFO queue of robots
 
 
 _State = tuple[int, dict[str, tuple[list[PermitGrant], list[int]]]]
@@ -95,7 +94,7 @@ _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State
 
 
 def read(data: bytes) -> Request | None:
-    """Return the request that bytes spell, or None."""
+    """Decode a request, or return None if it is malformed."""
     try:
         return _request_decoder.decode(data)
     except UNREADABLE:
@@ -103,22 +102,22 @@ def read(data: bytes) -> Request | None:
 
 
 def pack(request: Request) -> bytes:
-    """Return a request as a command for the log."""
+    """Encode a request as a log command."""
     return _encoder.encode(request)
 
 
 class Semaphores:
-    """Permits for named places, as a machine behind the log.
+    """The state machine of the permits for named resources.
 
     Parameters
     ----------
     permits
-        How many at each place, the same on all robots.
+        Number of permits of each resource. Must be the same on all robots.
 
     Raises
     ------
     SettingsError
-        If a place has less than one.
+        If a resource has no permit.
     """
 
     def __init__(self, permits: Mapping[str, int]) -> None:
@@ -129,10 +128,10 @@ class Semaphores:
             raise SettingsError(problems)
         self.places = {name: Place(permits[name]) for name in sorted(permits)}
         self._last_token = 0
-        self.shrunk = ""  # a place of which a state that was restored knew more permits
+        self.shrunk = ""  # a resource whose restored snapshot had more permits than are configured
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request; anything else, and a place that does not exist, is answered with 0."""
+        """Apply a request. The result is 0 for a malformed command or an unknown resource."""
         request = read(command)
         place = None if request is None else self.places.get(request.place)
         return _encoder.encode(0 if place is None or request is None else self._carry_out(place, request))
@@ -176,24 +175,25 @@ class Semaphores:
         while place.waiting and len(place.grants) < place.permits:
             self._last_token += 1
             robot, taken = place.waiting.pop(0), {grant.slot for grant in place.grants}
-            first = next((grant.slot for grant in place.grants if grant.robot == robot), 0)  # of an exchange: the next
+            # an exchange takes the next slot
+            first = next((grant.slot for grant in place.grants if grant.robot == robot), 0)
             slot = next(slot for slot in (*range(first, place.permits), *range(first)) if slot not in taken)
             place.grants = [grant for grant in place.grants if grant.robot != robot]
             place.grants.append(PermitGrant(robot, self._last_token, slot=slot))
 
     def empty(self, place: str, token: int) -> None:
-        """Forget who holds and awaits permits of a place; those that come next have higher tokens than this one."""
+        """Clear a resource's grants and queue. Later grants get tokens above `token`."""
         self.places[place].grants, self.places[place].waiting = [], []
         self._last_token = max(self._last_token, token)
 
     def snapshot(self) -> bytes:
-        """Return everything but how many permits there are."""
+        """Serialise the grants and queues. The permit counts are configuration and are not included."""
         return _encoder.encode(
             (self._last_token, {name: (place.grants, place.waiting) for name, place in self.places.items()})
         )
 
     def restore(self, state: bytes) -> None:
-        """Go to a state, without the permits for places that there are none of any more."""
+        """Restore a snapshot, dropping the grants of slots that are no longer configured."""
         self._last_token, places = _state_decoder.decode(state)
         for name, (grants, waiting) in places.items():
             if name in self.places:
@@ -203,11 +203,11 @@ class Semaphores:
 
 
 def deadlocked(places: Mapping[str, Place]) -> frozenset[int]:
-    """Return the robots that wait for each other for ever.
+    """Return the robots that are deadlocked.
 
-    Robots that wait for nothing will give back what they hold. Then others can go on, who will give back theirs, and
-    so on; who is left waits in a circle (Holt, "Some deadlock properties of computer systems", ACM Comput. Surv. 4,
-    1972).
+    This is graph reduction: a robot that waits for nothing eventually releases its permits, which unblocks others, and
+    so on. The robots that remain are in a circular wait (Holt, "Some deadlock properties of computer systems", ACM
+    Comput. Surv. 4, 1972).
     """
     waits: dict[int, set[str]] = {}
     for name, place in places.items():
@@ -215,7 +215,7 @@ def deadlocked(places: Mapping[str, Place]) -> frozenset[int]:
             waits.setdefault(robot, set()).add(name)
     stuck = set(waits)
     while True:
-        # a place frees itself if not all of its permits are with robots that are stuck
+        # A resource becomes available unless blocked robots hold all its permits.
         free = {
             name
             for name, place in places.items()
@@ -228,10 +228,10 @@ def deadlocked(places: Mapping[str, Place]) -> frozenset[int]:
 
 
 def who_yields(places: Mapping[str, Place]) -> int | None:
-    """Return the robot that gives back what it holds so that the others of a circle go on, or None.
+    """Return the robot that must release its permits to break a deadlock, or None.
 
-    It is the one that came to its permit last. Every robot finds the same one in its own copy of the state, and only
-    this one acts: nothing needs to be agreed upon by robots that are stuck.
+    It is the deadlocked robot with the latest grant. Every replica computes the same robot, and only that robot acts,
+    so no further agreement is needed.
     """
     stuck = deadlocked(places)
     grants = [grant for place in places.values() for grant in place.grants if grant.robot in stuck]

@@ -1,8 +1,7 @@
-"""Exactly once: a command that arrives twice, or is sent again, takes effect once (section 6.3).
+"""Client sessions: a duplicated or retried command is applied exactly once (Raft dissertation, section 6.3).
 
-A client opens a session by a command of its own; the index of that entry is the session's number. Commands are numbered
-within the session, one at a time. The table of sessions, with the last answer of each, is part of the replicated
-state, and of its snapshots.
+A client opens a session with a command, whose log index becomes the session ID. It then sends numbered commands, one at
+a time. The session table, with each session's last result, is part of the replicated state and its snapshots.
 """
 
 from __future__ import annotations
@@ -19,26 +18,26 @@ Verdict: TypeAlias = Literal["opened", "done", "superseded", "expired", "unreada
 
 
 class Machine(Protocol):
-    """What the log is about: a deterministic state machine."""
+    """A deterministic state machine driven by the log."""
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a command, whatever its bytes are, and return its answer."""
+        """Apply a command and return its result. Must accept arbitrary bytes."""
 
     def snapshot(self) -> bytes:
-        """Return the whole state; equal states give equal bytes."""
+        """Serialise the whole state. Equal states must give equal bytes."""
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
 
 
 class Open(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """Opens a session; the client knows its own by the nonce."""
+    """Opens a session. The client recognises the outcome by its nonce."""
 
     nonce: Count
 
 
 class Command(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """A command in a session; its number grows from one to the next."""
+    """A command with its session ID and an increasing sequence number."""
 
     session: Count
     number: Count
@@ -46,15 +45,14 @@ class Command(msgspec.Struct, array_like=True, frozen=True, tag=1):
 
 
 class Outcome(msgspec.Struct, frozen=True):
-    """What became of one entry, the same on all members.
+    """The result of applying one entry, identical on all members.
 
-    `superseded`: a later command of the session has been carried out, so that this one's answer is gone. `expired`:
-    the session was closed because too many others were used since; whether the command was carried out before isn't
-    known any more.
+    `superseded`: a later command of the session has been applied, so this command's result is no longer stored.
+    `expired`: the session was evicted by more recently used ones, so it is unknown whether the command was applied.
     """
 
     session: int
-    number: int  # of the command, or the nonce of an opening
+    number: int  # sequence number, or the nonce of an `Open`
     verdict: Verdict
     answer: bytes = b""
 
@@ -70,12 +68,12 @@ _state_decoder = msgspec.msgpack.Decoder(tuple[list[tuple[int, _Session]], bytes
 
 
 def pack(request: Open | Command) -> bytes:
-    """Return a request as it stands in the log."""
+    """Encode a request as the data of a log entry."""
     return _encoder.encode(request)
 
 
 def unpack(data: bytes) -> Open | Command | None:
-    """Return a request of an entry, or None if it is none."""
+    """Decode the data of a log entry, or return None if it is malformed."""
     try:
         return _request_decoder.decode(data)
     except UNREADABLE:
@@ -83,23 +81,23 @@ def unpack(data: bytes) -> Open | Command | None:
 
 
 class Sessions:
-    """The sessions, and the machine behind them.
+    """Wraps a state machine with the session table that deduplicates commands.
 
     Parameters
     ----------
     machine
-        Carries out the commands.
+        The state machine that applies the commands.
     most
-        Sessions that are remembered; the one unused for the longest goes first. The same on all members.
+        Capacity of the table; the least recently used session is evicted. Must be the same on all members.
     """
 
     def __init__(self, machine: Machine, most: int = 256) -> None:
         self._machine = machine
         self._most = most
-        self._table: dict[int, _Session] = {}  # in the order of their last use
+        self._table: dict[int, _Session] = {}  # least recently used first
 
     def apply(self, index: int, data: bytes) -> Outcome:
-        """Carry out the command of an entry unless it was carried out before."""
+        """Apply an entry's command unless it has already been applied."""
         request = unpack(data)
         if request is None:
             return Outcome(0, 0, "unreadable")
@@ -122,16 +120,16 @@ class Sessions:
         return Outcome(index, request.nonce, "opened")
 
     def snapshot(self) -> bytes:
-        """Return sessions and machine."""
+        """Serialise the session table and the state machine."""
         return _encoder.encode((list(self._table.items()), self._machine.snapshot()))
 
     def restore(self, state: bytes) -> None:
-        """Go back to a snapshot; the empty one is the beginning.
+        """Restore a snapshot. An empty one denotes the initial state.
 
         Raises
         ------
         StorageError
-            If it can't be read: another version wrote it, or somebody forged it.
+            If the snapshot is unreadable, because it is from another version or forged.
         """
         if not state:
             return

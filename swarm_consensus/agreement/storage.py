@@ -1,15 +1,12 @@
-"""A disk that forgets nothing it was told to keep: SQLite with a write-ahead log and a sync at each write.
+"""Durable Raft storage in SQLite, with a write-ahead log and a sync on every write.
 
-One transaction takes everything of a `Ready`. Each row carries a checksum over itself and over the row before, and
-one row, the *head*, carries term, vote and the checksums of the last entry, of the snapshot and of itself. So a file
-in which anything was altered, left out or swapped is refused when it is loaded, never half-read.
+Each `Ready` is one transaction. The rows form a checksum chain, and the *head* row holds the term, the vote and the
+checksums of the last entry, the snapshot and itself. A file with an altered, missing or reordered row is rejected as a
+whole when it is loaded. Each file has a disk ID, by which the other members detect a new one (`raft/membership`).
 
-Each file has a number of its own, by which the others know a new one (`raft/membership`).
-
-Two things can't be found out from inside the file: that it is a whole older copy of itself (never restore one from a
-backup: the robot could vote twice before the leader finds out), and that the write-ahead log beside it was damaged or
-removed, which SQLite takes for writes that were never finished. Close it properly before moving it; after that there is
-only one file.
+Two faults cannot be detected from the file. One is a rollback to an older copy: never restore a backup, because the
+robot could vote twice before the leader notices. The other is a damaged or missing write-ahead log, which SQLite treats
+as unfinished writes. Close the storage before moving it, so that it is a single file.
 """
 
 from __future__ import annotations
@@ -28,7 +25,7 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Config, Entry, Ready, Saved, Snapshot, Vote
 
 FORMAT = 1
-NUMBERED = 2**31  # numbers of disks begin here, so that all take as many bytes on the air
+NUMBERED = 2**31  # lowest disk ID, so that all IDs have the same encoded length
 _TABLES = """
 CREATE TABLE about (format INTEGER NOT NULL, owner TEXT NOT NULL);
 CREATE TABLE writers (version TEXT NOT NULL);
@@ -40,16 +37,16 @@ CREATE TABLE journal (place INTEGER PRIMARY KEY, data BLOB NOT NULL, sum BLOB NO
 
 
 class _Head(msgspec.Struct, array_like=True, frozen=True):
-    """What vouches for all other rows."""
+    """The root of the checksums of all other rows."""
 
     vote: Vote
     snapshot_sum: bytes
-    base_sum: bytes  # of the last entry that the snapshot swallowed
+    base_sum: bytes  # checksum of the last entry that the snapshot covers
     last_sum: bytes
     last: int
     journal_sum: bytes = b""
     journal_size: int = 0
-    disk: int = 0  # drawn when the file was made; files of 0.1.0 have none
+    disk: int = 0  # random ID set at creation; 0 in files of version 0.1.0
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -67,35 +64,35 @@ def _chained(before: bytes, place: int, data: bytes) -> bytes:
 
 
 class Storage:
-    """The file of one robot.
+    """One robot's log database.
 
     Parameters
     ----------
     path
-        Of the file; made if it does not exist.
+        Database file; created if it does not exist.
     owner
         Name of the robot.
     config
-        Members at the beginning of the log; read only when the file is made.
+        Initial membership; used only when the file is created.
     disk
-        Number of a file that is made; None: one that no other file has.
+        Disk ID for a new file; random by default.
 
     Raises
     ------
     StorageError
-        If the file belongs to another robot, has a newer format, is in use, is damaged, or can't be made.
+        If the file belongs to another robot, has a newer format, is in use, is corrupt, or cannot be created.
     """
 
     def __init__(self, path: Path, owner: str, config: Config, disk: int | None = None) -> None:
         self._path = path
         self._number = NUMBERED + secrets.randbits(31) if disk is None else disk
-        with self._explained():
-            # from one thread at a time, whichever: that is up to who drives it
+        with self._translate_errors():
+            # Any thread may call, but the caller must serialise access.
             self._base = sqlite3.connect(path, isolation_level=None, timeout=0.0, check_same_thread=False)
             try:
                 self._open(owner, config)
             except BaseException:
-                self._base.close()  # a file that was refused is free for others
+                self._base.close()  # release the lock on a rejected file
                 raise
 
     def _open(self, owner: str, config: Config) -> None:
@@ -105,42 +102,42 @@ class Storage:
         with self._transaction():
             if not self._base.execute("SELECT name FROM sqlite_master").fetchone():
                 self._make(owner, config)
-        with self._read_as_written():
+        with self._detect_corruption():
             self._check_owner(owner)
             self._head, self._sums = self._read_head(), [b""]
             self._saved = self._read()
-        with self._transaction():  # only now: a file that is refused stays as it is
-            self._sign()
+        with self._transaction():  # last, so that a rejected file is not modified
+            self._record_version()
 
     def load(self) -> Saved:
-        """Return what the file held when it was opened."""
+        """Return the state that the file held when it was opened."""
         return self._saved
 
     def save(self, ready: Ready) -> None:
-        """Store vote, snapshot and entries, all or nothing, and sync.
+        """Persist vote, snapshot and entries atomically, and sync.
 
         Raises
         ------
         StorageError
-            If the disk refuses. The file is as it was before.
+            If the write fails. The file is then unchanged.
         """
         if ready.vote is None and ready.snapshot is None and not ready.entries:
             return
-        with self._explained():
+        with self._translate_errors():
             with self._transaction():
                 head, sums, base = self._store(ready)
                 self._write_head(head)
             self._head, self._sums, self._first = head, sums, base
 
     def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Add lines to the journal, all or none, and sync.
+        """Append lines to the journal atomically, and sync.
 
         Raises
         ------
         StorageError
-            If the disk refuses.
+            If the write fails.
         """
-        with self._explained():
+        with self._translate_errors():
             with self._transaction():
                 total = self._head.journal_sum
                 for place, line in enumerate(lines, self._head.journal_size):
@@ -157,21 +154,21 @@ class Storage:
         Raises
         ------
         StorageError
-            If a line is not what was written; the first is named.
+            If a line is corrupt; the message names the first.
         """
-        with self._explained(), self._read_as_written():
+        with self._translate_errors(), self._detect_corruption():
             rows = self._base.execute("SELECT place, data, sum FROM journal ORDER BY place").fetchall()
             total = b""
-            for wanted, (place, data, found) in enumerate(rows):
-                total = _chained(total, wanted, data)
-                if place != wanted or found != total:
-                    raise self._damaged(f"line {wanted} of the journal")
+            for expected, (place, data, found) in enumerate(rows):
+                total = _chained(total, expected, data)
+                if place != expected or found != total:
+                    raise self._damaged(f"line {expected} of the journal")
         if (len(rows), total) != (self._head.journal_size, self._head.journal_sum):
             raise self._damaged("the end of the journal")
         return [data for _, data, _ in rows]
 
     def close(self) -> None:
-        """Write everything into the one file, and let go of it."""
+        """Checkpoint the write-ahead log into the database file, and close it."""
         self._base.close()
 
     # writing
@@ -190,7 +187,7 @@ class Storage:
         self._base.execute("INSERT INTO head VALUES (?, ?)", (data, _sum(data)))
 
     def _store(self, ready: Ready) -> tuple[_Head, list[bytes], int]:
-        """Write all rows but the head; return it, the sums from the snapshot on, and the snapshot's index."""
+        """Write all rows except the head; return the head, the checksums from the snapshot on, and its index."""
         head, sums, first = self._head, list(self._sums), self._first
         snapshot_sum = head.snapshot_sum
         if ready.snapshot:
@@ -229,21 +226,23 @@ class Storage:
         try:
             version, found = self._base.execute("SELECT format, owner FROM about").fetchone()
         except (sqlite3.OperationalError, TypeError):
-            raise StorageError(f"{self._path} is no storage of a robot's log; name another file") from None
+            raise StorageError(f"{self._path} is not a robot's log database; name another file") from None
         if version > FORMAT:
             raise StorageError(f"{self._path} has format {version}, this version reads up to {FORMAT}; update it")
         if found != owner:
-            raise StorageError(f"{self._path} belongs to robot '{found}', not to '{owner}'; two logs must not mix")
+            raise StorageError(
+                f"{self._path} belongs to robot '{found}', not to '{owner}'; give each robot its own file"
+            )
 
-    def _sign(self) -> None:
-        """Note which version of this program writes from now on; files of 0.1.0 have no such table."""
+    def _record_version(self) -> None:
+        """Record this version as the file's writer. Files of version 0.1.0 lack the table."""
         self._base.execute("CREATE TABLE IF NOT EXISTS writers (version TEXT NOT NULL)")
         if self.versions[-1:] != [__version__]:
             self._base.execute("INSERT INTO writers VALUES (?)", (__version__,))
 
     @property
     def versions(self) -> list[str]:
-        """The versions of this program that have written into the file, from 0.2.0 on, in their order."""
+        """The versions of this package, from 0.2.0 on, that have written to the file, oldest first."""
         return [version for (version,) in self._base.execute("SELECT version FROM writers ORDER BY rowid")]
 
     def _read_head(self) -> _Head:
@@ -253,7 +252,7 @@ class Storage:
         return _head_decoder.decode(data)
 
     def _read(self) -> Saved:
-        """Read snapshot and entries, and compare every checksum."""
+        """Read the snapshot and the entries, and verify every checksum."""
         head = self._head
         (data,) = self._base.execute("SELECT data FROM snapshot").fetchone() or (b"",)
         if _sum(data) != head.snapshot_sum:
@@ -263,10 +262,10 @@ class Storage:
         self._sums = [head.base_sum]
         entries = []
         rows = self._base.execute("SELECT place, data, sum FROM log ORDER BY place").fetchall()
-        for wanted, (place, row, found) in enumerate(rows, snapshot.index + 1):
-            self._sums.append(_chained(self._sums[-1], wanted, row))
-            if place != wanted or found != self._sums[-1]:
-                raise self._damaged(f"entry {wanted}")
+        for expected, (place, row, found) in enumerate(rows, snapshot.index + 1):
+            self._sums.append(_chained(self._sums[-1], expected, row))
+            if place != expected or found != self._sums[-1]:
+                raise self._damaged(f"entry {expected}")
             entries.append(_entry_decoder.decode(row))
         if (snapshot.index + len(entries), self._sums[-1]) != (head.last, head.last_sum):
             raise self._damaged("the end of the log")
@@ -276,8 +275,8 @@ class Storage:
 
     def _damaged(self, what: str) -> StorageError:
         return StorageError(
-            f"{self._path}: {what} is not what was written. A member must not go on with half a memory: "
-            "delete the file and start the robot again; it learns, and votes once the others have taken it in anew"
+            f"{self._path}: {what} is not what was written. A member must not run with corrupt state: "
+            "delete the file and restart the robot; it rejoins as a learner and votes once it has caught up"
         )
 
     @contextmanager
@@ -286,23 +285,23 @@ class Storage:
         try:
             yield
             self._base.execute("COMMIT")
-        except BaseException:  # also an interrupt must not leave half a transaction open; it goes on its way
+        except BaseException:  # roll back on an interrupt too, then re-raise
             if self._base.in_transaction:
                 self._base.execute("ROLLBACK")
             raise
 
     @contextmanager
-    def _explained(self) -> Iterator[None]:
-        """Turn what SQLite says into sentences."""
+    def _translate_errors(self) -> Iterator[None]:
+        """Translate SQLite errors into `StorageError`."""
         try:
             yield
         except sqlite3.OperationalError as error:
             if "full" in str(error):
                 text = (
-                    f"the disk of {self._path} is full; nothing that was acknowledged is lost. Free space, start again"
+                    f"the disk of {self._path} is full; nothing that was acknowledged is lost. Free space and restart"
                 )
             elif "locked" in str(error):
-                text = f"{self._path} is in use by another process; a robot must run once only"
+                text = f"{self._path} is in use by another process; run only one instance of each robot"
             else:
                 text = f"{self._path} can't be used: {error}"
             raise StorageError(text) from error
@@ -310,8 +309,8 @@ class Storage:
             raise StorageError(f"{self._path} is damaged or no storage of ours: {error}") from error
 
     @contextmanager
-    def _read_as_written(self) -> Iterator[None]:
-        """Take a value of another type than was written for damage: SQLite gives what it finds in a torn page."""
+    def _detect_corruption(self) -> Iterator[None]:
+        """Report a value of an unexpected type as corruption: SQLite returns whatever a torn page contains."""
         try:
             yield
         except (msgspec.MsgspecError, TypeError, ValueError) as error:

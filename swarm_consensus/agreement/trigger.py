@@ -1,19 +1,18 @@
-"""Jobs: each occurrence takes effect at most once, and at least once while a majority lives.
+"""Replicated jobs: each occurrence takes effect at most once, and at least once while a majority is alive.
 
-What is due is decided by whoever leads; that an attempt *begins* stands in the log before anything is done about it.
-The index of that entry is the attempt's **token**: it grows with every attempt, so with every leader. Whoever led
-before may still be at work on an older one, so the *executor*, where the effect happens, decides: it refuses a token
-below the highest that it has seen, and an occurrence that has taken effect already. That holds without any clock.
+The leader decides what is due, and commits the start of an attempt before acting on it. The index of that entry is the
+attempt's **fencing token**, which increases with every attempt and therefore with every leader. A former leader may
+still be running an older attempt, so the *executor*, where the effect happens, has the last word: it rejects a token
+below the highest that it has seen, and an occurrence that has already taken effect. This needs no clock.
 
-An attempt whose robot is not heard of again stays in the log as one whose outcome is not known. The next attempt finds
-it out: the executor says that the occurrence is done.
+If a robot fails during an attempt, the log records the outcome as unknown. The next attempt resolves it, because the
+executor reports whether the occurrence is done.
 
-An occurrence is a number that grows. Of a job by schedule it is the second at which it is due (`schedule`). Of a job by
-condition it is one more than the last; several robots that notice the same thing name the same number, and so make one
-occurrence of it.
+Occurrences have increasing numbers. For a scheduled job the number is the second at which it is due (`schedule`). For a
+condition-triggered job it is the previous number plus one, so robots that detect the same event create one occurrence.
 
-Where nobody could do a job for a while, all that was due is done one after the other, or only the newest, or only what
-is not too old (`MissedRule`). What is given up stands in the log; the executor is not told of it any more.
+After an outage, `MissedRule` selects whether to run all missed occurrences in order, only the latest, or only those
+that have not expired. Skipped occurrences are recorded in the log and are no longer sent to the executor.
 """
 
 from __future__ import annotations
@@ -29,19 +28,19 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.kinds import RULING
 
-REMEMBERED = 16  # attempts of a job, the newest, that stay in the state
+REMEMBERED = 16  # latest attempts retained per job
 Outcome: TypeAlias = Literal["open", "done", "failed", "unknown"]
 
 
 class Notice(msgspec.Struct, array_like=True, frozen=True, tag=0):
-    """The condition of a job has come true: occurrence `number` is due, unless it was before. The answer is 1 if so."""
+    """Reports that a job's condition holds, so that occurrence `number` is due. The result is 1 if it is new."""
 
     job: str
     number: Count
 
 
 class Begin(msgspec.Struct, array_like=True, frozen=True, tag=1):
-    """A robot begins an attempt; the answer is its token, or 0 if there is nothing to be attempted."""
+    """Starts an attempt. The result is its token, or 0 if the occurrence cannot be attempted."""
 
     job: str
     number: Count
@@ -49,7 +48,7 @@ class Begin(msgspec.Struct, array_like=True, frozen=True, tag=1):
 
 
 class End(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """What came of an attempt, as the executor said; the answer is 1 if the attempt is known."""
+    """Records the outcome that the executor reported. The result is 1 if the attempt is known."""
 
     job: str
     token: Count
@@ -57,26 +56,26 @@ class End(msgspec.Struct, array_like=True, frozen=True, tag=2):
 
 
 class Start(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """Occurrences up to this number are not due: nobody was there, or clocks were wrong. The answer is 1 if so."""
+    """Skips occurrences up to `number` that predate the start or a clock correction. The result is 1 if accepted."""
 
     job: str
     number: Count
-    done: Count = 0  # the newest occurrence that took effect, as it was seen: one since then wins
+    done: Count = 0  # the job's `done` as the proposer saw it; the command is ignored if that has changed
 
 
 class GiveUp(msgspec.Struct, array_like=True, frozen=True, tag=4):
-    """Occurrences up to this number come too late, also one that was begun. The answer is 1 if so."""
+    """Abandons late occurrences up to `number`, including one in progress. The result is 1 if accepted."""
 
     job: str
     number: Count
-    token: Count  # of the newest attempt, as it was seen; 0: there is none
+    token: Count  # of the latest attempt that the proposer saw; 0 if none
 
 
 Request: TypeAlias = Notice | Begin | End | Start | GiveUp
 
 
 class Attempt(msgspec.Struct, array_like=True, frozen=True):
-    """One try at an occurrence."""
+    """One attempt to run an occurrence."""
 
     token: int
     number: int  # the occurrence
@@ -86,26 +85,26 @@ class Attempt(msgspec.Struct, array_like=True, frozen=True):
 
 @dataclass(slots=True)
 class JobState:
-    """What is known of one job."""
+    """The replicated state of one job."""
 
-    done: int = 0  # the newest occurrence that took effect; those before it did, were never due or given up
-    noticed: int = 0  # of a job by condition: the newest occurrence that is due
-    attempts: list[Attempt] = field(default_factory=list)  # the newest last
+    done: int = 0  # latest completed occurrence; earlier ones are completed, skipped or abandoned
+    noticed: int = 0  # for a condition-triggered job: the latest due occurrence
+    attempts: list[Attempt] = field(default_factory=list)  # oldest first
 
     @property
     def open(self) -> Attempt | None:
-        """The newest attempt, if its outcome is not known."""
+        """The latest attempt if it is still open, else None."""
         last = self.attempts[-1] if self.attempts else None
         return last if last is not None and last.outcome == "open" else None
 
     @property
     def is_new(self) -> bool:
-        """Tell whether nothing is known of it yet."""
+        """Whether the job has no history."""
         return not (self.done or self.attempts)
 
     @property
     def is_settled(self) -> bool:
-        """Tell whether nothing was begun that has not taken effect."""
+        """Whether no attempted occurrence is still outstanding."""
         return not self.attempts or self.attempts[-1].number <= self.done
 
 
@@ -115,7 +114,7 @@ _state_decoder = msgspec.msgpack.Decoder(dict[str, tuple[int, int, list[Attempt]
 
 
 def read(data: bytes) -> Request | None:
-    """Return the request that bytes spell, or None."""
+    """Decode a request, or return None if it is malformed."""
     try:
         return _request_decoder.decode(data)
     except UNREADABLE:
@@ -123,24 +122,24 @@ def read(data: bytes) -> Request | None:
 
 
 def pack(request: Request) -> bytes:
-    """Return a request as a command for the log."""
+    """Encode a request as a log command."""
     return _encoder.encode(request)
 
 
 class Triggers:
-    """Jobs, as a machine behind the log.
+    """The state machine of jobs.
 
     Parameters
     ----------
     jobs
-        Their names, the same on all robots.
+        Names of the jobs. Must be the same on all robots.
     """
 
     def __init__(self, jobs: Iterable[str]) -> None:
         self.jobs = {name: JobState() for name in sorted(jobs)}
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request; anything else, and a job that does not exist, is answered with 0."""
+        """Apply a request. The result is 0 for a malformed command or an unknown job."""
         request = read(command)
         job = None if request is None else self.jobs.get(request.job)
         return _encoder.encode(0 if job is None or request is None else self._carry_out(index, job, request))
@@ -164,7 +163,7 @@ class Triggers:
         newest = job.attempts[-1] if job.attempts else None
         unsettled = newest is not None and newest.number > job.done
         if request.number <= job.done or (unsettled and newest is not None and request.number != newest.number):
-            return 0  # it has taken effect, or another one must first
+            return 0  # already done, or another occurrence must complete first
         if job.open is not None:
             job.attempts[-1] = msgspec.structs.replace(job.attempts[-1], outcome="unknown")
         job.attempts.append(Attempt(index, request.number, request.robot))
@@ -180,7 +179,7 @@ class Triggers:
         return 1
 
     def _end(self, job: JobState, request: End) -> int:
-        """Note an outcome, also of an attempt that was followed by another: nothing undoes an effect."""
+        """Record an outcome, even for a superseded attempt, since its effect cannot be undone."""
         for place, attempt in enumerate(job.attempts):
             if attempt.token == request.token:
                 if attempt.outcome != "done":
@@ -191,11 +190,11 @@ class Triggers:
         return 0
 
     def snapshot(self) -> bytes:
-        """Return the state of all jobs."""
+        """Serialise the state of all jobs."""
         return _encoder.encode({name: (job.done, job.noticed, job.attempts) for name, job in self.jobs.items()})
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
+        """Restore a snapshot."""
         for name, (done, noticed, attempts) in _state_decoder.decode(state).items():
             if name in self.jobs:
                 self.jobs[name] = JobState(done, noticed, attempts)
@@ -205,39 +204,39 @@ _UNSEEN = Attempt(-1, -1, 0)
 
 
 class Times(Protocol):
-    """When a job is due: `swarm_consensus.agreement.schedule.Schedule` is one."""
+    """A job's schedule, such as `swarm_consensus.agreement.schedule.Schedule`."""
 
     def after(self, second: int) -> int:
-        """Return the first second, later than this one, at which it is due."""
+        """Return the first due time after `second`."""
 
 
 @dataclass(frozen=True, slots=True)
 class MissedRule:
-    """What becomes of occurrences for which there was nobody, or no executor, when they were due."""
+    """The policy for occurrences that were missed because no leader or executor was available."""
 
-    latest: bool = False  # only the newest is done; else each, one after the other
-    expires: int = 0  # s, after which one is not done any more; 0: never
+    latest: bool = False  # run only the latest; otherwise run all in order
+    expires: int = 0  # s after which an occurrence is abandoned; 0: never
 
 
 _EACH = MissedRule()
 
 
 class Foreman:
-    """Has what is due begun; on every robot, and only the leader's requests are proposed.
+    """The job scheduler. It runs on every robot, but only the leader's instance proposes commands.
 
     Parameters
     ----------
     own
-        Place in the roster.
+        Robot index.
     schedules
-        Of the jobs by schedule; the others are by condition.
+        The schedule of each scheduled job. All other jobs are condition-triggered.
     since
-        Second at which this robot was switched on. The first leader that there is has it written into the log that
-        nothing was due before, and so does one whose clock was wrong.
+        Second at which this robot started. The first leader, and any leader whose clock was corrected, records in the
+        log that nothing was due earlier.
     patience
-        Ticks after which an attempt that is open, or failed, is followed by another.
+        Ticks after which an open or failed attempt is retried.
     missed
-        By job: what becomes of occurrences that are late; of the others each is done.
+        Policy for late occurrences, by job. By default all are run.
     """
 
     def __init__(
@@ -252,13 +251,13 @@ class Foreman:
         self._missed = missed
         self._schedules = schedules
         self.since = since
-        self.skipped = 0  # second up to which nothing was due: the clock was set from an earlier one
+        self.skipped = 0  # nothing is due up to this second, to which the clock was stepped forward
         self._patience = patience
-        # by job: its newest attempt and what was done, as last seen, and since when, or since the last request
+        # By job: the last seen (latest attempt, `done`), and the tick of that change or of the last proposal.
         self._seen: dict[str, tuple[tuple[Attempt | None, int], int]] = {}
 
     def due(self, jobs: Mapping[str, JobState], second: int, tick: int, leads: bool) -> list[Begin | Start | GiveUp]:
-        """Return what is to be proposed; to be called once a tick."""
+        """Return the commands to propose. Call once per tick."""
         if not leads:
             self._seen.clear()
             return []
@@ -271,7 +270,7 @@ class Foreman:
             newest = job.attempts[-1] if job.attempts else None
             seen, since = self._seen.get(name, ((_UNSEEN, 0), tick))
             now = (newest, job.done)
-            pending = newest is not None and newest.number == number  # open, failed, or not known
+            pending = newest is not None and newest.number == number  # open, failed or unknown
             if seen != now:
                 since = tick
             if (seen != now and not pending) or tick - since >= self._patience:
@@ -287,16 +286,16 @@ class Foreman:
         return found
 
     def is_late(self, name: str, job: JobState, number: int, second: int) -> bool:
-        """Tell whether an occurrence is to be given up: whoever began it tells the executor no more."""
+        """Return whether an occurrence must be abandoned, and so no longer be sent to the executor."""
         return self._late(name, job, number, second) >= number
 
     def _late(self, name: str, job: JobState, number: int, second: int) -> int:
-        """Return up to which number occurrences are given up, given the next one; less than that: none is."""
+        """Return the highest occurrence to abandon; a value below `number`, the next occurrence, means none."""
         rule, schedule = self._missed.get(name, _EACH), self._schedules.get(name)
         if schedule is None:
             return job.noticed - 1 if rule.latest else 0
         late = second - rule.expires - 1 if rule.expires else 0
-        if rule.latest:  # the greatest x with an occurrence after it that is due
+        if rule.latest:  # bisect for the greatest x that is followed by a due occurrence
             low, high = number - 1, second
             while high - low > 1:
                 middle = (low + high) // 2
@@ -305,7 +304,7 @@ class Foreman:
         return late
 
     def _next(self, name: str, job: JobState) -> int:
-        """Return the occurrence that comes next: one that was begun and has not taken effect, or the one after."""
+        """Return the next occurrence to run: the outstanding one, if any, else the one after the last."""
         if job.attempts and job.attempts[-1].number > job.done:
             return job.attempts[-1].number
         if self._must_start(name, job):
@@ -322,25 +321,25 @@ class Foreman:
 
 
 class JobRuling(msgspec.Struct, array_like=True, frozen=True):
-    """What the executor answers to a robot."""
+    """The executor's reply to an attempt."""
 
     job: str
     robot: Member
     token: Count
     verdict: Literal["go", "done", "stale"]
-    number: Count  # the occurrence: a log that was begun anew has tokens that were there before, and none of its own
+    number: Count  # the occurrence, since a newly bootstrapped log reuses old tokens
 
 
 _ruling_decoder = msgspec.msgpack.Decoder(JobRuling)
 
 
 def pack_ruling(ruling: JobRuling) -> bytes:
-    """Return a ruling as it goes over the air."""
+    """Encode a ruling for the radio."""
     return RULING + _encoder.encode(ruling)
 
 
 def read_ruling(data: bytes) -> JobRuling | None:
-    """Return the ruling that bytes spell, or None."""
+    """Decode a ruling, or return None if it is malformed."""
     try:
         return _ruling_decoder.decode(data[len(RULING) :])
     except UNREADABLE:
@@ -348,12 +347,12 @@ def read_ruling(data: bytes) -> JobRuling | None:
 
 
 class Executor:
-    """Where a job takes effect. What `admits` remembers must be stored before the effect happens.
+    """The fencing check at the device where a job takes effect. Persist its state after `admits`, before the effect.
 
     Parameters
     ----------
     done, highest
-        By job: newest occurrence that took effect, and highest token, as they were stored.
+        The persisted state, by job: the latest occurrence that took effect, and the highest token seen.
     """
 
     def __init__(self, done: Mapping[str, int] | None = None, highest: Mapping[str, int] | None = None) -> None:
@@ -361,10 +360,10 @@ class Executor:
         self.highest = dict(highest or {})
 
     def admits(self, attempt: Attempt, job: str) -> Literal["go", "done", "stale"]:
-        """Tell what is to become of an attempt.
+        """Decide on an attempt.
 
-        `go`: it takes effect now. `done`: its occurrence has taken effect already. `stale`: another attempt has been
-        here that began later.
+        `go`: perform the effect now. `done`: the occurrence has already taken effect. `stale`: a later attempt has
+        already been seen.
         """
         if attempt.token < self.highest.get(job, 0):
             return "stale"

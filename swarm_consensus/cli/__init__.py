@@ -1,4 +1,4 @@
-"""``swarm``: run, check and compare worlds from a terminal, read what robots kept, and tell them something."""
+"""The ``swarm`` command: run and check worlds, inspect what robots stored, and send operator orders."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from swarm_consensus.installed import end_if_lacking
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command line, as `swarm_consensus.cli.program.main`."""
-    # matrices of robots are small: several threads would wait for each other, at the cost of whole cores
+    """Run the command line; see `swarm_consensus.cli.program.main`."""
+    # The matrices are small, so extra BLAS threads would only spin and occupy whole cores.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     end_if_lacking()
-    from swarm_consensus.cli.program import main as run  # noqa: PLC0415 - a robot's node reads keys as it does
+    from swarm_consensus.cli.program import main as run  # noqa: PLC0415 - after the checks above
 
     return run(arguments)

@@ -1,4 +1,4 @@
-"""Reading a graph: from an edge list, or from where the robots of a world start."""
+"""Read a graph from an edge list, or from the start positions of a world's robots."""
 
 from __future__ import annotations
 
@@ -15,34 +15,24 @@ from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place, start_links
 from swarm_consensus.scenario.text_file import read_text
 
-MOST_NODES = 2000  # a misread file must not fill the memory; averaging weights of 2000 nodes take minutes
+MOST_NODES = 2000  # bounds memory on a misread file; averaging weights for 2000 nodes take minutes
 
 
 @dataclass(frozen=True, slots=True)
 class NamedGraph:
-    """A graph whose nodes have names, and places if they are robots."""
+    """A graph with named nodes, which also have positions if they are robots."""
 
     title: str
     names: tuple[str, ...]  # n
     adjacency: Array  # (n, n) link weights
-    position: Array | None  # (n, 2) m, world frame; None: nodes have no place
+    position: Array | None  # (n, 2) m, world frame; None for an edge list
 
 
 def read_graph(source: str | Path, seed: int = 0) -> NamedGraph:
-    """Read a graph.
+    """Read an edge list (docs/graphs.md), a ``.yaml`` or ``.yml`` world file, or a world given by name.
 
-    Parameters
-    ----------
-    source
-        An edge list (docs/graphs.md), or a scenario file that ends in ``.yaml`` or ``.yml``, or the name of a world.
-        Of a world the graph is that of the links held from the first tick.
-    seed
-        Of the starts of a world's groups, as in ``swarm run``.
-
-    Raises
-    ------
-    InputError
-        If it can't be read, or for everything that is wrong in it.
+    The graph of a world consists of the links maintained from the first tick; `seed` selects the start positions of its
+    groups, as in ``swarm run``. Raises `InputError` with every problem found.
     """
     path = Path(source)
     if path.suffix not in (".yaml", ".yml") and path.is_file():
@@ -64,25 +54,11 @@ def _from_edges(path: Path) -> NamedGraph:
 
 
 def parse_edges(text: str, source: str) -> tuple[tuple[str, ...], dict[tuple[str, str], float]]:
-    """Read an edge list: a link a line, ``a b`` or ``a b weight``, apart by blanks or commas; a name alone is a node.
+    """Parse an edge list into node names and the weight of each link, keyed by the names of its ends.
 
-    Parameters
-    ----------
-    text
-        The list; from ``#`` on a line is a comment.
-    source
-        Name of the file, for the messages.
-
-    Returns
-    -------
-    tuple
-        The names of the nodes (as numbers in ascending order if all are, else in the order of the file), and the
-        weight of each link by the names of its ends.
-
-    Raises
-    ------
-    InputError
-        With one sentence for each line that is wrong; or if there is no node, or more than `MOST_NODES`.
+    A line is ``a b``, ``a b weight`` or a single node name, separated by blanks or commas; ``#`` starts a comment.
+    Names are sorted numerically if all are integers, and otherwise keep the file's order. `source` names the file in
+    the `InputError` raised for invalid lines, an empty graph, or more than `MOST_NODES` nodes.
     """
     nodes: dict[str, None] = {}
     weights: dict[tuple[str, str], float] = {}
@@ -107,16 +83,16 @@ def parse_edges(text: str, source: str) -> tuple[tuple[str, ...], dict[tuple[str
 
 
 def _problem(words: list[str], weights: dict[tuple[str, str], float]) -> str:
-    """Say what is wrong with a line, or nothing."""
+    """Return the error in a line, or an empty string if it is valid."""
     if len(words) > 3:
-        return f"has {len(words)} words, must be 'a b' or 'a b weight'"
+        return f"has {len(words)} fields, must be 'a b' or 'a b weight'"
     if len(words) == 1:
         return ""
     first, second = words[:2]
     if first == second:
         return f"links '{first}' to itself"
     if (first, second) in weights or (second, first) in weights:
-        return f"links '{first}' and '{second}' a second time; links work both ways"
+        return f"links '{first}' and '{second}' a second time; links are undirected"
     return _weight_problem(words[2]) if len(words) > 2 else ""
 
 

@@ -1,4 +1,4 @@
-"""``swarm graph``: what a network's graph says about averaging and about liars, as tables and as a picture."""
+"""``swarm graph``: tables and a plot of a graph's spectrum, averaging speed and Byzantine robustness."""
 
 from __future__ import annotations
 
@@ -20,31 +20,17 @@ from swarm_consensus.graph.layout import layout
 from swarm_consensus.graph.spectrum import Spectrum, spectrum
 
 FORMATS = (".svg", ".png", ".pdf")
-_NAMED = 40  # nodes up to which a picture has room for names
+_NAMED = 40  # largest number of nodes that the plot labels
 
 
 def report(
     source: str | Path, console: Console, *, seed: int = 0, tolerance: float = 1e-3, draw: Path | None = None
 ) -> None:
-    """Print the report of a graph, and draw it.
+    """Print the report of a graph and, if `draw` names a file, plot it in the format of that file's suffix.
 
-    Parameters
-    ----------
-    source, seed
-        As for `swarm_consensus.cli.graph_file.read_graph`.
-    console
-        Where it is printed.
-    tolerance
-        What is left of the initial error when averaging is called done, in (0, 1).
-    draw
-        File of the picture; its ending says which kind. None: no picture.
-
-    Raises
-    ------
-    InputError
-        If the graph can't be read or the picture not written.
-    GraphError
-        If the graph is split.
+    `source` and `seed` are as for `swarm_consensus.cli.graph_file.read_graph`. Averaging counts as converged when the
+    fraction `tolerance`, in (0, 1), of the initial error remains. Raises `InputError` if the graph is unreadable or
+    disconnected, or if the plot cannot be written.
     """
     if draw is not None and draw.suffix.lower() not in FORMATS:
         raise InputError([f"--draw is '{draw}', must end in {', '.join(FORMATS)}"])
@@ -52,18 +38,18 @@ def report(
     parts = components(graph.adjacency)
     if parts.any():
         first, other = graph.names[0], graph.names[int((parts > 0).argmax())]
-        fallen = f"the graph falls into {parts.max() + 1} parts, no path leads from {first} to {other}"
-        raise InputError([f"{source}: {fallen}"])
-    result, bears = spectrum(graph.adjacency, tolerance), robustness(graph.adjacency)
-    console.print(facts(graph, result, bears))
+        problem = f"the graph has {parts.max() + 1} connected components; no path leads from {first} to {other}"
+        raise InputError([f"{source}: {problem}"])
+    result, robust = spectrum(graph.adjacency, tolerance), robustness(graph.adjacency)
+    console.print(properties_table(graph, result, robust))
     console.print(rates(result))
     if draw is not None:
         _write(graph, result, draw)
-        console.print(f"Picture: {draw}", highlight=False, soft_wrap=True)
+        console.print(f"Plot: {draw}", highlight=False, soft_wrap=True)
 
 
-def facts(graph: NamedGraph, result: Spectrum, bears: Robustness) -> Table:
-    """Return what is known of the graph itself, one line for each fact."""
+def properties_table(graph: NamedGraph, result: Spectrum, robust: Robustness) -> Table:
+    """Return the size, spectrum and robustness of the graph, one property per row."""
     table = Table("graph", "", title=graph.title, show_header=False, title_justify="left")
     table.add_row("nodes, links", f"{result.nodes}, {result.links}")
     table.add_row("Laplacian eigenvalues", _ends(result.eigenvalues))
@@ -74,20 +60,20 @@ def facts(graph: NamedGraph, result: Spectrum, bears: Robustness) -> Table:
     else:
         ends = f"{graph.names[result.best_link.first]} - {graph.names[result.best_link.second]}"
         table.add_row("best added link", f"{ends}: connectivity {result.best_link.connectivity:.6g}")
-    known = f"{bears.r}" if bears.r == bears.r_at_most else f"at least {bears.r}, at most {bears.r_at_most}"
+    known = f"{robust.r}" if robust.r == robust.r_at_most else f"at least {robust.r}, at most {robust.r_at_most}"
     table.add_row("robustness r", known)
-    if bears.weakest is not None:
-        groups = " | ".join(_some([graph.names[node] for node in group]) for group in bears.weakest)
+    if robust.weakest is not None:
+        groups = " | ".join(_some([graph.names[node] for node in group]) for group in robust.weakest)
         table.add_row("weakest two groups", groups)
-    proved = "" if bears.exact else " proved"
-    table.add_row("liars it bears, in all", f"{bears.liars}{proved}")
-    table.add_row("liars it bears, per neighbourhood", f"{bears.liars_per_neighbourhood}{proved}")
+    proved = "" if robust.exact else " proved"
+    table.add_row("Byzantine nodes tolerated, in total", f"{robust.liars}{proved}")
+    table.add_row("Byzantine nodes tolerated, per neighbourhood", f"{robust.liars_per_neighbourhood}{proved}")
     return table
 
 
 def rates(result: Spectrum) -> Table:
-    """Return how fast averaging is under each weight rule."""
-    title = f"rounds until {result.tolerance:g} of the error is left"
+    """Return the convergence rate of averaging under each weight rule."""
+    title = f"rounds to reduce the error to {result.tolerance:g}"
     table = Table("weights", title=title, title_justify="left")
     for heading in ("rho", "plain", "two-register", "Chebyshev"):
         table.add_column(heading, justify="right")
@@ -97,8 +83,8 @@ def rates(result: Spectrum) -> Table:
     return table
 
 
-def picture(graph: NamedGraph, result: Spectrum) -> Figure:
-    """Draw the graph, robots at their places, the missing link dashed, and beside it its Laplacian eigenvalues."""
+def plot_graph(graph: NamedGraph, result: Spectrum) -> Figure:
+    """Plot the graph, with the best link to add dashed, next to its Laplacian eigenvalues."""
     figure = Figure(figsize=(9.0, 4.5), layout="constrained")
     left, right = figure.subplots(1, 2, width_ratios=(2, 1))
     _draw_graph(left, graph, result)
@@ -114,18 +100,16 @@ def picture(graph: NamedGraph, result: Spectrum) -> Figure:
 
 
 def _draw_graph(axes: Axes, graph: NamedGraph, result: Spectrum) -> None:
-    place = layout(graph.adjacency) if graph.position is None else graph.position
+    xy = layout(graph.adjacency) if graph.position is None else graph.position
     first, second = np.nonzero(np.triu(graph.adjacency))
-    axes.add_collection(
-        LineCollection(list(np.stack([place[first], place[second]], axis=1)), colors=GREY, linewidths=0.8)
-    )
+    axes.add_collection(LineCollection(list(np.stack([xy[first], xy[second]], axis=1)), colors=GREY, linewidths=0.8))
     if result.best_link is not None:
-        x, y = place[[result.best_link.first, result.best_link.second]].T
+        x, y = xy[[result.best_link.first, result.best_link.second]].T
         axes.plot(x, y, "--", color=RED, linewidth=1.4, label="best added link")
         axes.legend(fontsize=8, frameon=False, loc="upper left")
-    axes.plot(place[:, 0], place[:, 1], "o", color=BLUE, markersize=6)
+    axes.plot(xy[:, 0], xy[:, 1], "o", color=BLUE, markersize=6)
     if result.nodes <= _NAMED:
-        for name, spot in zip(graph.names, place, strict=True):
+        for name, spot in zip(graph.names, xy, strict=True):
             axes.annotate(name, spot, xytext=(4, 4), textcoords="offset points", fontsize=7)
     axes.set_aspect("equal")
     axes.margins(0.1)
@@ -139,13 +123,13 @@ def _draw_graph(axes: Axes, graph: NamedGraph, result: Spectrum) -> None:
 def _write(graph: NamedGraph, result: Spectrum, path: Path) -> None:
     metadata = {"Date": None} if path.suffix.lower() == ".svg" else None
     try:
-        picture(graph, result).savefig(path, metadata=metadata, dpi=150)
+        plot_graph(graph, result).savefig(path, metadata=metadata, dpi=150)
     except OSError as error:
         raise InputError([f"--draw {path}: {(error.strerror or str(error)).lower()}"]) from None
 
 
 def _ends(values: Array) -> str:
-    """Return values, or only the first and last ones of many."""
+    """Format the values, eliding the middle of a long list."""
     shown = [f"{value:.4g}" for value in values]
     return ", ".join(shown if len(shown) <= 8 else [*shown[:4], "...", *shown[-2:]])
 

@@ -1,4 +1,4 @@
-"""The verbs log, locks, jobs and journal with ``--live``: of a robot asked over ROS, not of a run folder."""
+"""``--live`` for the subcommands log, locks, jobs and journal: query a running robot over ROS."""
 
 from __future__ import annotations
 
@@ -21,125 +21,120 @@ _WITH_LIVE = ("seal", "swarm", "wait")
 
 
 def add_live(parser: argparse.ArgumentParser) -> None:
-    """Add what it takes to ask a robot; ``--keys`` is the verb's own."""
-    live = parser.add_argument_group("asking a robot that runs")
-    live.add_argument("--live", metavar="WORLD", help="scenario that the robots have, or the name of a world")
+    """Add the options of a live query, except ``--keys``, which each subcommand adds itself."""
+    live = parser.add_argument_group("querying a running robot")
+    live.add_argument("--live", metavar="WORLD", help="world file that the robots run, or the name of a world")
     live.add_argument(
         "--seal",
         choices=("identity", "group", "none", "simulated"),
-        help="how it proves what it tells; simulated: of 'swarm run' (identity)",
+        help="authentication of the reply; use simulated with 'swarm run' (default: identity)",
     )
-    live.add_argument("--swarm", metavar="NAME", help="for which signatures are (the scenario's name)")
-    live.add_argument("--wait", type=seconds, metavar="S", help=f"for an answer, s ({WAIT_S:g})")
+    live.add_argument("--swarm", metavar="NAME", help="swarm name in signatures (default: the world's name)")
+    live.add_argument("--wait", type=seconds, metavar="S", help=f"reply timeout, s (default: {WAIT_S:g})")
 
 
-def is_live(chosen: argparse.Namespace, also: Sequence[str] = ()) -> bool:
-    """Tell whether a robot is to be asked; some options may mean something without, too.
+def is_live(args: argparse.Namespace, also: Sequence[str] = ()) -> bool:
+    """Return whether ``--live`` was given; `also` names the live options that are valid without it.
 
-    Raises
-    ------
-    InputError
-        If something is said that means nothing without, or with it.
+    Raises `InputError` for an option that has no effect in the selected mode.
     """
-    if chosen.live is None:
-        vain = [
-            f"--{name} goes with --live"
-            for name in _WITH_LIVE
-            if name not in also and getattr(chosen, name) is not None
+    if args.live is None:
+        unused = [
+            f"--{name} goes with --live" for name in _WITH_LIVE if name not in also and getattr(args, name) is not None
         ]
-        if vain:
-            raise InputError(vain)
+        if unused:
+            raise InputError(unused)
         return False
-    if getattr(chosen, "robot", None) is not None:
+    if getattr(args, "robot", None) is not None:
         raise InputError(["--robot goes with a run folder; with --live the robot is named in its place"])
     return True
 
 
-def live_log(chosen: argparse.Namespace) -> int:
-    """Show the log that a robot holds."""
+def live_log(args: argparse.Namespace) -> int:
+    """Print a robot's copy of the replicated log."""
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import believed, log_of  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.reading import entries_table, robots_table  # noqa: PLC0415
 
-    done = _asked(chosen, chosen.source, "log")
-    with believed(done):
-        log = log_of(done)
+    reply = _query(args, args.source, "log")
+    with believed(reply):
+        log = log_of(reply)
         tables = robots_table(log), entries_table(log)
     for each in tables:
         terminal().print(each)
-    _close(done)
+    _print_status(reply)
     return HELD
 
 
-def live_locks(chosen: argparse.Namespace) -> int:
-    """Show the permits that the log of a robot tells of."""
+def live_locks(args: argparse.Namespace) -> int:
+    """Print the leases recorded in a robot's log."""
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.charging.locks import locks_of, queues_table, tenures_table  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import believed, log_of  # noqa: PLC0415
 
-    done = _asked(chosen, chosen.source, "log")
-    with believed(done):
-        locks = locks_of(log_of(done), done.scenario, chosen.live)
+    reply = _query(args, args.source, "log")
+    with believed(reply):
+        locks = locks_of(log_of(reply), reply.scenario, args.live)
         tables = tenures_table(locks), queues_table(locks)
     for each in tables:
         terminal().print(each)
-    _close(done)
+    _print_status(reply)
     return HELD
 
 
-def live_jobs(chosen: argparse.Namespace) -> int:
-    """Show the jobs that the log of a robot tells of."""
+def live_jobs(args: argparse.Namespace) -> int:
+    """Print the jobs recorded in a robot's log."""
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import believed, log_of  # noqa: PLC0415
 
-    done = _asked(chosen, chosen.source, "log")
-    with believed(done):
-        log = log_of(done)
-        table = jobs_table(log, jobs_of(log, done.scenario, chosen.live))
+    reply = _query(args, args.source, "log")
+    with believed(reply):
+        log = log_of(reply)
+        table = jobs_table(log, jobs_of(log, reply.scenario, args.live))
     terminal().print(table)
-    _close(done)
+    _print_status(reply)
     return HELD
 
 
-def live_journal(chosen: argparse.Namespace) -> int:
-    """Show the journal that a robot keeps, and whether it is what that robot signed."""
+def live_journal(args: argparse.Namespace) -> int:
+    """Print a robot's journal and verify its signatures."""
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.operators.journal import rulings_table  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import believed, flaw  # noqa: PLC0415
 
-    if len(chosen.what) > 1:
-        raise InputError([f"one robot at a time; '{chosen.what[1]}' is one more"])
-    done = _asked(chosen, chosen.what[0], "journal")
-    with believed(done):
-        table, wrong = rulings_table(done.scenario, {done.robot: done.asker.lines}), flaw(done)
+    if len(args.what) > 1:
+        raise InputError([f"one robot at a time; '{args.what[1]}' is one more"])
+    reply = _query(args, args.what[0], "journal")
+    with believed(reply):
+        table, wrong = rulings_table(reply.scenario, {reply.robot: reply.asker.lines}), flaw(reply)
     terminal().print(table)
-    sys.stdout.write(f"{done.robot}: {wrong or f'{len(done.asker.lines)} lines, all as they were signed'}\n")
-    _close(done)
+    sys.stdout.write(f"{reply.robot}: {wrong or f'{len(reply.asker.lines)} lines, all as they were signed'}\n")
+    _print_status(reply)
     return FAILED if wrong else HELD
 
 
-def _asked(chosen: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
-    """Ask, and return once everything is told."""
+def _query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
+    """Query a robot and block until the reply is complete."""
     from pathlib import Path  # noqa: PLC0415
 
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
 
-    keys = None if chosen.keys is None else Path(chosen.keys)
-    seal: Seal = chosen.seal or "identity"
-    to_ask = call(robot, chosen.live, wanted, seal, keys, chosen.swarm or "", int(time.time()))
+    keys = None if args.keys is None else Path(args.keys)
+    seal: Seal = args.seal or "identity"
+    query = call(robot, args.live, wanted, seal, keys, args.swarm or "", int(time.time()))
     check_ros("--live")
     from swarm_consensus.ros.station.queries import ask  # noqa: PLC0415 - ROS is optional
 
-    ask(to_ask, chosen.wait or WAIT_S)
-    return to_ask
+    ask(query, args.wait or WAIT_S)
+    return query
 
 
-def _close(done: Call) -> None:
-    """Say how things stand, and what was refused on the way."""
+def _print_status(reply: Call) -> None:
+    """Print the robot's status, and a note on any replies that were rejected."""
     from swarm_consensus.systems.shared_log.live import refusals, standing  # noqa: PLC0415
 
-    sys.stdout.write(standing(done) + "\n")
-    if refused := refusals(done):
+    sys.stdout.write(standing(reply) + "\n")
+    if refused := refusals(reply):
         sys.stderr.write(f"swarm: note: {refused}\n")

@@ -1,4 +1,4 @@
-"""What the command line understands: its parser, and how it reads numbers, days and ranges."""
+"""The argument parser, the exit statuses, and argument types for numbers, dates and ranges."""
 
 from __future__ import annotations
 
@@ -16,24 +16,24 @@ HELD, FAILED, BAD_INPUT, INTERRUPTED, NO_READER = 0, 1, 2, 130, 141
 
 
 class Parser(argparse.ArgumentParser):
-    """Says what is wrong in one sentence, with the nearest valid spelling of a choice or an option."""
+    """Reports an error in one sentence and suggests the closest valid choice or option."""
 
     def __init__(self, **settings: Any) -> None:
         super().__init__(allow_abbrev=False, **settings)
         self._negative_number_matcher = re.compile(r"-\.?\d")  # also points, as in 'formation -1,0 1,0'
 
     def error(self, message: str) -> NoReturn:
-        """Print the sentence and exit with 2."""
+        """Print the message and exit with status 2."""
         sys.stderr.write(f"{self.prog}: {message}{' ' if message.endswith('?') else '; '}see '{self.prog} --help'\n")
         sys.exit(BAD_INPUT)
 
     def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
-        """Refuse what is unknown here, where the verb's options are known, and not at the end."""
-        chosen, unknown = super().parse_known_args(args, namespace)
+        """Reject unknown arguments in the subparser, where the subcommand's options are available as suggestions."""
+        parsed, unknown = super().parse_known_args(args, namespace)
         if unknown:
             known = [option for action in self._actions for option in action.option_strings]
             self.error(f"'{unknown[0]}' is not known{nearest(unknown[0], known)}")
-        return chosen, unknown
+        return parsed, unknown
 
     def _check_value(self, action: argparse.Action, value: object) -> None:
         if action.choices is not None and value not in action.choices:
@@ -43,7 +43,7 @@ class Parser(argparse.ArgumentParser):
 
 
 def whole(least: int) -> Callable[[str], int]:
-    """Return a reader of whole numbers from a least one on."""
+    """Return an argument type for integers of at least `least`."""
 
     def read(text: str) -> int:
         try:
@@ -58,12 +58,12 @@ def whole(least: int) -> Callable[[str], int]:
 
 
 def seconds(text: str) -> float:
-    """Read a positive number of seconds."""
+    """Parse a positive number of seconds."""
     return _positive(text, "seconds")
 
 
 def metres(text: str) -> float:
-    """Read a positive number of metres."""
+    """Parse a positive number of metres."""
     return _positive(text, "metres")
 
 
@@ -78,18 +78,18 @@ def _positive(text: str, unit: str) -> float:
 
 
 def day(text: str) -> int:
-    """Read a day to come, UTC, as the seconds since 1970 at which it begins."""
+    """Parse a future date into the Unix time of its start, UTC."""
     try:
         moment = datetime.strptime(text, "%Y-%m-%d").replace(tzinfo=timezone.utc)
     except ValueError:
-        raise argparse.ArgumentTypeError(f"'{text}' is not a day such as 2027-01-31") from None
+        raise argparse.ArgumentTypeError(f"'{text}' is not a date such as 2027-01-31") from None
     if moment <= datetime.now(timezone.utc):
-        raise argparse.ArgumentTypeError(f"{text} is over, must be a day to come")
+        raise argparse.ArgumentTypeError(f"{text} has passed, must be a future date")
     return int(moment.timestamp())
 
 
 def part(text: str) -> float:
-    """Read a number between 0 and 1."""
+    """Parse a fraction strictly between 0 and 1."""
     try:
         number = float(text)
     except ValueError:
@@ -100,7 +100,7 @@ def part(text: str) -> float:
 
 
 def seeds(text: str) -> range:
-    """Read a range of seeds, both ends included."""
+    """Parse an inclusive range of seeds, ``A..B``."""
     first, dots, last = text.partition("..")
     try:
         start, end = int(first), int(last if dots else first)

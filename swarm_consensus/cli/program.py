@@ -1,4 +1,4 @@
-"""``swarm``: run, check and compare worlds from a terminal."""
+"""Entry point of ``swarm``, and the subcommands that run, check and analyse worlds."""
 
 from __future__ import annotations
 
@@ -33,28 +33,20 @@ from swarm_consensus.run.options import Physics
 if TYPE_CHECKING:
     from rich.console import Console
 
-_OBJECTS = 50_000  # new ones between two looks for garbage: nearly all that a command makes while it loads stays
+_OBJECTS = 50_000  # allocations between garbage collections; nearly all objects created during imports stay alive
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command line.
+    """Run the command line with `arguments` (without the program name; default: those of the process).
 
-    Parameters
-    ----------
-    arguments
-        Without the program's name; None: those of the process.
-
-    Returns
-    -------
-    int
-        0 every expectation held; 1 one did not; 2 bad input; 130 interrupted; 141 nobody read the output to its end.
+    Returns the exit status: 0 all expectations met, 1 one failed, 2 bad input, 130 interrupted, 141 broken pipe.
     """
     gc.set_threshold(_OBJECTS)
     parser = build_parser()
-    chosen = parser.parse_args(arguments)
-    command: Callable[[argparse.Namespace], int] = chosen.command
+    args = parser.parse_args(arguments)
+    command: Callable[[argparse.Namespace], int] = args.command
     try:
-        status = command(chosen)
+        status = command(args)
         sys.stdout.flush()
         return status
     except InputError as error:
@@ -65,8 +57,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         sys.stderr.write("swarm: interrupted\n")
         return INTERRUPTED
-    except (BrokenPipeError, SystemExit):  # rich makes the one into the other
-        # whoever reads has seen enough; what is left must not be flushed at exit
+    except (BrokenPipeError, SystemExit):  # rich turns a broken pipe into SystemExit
+        # The reader has closed the pipe, so the remaining output must not be flushed at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return NO_READER
     except OSError as error:
@@ -75,160 +67,168 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def build_parser() -> argparse.ArgumentParser:
-    """Return the parser of all verbs."""
-    parser = Parser(prog="swarm", description="Robots that move together and agree, over an unreliable radio.")
+    """Return the parser with all subcommands."""
+    parser = Parser(prog="swarm", description="Swarm motion control and consensus over an unreliable radio.")
     parser.add_argument("--version", action="version", version=f"swarm_consensus {__version__}")
-    verbs = parser.add_subparsers(metavar="VERB", required=True, parser_class=Parser)
-    _add_run(verbs.add_parser("run", help="run a world and judge it"))
-    worlds = verbs.add_parser("worlds", help="list the worlds that can be named without a path")
+    subcommands = parser.add_subparsers(metavar="COMMAND", required=True, parser_class=Parser)
+    _add_run(subcommands.add_parser("run", help="simulate a world and evaluate its expectations"))
+    worlds = subcommands.add_parser("worlds", help="list the worlds that can be run by name")
     worlds.set_defaults(command=_worlds)
-    check = verbs.add_parser("check", help="say everything that is wrong with scenario files")
-    check.add_argument("files", nargs="+", metavar="FILE", help="a scenario file, or the name of a world")
+    check = subcommands.add_parser("check", help="validate world files and list every problem")
+    check.add_argument("files", nargs="+", metavar="FILE", help="world file, or the name of a world")
     _add_vehicle(check)
     check.set_defaults(command=_check)
-    _add_import(verbs.add_parser("import", help="make a world file from a map"))
-    schema = verbs.add_parser("schema", help="print the JSON schema of world files, for editors")
+    _add_import(subcommands.add_parser("import", help="create a world file from a map"))
+    schema = subcommands.add_parser("schema", help="print the JSON schema of world files, for editors")
     schema.set_defaults(command=_schema)
-    report = verbs.add_parser("report", help="write the report of a run folder anew")
+    report = subcommands.add_parser("report", help="regenerate the HTML report of a run")
     report.add_argument("folder", metavar="DIR", help="run folder")
     report.set_defaults(command=_report)
-    add_shared(verbs)
-    add_fleet(verbs)
-    add_preflight(verbs)
-    _add_sweep(verbs.add_parser("sweep", help="run a world with many seeds, in memory"))
-    _add_graph(verbs.add_parser("graph", help="say how fast a network averages, and how many liars it bears"))
-    _add_calibrate(verbs.add_parser("calibrate", help="measure a vehicle in a short flight, for the world file"))
-    bench = verbs.add_parser("bench", help="run the benchmarks of a source checkout")
-    bench.add_argument("names", nargs="*", metavar="NAME", help="which; all by default")
+    add_shared(subcommands)
+    add_fleet(subcommands)
+    add_preflight(subcommands)
+    _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds, without ROS"))
+    _add_graph(subcommands.add_parser("graph", help="analyse a graph's convergence and Byzantine robustness"))
+    _add_calibrate(subcommands.add_parser("calibrate", help="measure a vehicle's parameters in a short test run"))
+    bench = subcommands.add_parser("bench", help="run the benchmarks of a source checkout")
+    bench.add_argument("names", nargs="*", metavar="NAME", help="benchmarks to run (default: all)")
     bench.set_defaults(command=_bench)
     return parser
 
 
 def _add_vehicle(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
-        "--vehicle", metavar="NAME", help="all robots of its kind are this one, in a world as large as it needs"
+        "--vehicle", metavar="NAME", help="use this vehicle for all robots of its kind; the world is scaled to fit"
     )
 
 
 def _add_run(parser: argparse.ArgumentParser) -> None:
-    parser.description = "Run a world and judge it. Exit status: 0 every expectation held, 1 one did not, 2 bad input."
-    parser.add_argument("world", metavar="WORLD", help="a scenario file, or the name of a world (see 'swarm worlds')")
-    parser.add_argument("--robots", type=whole(1), metavar="N", help="so many robots; groups change in proportion")
+    parser.description = (
+        "Simulate a world and evaluate it. Exit status: 0 all expectations met, 1 one failed, 2 bad input."
+    )
+    parser.add_argument("world", metavar="WORLD", help="world file, or the name of a world (see 'swarm worlds')")
+    parser.add_argument("--robots", type=whole(1), metavar="N", help="number of robots; groups scale in proportion")
     _add_vehicle(parser)
-    parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="of starts, radio and noise (0)")
-    parser.add_argument("--transport", choices=("dds", "memory"), help="dds if ROS is installed, else memory")
+    parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="random seed (default: 0)")
+    parser.add_argument("--transport", choices=("dds", "memory"), help="default: dds if ROS is installed, else memory")
     parser.add_argument(
-        "--processes", choices=("one", "each"), default="each", help="with dds: each robot its own (each)"
+        "--processes", choices=("one", "each"), default="each", help="with dds: one process, or one per robot (default)"
     )
     parser.add_argument(
-        "--pace", choices=("fast", "realtime"), default="fast", help="in lockstep, or by the clock (fast)"
+        "--pace", choices=("fast", "realtime"), default="fast", help="lockstep (fast, the default) or wall-clock time"
     )
     parser.add_argument(
-        "--physics", choices=get_args(Physics), help="pybullet if it is installed, else mujoco, else kinematic"
+        "--physics", choices=get_args(Physics), help="default: the first installed of pybullet, mujoco, kinematic"
     )
-    parser.add_argument("--duration", type=seconds, metavar="S", help="so long instead of the scenario's duration, s")
-    parser.add_argument("--out", metavar="DIR", help="run folder (runs/<world>-seed<seed>)")
+    parser.add_argument("--duration", type=seconds, metavar="S", help="override the world's duration, s")
+    parser.add_argument("--out", metavar="DIR", help="run folder (default: runs/<world>-seed<seed>)")
     parser.add_argument("--gui", action="store_true", help="show the PyBullet world in a window")
-    parser.add_argument("--video", action="store_true", help="film the PyBullet or MuJoCo world into video.mp4")
+    parser.add_argument("--video", action="store_true", help="record the PyBullet or MuJoCo world to video.mp4")
     parser.set_defaults(command=_run)
 
 
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Make a world file from a floor plan of Nav2 (its YAML file), a GeoJSON file, or the fence of a QGroundControl"
-        " plan: fence, obstacles, and a few rovers to begin with."
+        "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), a "
+        "GeoJSON file, or the geofence of a QGroundControl plan."
     )
-    parser.add_argument("map", metavar="FILE", help="the map")
+    parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(
         "--tolerance",
         type=metres,
         default=0.1,
         metavar="M",
-        help="walls may be so much thicker, to be simpler, m (0.1)",
+        help="how much walls may grow when their outlines are simplified, m (default: 0.1)",
     )
     parser.add_argument(
-        "--origin", type=float, nargs=2, metavar=("LAT", "LON"), help="degrees of the world's zero (the plan's home)"
+        "--origin", type=float, nargs=2, metavar=("LAT", "LON"), help="world origin, degrees (default: the plan's home)"
     )
-    parser.add_argument("--out", metavar="FILE", help="write the world there instead of printing it")
+    parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
     parser.set_defaults(command=_import)
 
 
 def _add_sweep(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("world", metavar="WORLD", help="a scenario file, or the name of a world")
+    parser.add_argument("world", metavar="WORLD", help="world file, or the name of a world")
     parser.add_argument(
-        "--seeds", type=seeds, default=range(20), metavar="A..B", help="from A to B, both included (0..19)"
+        "--seeds", type=seeds, default=range(20), metavar="A..B", help="inclusive range of seeds (default: 0..19)"
     )
-    parser.add_argument("--robots", type=whole(1), metavar="N", help="so many robots")
+    parser.add_argument("--robots", type=whole(1), metavar="N", help="number of robots")
     _add_vehicle(parser)
-    parser.add_argument("--physics", choices=get_args(Physics), default="kinematic", help="(kinematic)")
+    parser.add_argument("--physics", choices=get_args(Physics), default="kinematic", help="default: kinematic")
     parser.add_argument(
-        "--jobs", type=whole(1), default=os.cpu_count() or 1, metavar="N", help="runs at a time (all cores)"
+        "--jobs", type=whole(1), default=os.cpu_count() or 1, metavar="N", help="parallel runs (default: all cores)"
     )
     parser.add_argument(
-        "--cluster", metavar="ADDRESS", help="run them on the workers of the dask scheduler there, not on this machine"
+        "--cluster", metavar="ADDRESS", help="run on the workers of this Dask scheduler instead of locally"
     )
     parser.set_defaults(command=_sweep)
 
 
 def _add_graph(parser: argparse.ArgumentParser) -> None:
-    parser.description = "Spectrum, averaging weights and robustness of a graph; of a world's, the links at the start."
-    parser.add_argument("graph", metavar="FILE|WORLD", help="an edge list ('a b [weight]' a line), or a world")
-    parser.add_argument("--draw", metavar="FILE", help="draw it: .svg, .png or .pdf")
+    parser.description = (
+        "Report the spectrum, averaging weights and robustness of a graph, or of a world's initial links."
+    )
+    parser.add_argument("graph", metavar="FILE|WORLD", help="edge list (one 'a b [weight]' per line), or a world")
+    parser.add_argument("--draw", metavar="FILE", help="plot the graph to a .svg, .png or .pdf file")
     parser.add_argument(
         "--tolerance",
         type=part,
         default=1e-3,
         metavar="E",
-        help="part of the error left when averaging is done (1e-3)",
+        help="fraction of the initial error at which averaging has converged (default: 1e-3)",
     )
-    parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="of a world's start (0)")
+    parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="seed of start positions (default: 0)")
     parser.set_defaults(command=_graph)
 
 
 def _add_calibrate(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Fly or drive a vehicle for two to three minutes by its driver's topics, and write its data for the world file."
-        " Exit status: 0 written, 1 it could not be measured, 2 bad input, 130 interrupted, once it has stopped."
+        "Fly or drive a vehicle for two to three minutes through its driver's topics, and print its "
+        "parameters for the world file. Exit status: 0 success, 1 measurement failed, 2 bad input, 130 "
+        "interrupted (after the vehicle has stopped)."
     )
-    parser.add_argument("robot", metavar="ROBOT", help="its name, which is the namespace of its topics")
-    parser.add_argument("--speed", type=float, required=True, metavar="V", help="its top speed in the swarm, m/s")
-    parser.add_argument("--room", type=float, required=True, metavar="L", help="length of free room about it, m")
-    parser.add_argument("--radius", type=float, required=True, metavar="R", help="from its centre to its outermost tip")
-    parser.add_argument("--kind", choices=("multirotor", "rover"), default="multirotor", help="(multirotor)")
+    parser.add_argument("robot", metavar="ROBOT", help="robot name, which is the namespace of its topics")
+    parser.add_argument("--speed", type=float, required=True, metavar="V", help="top speed in the swarm, m/s")
+    parser.add_argument("--room", type=float, required=True, metavar="L", help="length of the clear test area, m")
+    parser.add_argument("--radius", type=float, required=True, metavar="R", help="centre to outermost tip, m")
+    parser.add_argument("--kind", choices=("multirotor", "rover"), default="multirotor", help="default: multirotor")
     parser.add_argument(
-        "--stamped", action=argparse.BooleanOptionalAction, default=True, help="cmd_vel is a TwistStamped, or a Twist"
+        "--stamped",
+        action=argparse.BooleanOptionalAction,
+        default=True,
+        help="cmd_vel is TwistStamped (default) or Twist",
     )
-    parser.add_argument("--odom", default="odom", metavar="TOPIC", help="of its odometry (odom)")
-    parser.add_argument("--cmd-vel", default="cmd_vel", metavar="TOPIC", help="of its commands (cmd_vel)")
-    parser.add_argument("--sim-time", action="store_true", help="by the clock of a simulation, /clock")
-    parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="for its driver, s (15)")
-    parser.add_argument("--yes", action="store_true", help="begin at once")
-    parser.add_argument("--out", metavar="FILE", help="write the data there, too")
+    parser.add_argument("--odom", default="odom", metavar="TOPIC", help="odometry topic (default: odom)")
+    parser.add_argument("--cmd-vel", default="cmd_vel", metavar="TOPIC", help="command topic (default: cmd_vel)")
+    parser.add_argument("--sim-time", action="store_true", help="use simulation time from /clock")
+    parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="driver timeout, s (default: 15)")
+    parser.add_argument("--yes", action="store_true", help="start without asking for confirmation")
+    parser.add_argument("--out", metavar="FILE", help="also write the parameters to this file")
     parser.set_defaults(command=_calibrate)
 
 
-def _run(chosen: argparse.Namespace) -> int:
+def _run(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options, usual_physics  # noqa: PLC0415
     from swarm_consensus.run.run import run, show  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     console = terminal()
-    physics = chosen.physics or usual_physics()
-    if not chosen.physics and physics == "kinematic":
+    physics = args.physics or usual_physics()
+    if not args.physics and physics == "kinematic":
         console.print("note: neither pybullet nor mujoco is installed, using kinematic instead of rigid bodies")
     options = Options(
-        world=chosen.world,
-        robots=chosen.robots,
-        seed=chosen.seed,
-        transport=chosen.transport or ("dds" if _installed("rclpy", "dds", "memory", console) else "memory"),
-        processes=chosen.processes,
-        pace=chosen.pace,
+        world=args.world,
+        robots=args.robots,
+        seed=args.seed,
+        transport=args.transport or ("dds" if _installed("rclpy", "dds", "memory", console) else "memory"),
+        processes=args.processes,
+        pace=args.pace,
         physics=physics,
-        duration=chosen.duration,
-        out=chosen.out,
-        gui=chosen.gui,
-        video=chosen.video,
-        vehicle=chosen.vehicle,
+        duration=args.duration,
+        out=args.out,
+        gui=args.gui,
+        video=args.video,
+        vehicle=args.vehicle,
     )
     result = run(options, console)
     show(result, console)
@@ -236,7 +236,7 @@ def _run(chosen: argparse.Namespace) -> int:
 
 
 def _installed(module: str, wanted: str, other: str, console: Console) -> bool:
-    """Tell whether what the better choice needs is installed, and say so if it is not."""
+    """Return whether `module` is installed, and print a note about the fallback if it is not."""
     if importlib.util.find_spec(module) is not None:
         return True
     console.print(f"note: {module} is not installed, using {other} instead of {wanted}")
@@ -249,26 +249,26 @@ def _worlds(_: argparse.Namespace) -> int:
     for path in worlds():
         try:
             sys.stdout.write(f"{path.stem:14} {load(path).description}\n")
-        except InputError as error:  # other packages have folders of this name, too
-            sys.stderr.write(f"swarm: note: {path} is no world: {error.problems[0]}\n")
+        except InputError as error:  # other ROS packages also have a folder named worlds
+            sys.stderr.write(f"swarm: note: {path} is not a world file: {error.problems[0]}\n")
     return HELD
 
 
-def _check(chosen: argparse.Namespace) -> int:
+def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
     from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.find import find_world, load  # noqa: PLC0415
 
     problems: list[str] = []
-    for name in chosen.files:
+    for name in args.files:
         try:
             scenario = load(find_world(name))
             words = ""
-            if chosen.vehicle is not None:
+            if args.vehicle is not None:
                 from swarm_consensus.scenario.reading.refit import with_vehicle  # noqa: PLC0415
 
-                refit = with_vehicle(scenario, chosen.vehicle, name)
+                refit = with_vehicle(scenario, args.vehicle, name)
                 scenario, words = refit.scenario, f"{name}: {refit.words(refit.scenario.duration_s)}\n"
             sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{words}")
             sys.stdout.writelines(f"{name}: {line}\n" for line in consequences(scenario))
@@ -281,22 +281,22 @@ def _check(chosen: argparse.Namespace) -> int:
     return HELD
 
 
-def _import(chosen: argparse.Namespace) -> int:
+def _import(args: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
     from swarm_consensus.maps.worlds import imported, origin_at  # noqa: PLC0415
 
-    out = None if chosen.out is None else Path(chosen.out)
+    out = None if args.out is None else Path(args.out)
     if out is not None and out.exists():
         raise InputError([f"--out {out}: exists; name another file"])
-    origin = None if chosen.origin is None else origin_at(*chosen.origin)
-    text, notes = imported(Path(chosen.map), chosen.tolerance, origin)
+    origin = None if args.origin is None else origin_at(*args.origin)
+    text, notes = imported(Path(args.map), args.tolerance, origin)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)
     else:
         out.write_text(text, encoding="utf-8")
-        sys.stdout.write(f"{out}: written; look at it with 'swarm run {out}'\n")
+        sys.stdout.write(f"{out}: written; try it with 'swarm run {out}'\n")
     return HELD
 
 
@@ -309,14 +309,14 @@ def _schema(_: argparse.Namespace) -> int:
     return HELD
 
 
-def _report(chosen: argparse.Namespace) -> int:
+def _report(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.report import write_report  # noqa: PLC0415
 
-    sys.stdout.write(f"{write_report(chosen.folder)}\n")
+    sys.stdout.write(f"{write_report(args.folder)}\n")
     return HELD
 
 
-def _sweep(chosen: argparse.Namespace) -> int:
+def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
     from swarm_consensus.run.progress import as_they_come  # noqa: PLC0415
     from swarm_consensus.run.run import resolve  # noqa: PLC0415
@@ -325,47 +325,47 @@ def _sweep(chosen: argparse.Namespace) -> int:
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     console, tally = terminal(), Tally()
-    options = Options(world=chosen.world, robots=chosen.robots, vehicle=chosen.vehicle, physics=chosen.physics)
-    runs = judged_runs(resolve(options, console.out), chosen.seeds, chosen.physics, chosen.jobs, chosen.cluster)
-    for verdict in as_they_come(runs, len(chosen.seeds), console):
+    options = Options(world=args.world, robots=args.robots, vehicle=args.vehicle, physics=args.physics)
+    runs = judged_runs(resolve(options, console.out), args.seeds, args.physics, args.jobs, args.cluster)
+    for verdict in as_they_come(runs, len(args.seeds), console):
         tally.add(verdict)
     console.print(tally.table())
     return FAILED if tally.failed else HELD
 
 
-def _graph(chosen: argparse.Namespace) -> int:
+def _graph(args: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
     from swarm_consensus.cli.graph_report import report  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
-    draw = None if chosen.draw is None else Path(chosen.draw)
-    console = terminal(markup=False, emoji=False)  # names of nodes are any words
-    report(chosen.graph, console, seed=chosen.seed, tolerance=chosen.tolerance, draw=draw)
+    draw = None if args.draw is None else Path(args.draw)
+    console = terminal(markup=False, emoji=False)  # node names may look like rich markup
+    report(args.graph, console, seed=args.seed, tolerance=args.tolerance, draw=draw)
     return HELD
 
 
-def _calibrate(chosen: argparse.Namespace) -> int:
+def _calibrate(args: argparse.Namespace) -> int:
     from pathlib import Path  # noqa: PLC0415
 
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.vehicles.calibration.plan import Plan, announced, check_file, confirm, written  # noqa: PLC0415
 
     fields = ("robot", "kind", "speed", "room", "radius", "stamped", "odom", "cmd_vel", "sim_time")
-    plan = Plan(**{name: getattr(chosen, name) for name in fields})
-    out = None if chosen.out is None else Path(chosen.out)
+    plan = Plan(**{name: getattr(args, name) for name in fields})
+    out = None if args.out is None else Path(args.out)
     if out is not None:
         check_file(out)
     check_ros("swarm calibrate")
     sys.stderr.write(announced(plan))
-    if not chosen.yes:
+    if not args.yes:
         confirm(sys.stdin)
     from swarm_consensus.ros.drivers.calibrator import calibrate  # noqa: PLC0415 - ROS is optional
 
-    def tell(doing: str) -> None:
-        sys.stderr.write(f"{plan.robot} {doing}\n")
+    def report_step(step: str) -> None:
+        sys.stderr.write(f"{plan.robot} {step}\n")
 
-    ended = calibrate(plan, tell, chosen.wait)
+    ended = calibrate(plan, report_step, args.wait)
     if ended.data is None:
         sys.stderr.write(f"swarm: {plan.robot} was not calibrated: {ended.words}\n")
         return FAILED
@@ -376,7 +376,7 @@ def _calibrate(chosen: argparse.Namespace) -> int:
     return HELD
 
 
-def _bench(chosen: argparse.Namespace) -> int:
+def _bench(args: argparse.Namespace) -> int:
     from swarm_consensus.run.benchmarks import run_benchmarks  # noqa: PLC0415
 
-    return run_benchmarks(chosen.names)
+    return run_benchmarks(args.names)

@@ -1,4 +1,4 @@
-"""The JSON schema of world files, by which editors complete and check them; made from the structs that read them."""
+"""The JSON schema of world files, for completion and validation in editors, generated from the structs."""
 
 from __future__ import annotations
 
@@ -17,24 +17,24 @@ _WORLD = "https://json-schema.org/draft/2020-12/schema"
 
 
 def schema() -> dict[str, Any]:
-    """Return the schema, with what the source says of each field as its description."""
+    """Return the schema. The trailing source comment of each field becomes its description."""
     kinds = _structs(Scenario) | _structs(DegreesPoint)
     found = msgspec.json.schema(Scenario)
     found["$defs"] |= msgspec.json.schema(DegreesPoint)["$defs"]
     for name, part in found["$defs"].items():
-        told = dict(_FIELD.findall(inspect.getsource(kinds[name])))
+        comments = dict(_FIELD.findall(inspect.getsource(kinds[name])))
         part["additionalProperties"] = False
         part["properties"] = {
             field: _or_in_degrees(each) if has_places(field) else each for field, each in part["properties"].items()
         }
         for field, each in part["properties"].items():
-            if field in told:
-                each["description"] = told[field]
+            if field in comments:
+                each["description"] = comments[field]
     return {"$schema": _WORLD, "title": "World file of swarm_consensus", **found}
 
 
 def _or_in_degrees(node: Any) -> Any:
-    """Let a place in degrees stand wherever a node of the schema has a point."""
+    """Allow latitude and longitude wherever a schema node accepts a point."""
     if isinstance(node, list):
         return [_or_in_degrees(each) for each in node]
     if not isinstance(node, dict):
@@ -47,7 +47,7 @@ def _or_in_degrees(node: Any) -> Any:
 
 
 def _structs(kind: type[msgspec.Struct]) -> dict[str, type[msgspec.Struct]]:
-    """Return a struct and all that its fields are made of, by name."""
+    """Return a struct and all structs nested in its fields, by name."""
     found: dict[str, type[msgspec.Struct]] = {}
 
     def visit(node: Any) -> None:

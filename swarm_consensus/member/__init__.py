@@ -1,1 +1,1 @@
-"""Locks, a common log and jobs for your own robots, in a few lines: see `swarm_consensus.member.member`."""
+"""Distributed locks, a replicated log and jobs for your own robots: see `swarm_consensus.member.member`."""

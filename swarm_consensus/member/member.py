@@ -1,16 +1,15 @@
-"""One of your robots that share locks, a log and jobs, without a world file and without a leader machine.
+"""Distributed locks, a replicated log and scheduled jobs over Raft, without a world file or a central server.
 
 ```python
 peers = {"scout": ("10.0.0.1", 47100), "digger": ("10.0.0.2", 47100), "hauler": ("10.0.0.3", 47100)}
-
 with Member("scout", peers, Udp("scout", peers), "facts") as me:
-    with me.lock("dock") as turn:  # waits until nobody else has it
+    with me.lock("dock") as turn:  # blocks until the lock is granted
         while charging() and turn.holds:
             ...
     me.log.append("left the dock")
 ```
 
-A thread of its own keeps in touch with the others. The calls below may come from any thread.
+A background thread runs the protocol. `Member` may be called from any thread.
 """
 
 from __future__ import annotations
@@ -36,87 +35,88 @@ from swarm_consensus.agreement.trigger import Attempt, MissedRule
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.folder_disk import open_disk
 
-RATE = 20  # ticks a second
-VOTERS = 7  # the first so many decide; all others learn
+RATE = 20  # ticks per second
+VOTERS = 7  # the first members by name vote; the rest are learners
 SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2)
-JOB_S = 60  # s, for which a job may take; then another member tries it
+JOB_S = 60  # s; a job that takes longer is retried by another member
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
 class MemberTransport(Protocol):
-    """Carries messages between members; it may lose, delay, double and reorder them. `Udp` is one."""
+    """Carries messages between members; it may lose, delay, duplicate and reorder them. `Udp` implements it."""
 
     def send(self, to: str, data: bytes) -> None:
-        """Send up to 1100 bytes to a member, or drop them; never wait."""
+        """Send up to 1100 bytes to a member, or drop them. Must not block."""
 
     def receive(self) -> Iterable[bytes]:
-        """Return what has come since the last call; never wait."""
+        """Return the messages received since the last call. Must not block."""
 
     def close(self) -> None:
-        """End."""
+        """Release the transport's resources."""
 
 
 class LockTurn:
-    """A turn with a lock."""
+    """One acquisition of a lock, with its fencing token."""
 
     def __init__(self, token: int, is_held: Callable[[int], bool]) -> None:
-        self.token = token  # grows from turn to turn: what it guards can refuse a lower one than it has seen
+        self.token = token  # increases with each grant, so a resource can reject a stale holder's token
         self._is_held = is_held
 
     @property
     def holds(self) -> bool:
-        """Whether the lock may still be used: False soon after this member is cut off, before another gets it."""
+        """Whether the lease is valid. After a partition it turns False before another member can get the lock."""
         return self._is_held(self.token)
 
 
 class SharedLines:
-    """The log that all members add to: the same lines in the same order everywhere."""
+    """The replicated log: every member sees the same lines in the same order."""
 
     def __init__(self, member: Member) -> None:
         self._member = member
 
     def append(self, line: str | bytes, timeout_s: float | None = None) -> int:
-        """Add a line, and return its number once it is settled.
+        """Append a line and return its number once it is committed.
 
         Raises
         ------
         TimeoutError
-            If it was not known to be settled in time; it may be later.
+            If the commit was not confirmed in time. The line may still be committed later.
         AgreementError
-            If the log is full, too much waits, or the line is too long.
+            If the log is full, too many lines are pending, or the line is too long.
         """
         return self._member.add_line(line.encode() if isinstance(line, str) else line, timeout_s)
 
     def __iter__(self) -> Iterator[tuple[str, bytes]]:
-        """Yield who added a line, and the line, as far as this member knows them."""
+        """Yield the author and the content of each line that this member has applied."""
         return iter(self._member.lines())
 
 
 class Member:
-    """A member.
+    """One member of a Raft cluster that provides locks, a log and jobs.
 
     Parameters
     ----------
     name
-        Its own.
+        Name of this member.
     peers
-        Names of all members, itself included; the same for all.
+        Names of all members, including this one. Must be the same on every member.
     transport
-        Brings messages to the others.
+        Carries messages to and from the other members.
     folder
-        For its file. It must outlast a restart; who loses it is taken in anew by the others.
+        Folder of the member's database, which must survive restarts. A member that loses it is readmitted by the
+        others.
     places
-        How many may hold a lock at a time, where that is not one; the same for all.
+        Number of simultaneous holders for each lock that allows more than one. Must be the same on every member.
     settings, lease
-        Of the log, and of locks, in ticks of 1/20 s; the same for all.
+        Raft and lease timing, in ticks of 1/20 s. Must be the same on every member.
 
     Raises
     ------
     InputError
-        If its name is not among the peers.
+        If `name` is not among the peers.
     StorageError
-        If its file can't be used.
+        If the database cannot be used.
     """
 
     def __init__(
@@ -131,17 +131,17 @@ class Member:
     ) -> None:
         self.names = sorted(set(peers))
         if name not in self.names:
-            raise InputError([f"member '{name}' is none of its peers{nearest(name, self.names)}; name all, itself too"])
-        everybody = range(len(self.names))
-        disk = open_disk(Path(folder), name, members(everybody[:VOTERS], everybody[VOTERS:]))
+            raise InputError([f"member '{name}' is not in peers{nearest(name, self.names)}; list it there too"])
+        indices = range(len(self.names))
+        disk = open_disk(Path(folder), name, members(indices[:VOTERS], indices[VOTERS:]))
         lease, own = lease or LeaseSettings(), self.names.index(name)
-        rng, patience = np.random.default_rng(), JOB_S * RATE
-        self._core = LogParticipant(own, disk, rng, settings, lease, places, RATE, patience)
+        rng, job_timeout = np.random.default_rng(), JOB_S * RATE
+        self._core = LogParticipant(own, disk, rng, settings, lease, places, RATE, job_timeout)
         self._own, self._longest, self._transport = own, settings.message_bytes - 64, transport
         self.log = SharedLines(self)
-        self._began = time.time() - time.monotonic()  # a clock that is set later changes nothing
+        self._clock_offset = time.time() - time.monotonic()  # immune to later steps of the wall clock
         self._changed = threading.Condition()
-        self._turns: dict[str, threading.Lock] = {}  # threads of this member take turns, too
+        self._turns: dict[str, threading.Lock] = {}  # serialises this member's own threads
         self._work: dict[str, Callable[[int], object]] = {}
         self._fault: StorageError | None = None
         self._ends, self._over = threading.Event(), False
@@ -155,29 +155,29 @@ class Member:
         self.close()
 
     def close(self) -> None:
-        """Leave; what is held is free for others once its lease is over."""
+        """Stop the member. Locks that it holds become free when their leases expire."""
         if not self._ends.is_set():
             self._ends.set()
             self._thread.join()
             self._transport.close()
             self._core.close()
 
-    # locks
-
     @contextmanager
     def lock(self, name: str, timeout_s: float | None = None) -> Iterator[LockTurn]:
-        """Wait for a turn with a lock, first come first served, and give it back at the end.
+        """Acquire a lock in first-come, first-served order, and release it on exit.
 
         Raises
         ------
         TimeoutError
-            If there was no turn in time.
+            If the lock was not granted in time.
         """
         end = None if timeout_s is None else time.monotonic() + timeout_s
         with self._changed:
             turns = self._turns.setdefault(name, threading.Lock())
         if not turns.acquire(timeout=-1 if timeout_s is None else timeout_s):
-            raise TimeoutError(f"no turn with '{name}' within {timeout_s:g} s: this member uses it")
+            raise TimeoutError(
+                f"no turn with '{name}' within {timeout_s:g} s: another thread of this member holds the lock"
+            )
         try:
             with self._changed:
                 self._core.wanted.add(name)
@@ -195,16 +195,16 @@ class Member:
             turns.release()
 
     def take(self, name: str) -> int:
-        """Ask for a turn without waiting; return its token while it holds, else 0. For programs that look by and by.
+        """Request a lock without blocking; return the fencing token while it is held, else 0. For polling loops.
 
-        It goes on until `give_back`. Use either this or `lock` for one lock.
+        The request stays active until `give_back`. Do not mix this with `lock` for the same lock.
         """
         with self._changed:
             self._core.wanted.add(name)
             return self._core.token(name, self._now())
 
     def give_back(self, name: str) -> None:
-        """Give back what `take` asked for."""
+        """Release a lock requested with `take`, or cancel the request."""
         with self._changed:
             self._core.give_back(name)
 
@@ -212,29 +212,25 @@ class Member:
         with self._changed:
             return self._core.token(name, self._now()) == token
 
-    # lines
-
     def add_line(self, line: bytes, timeout_s: float | None = None) -> int:
-        """Do as `log.append`."""
+        """Append a line; see `SharedLines.append`."""
         if len(line) > self._longest:
             raise AgreementError(f"a line of {len(line)} bytes, must be at most {self._longest}")
         end = None if timeout_s is None else time.monotonic() + timeout_s
         with self._changed:
             number = self._core.append(line)
             if not number:
-                raise AgreementError("too many lines wait for the log: no majority of the members answers")
-            self._wait(lambda: number in self._core.results, end, "the line is not known to be settled")
+                raise AgreementError("too many lines are pending: no quorum of members is responding")
+            self._wait(lambda: number in self._core.results, end, "the commit of the line was not confirmed")
             place = self._core.results.pop(number)
         if not place:
-            raise AgreementError("the log did not take the line: it is full, or was out of touch for too long")
+            raise AgreementError("the line was not confirmed: the log is full, or this member's session expired")
         return place
 
     def lines(self) -> list[tuple[str, bytes]]:
-        """Return the lines of the log, each with who added it."""
+        """Return the applied lines of the log as (author, line) pairs."""
         with self._changed:
             return [(self.names[line.member], line.data) for line in self._core.ledger.lines]
-
-    # jobs
 
     def job(
         self,
@@ -244,10 +240,10 @@ class Member:
         missed: Literal["each", "latest"] = "latest",
         expires_s: int = 0,
     ) -> None:
-        """Have something done at each multiple of `every_s` of the clock, by one member; call it on all.
+        """Run `do` on one member at each multiple of `every_s` of the wall clock. Register the job on every member.
 
-        `do` gets the second at which it was due, in a thread of its own. It is done once, unless the member crashes
-        in the middle, `do` raises, or it takes more than a minute: then it is tried again, maybe by another member.
+        `do` runs in its own thread and receives the second at which it was due. It runs once, unless the member crashes
+        during the run, `do` raises, or it takes more than a minute. It is then retried, possibly on another member.
         """
         with self._changed:
             self._work[name] = do
@@ -262,28 +258,28 @@ class Member:
             with self._changed:
                 self._core.end_job(name, attempt, done)
 
-    # the thread
-
     def _now(self) -> int:
-        return int((self._began + time.monotonic()) * RATE)
+        return int((self._clock_offset + time.monotonic()) * RATE)
 
-    def _wait(self, ready: Callable[[], int], end: float | None, words: str) -> int:
-        """Wait for something that is not 0 or False, with the lock of the condition held."""
+    def _wait(self, ready: Callable[[], int], end: float | None, context: str) -> int:
+        """Wait until `ready` returns a true value, and return that. The caller holds `_changed`."""
         while not (found := ready()):
             if self._fault is not None:
                 raise self._fault
             if self._over:
-                raise AgreementError(f"{words}: this member was closed")
+                raise AgreementError(f"{context}: this member was closed")
             left = None if end is None else end - time.monotonic()
             if left is not None and left <= 0:
-                raise TimeoutError(f"{words} in time: no majority of the members answers, or others were first")
+                raise TimeoutError(
+                    f"{context} in time: no quorum is responding, or other members are ahead in the queue"
+                )
             self._changed.wait(left)
         return found
 
     def _run(self) -> None:
         try:
             while not self._ends.wait(0.5 / RATE):
-                self._turn()
+                self._step()
         except StorageError as error:
             self._fault = error
         finally:
@@ -291,20 +287,20 @@ class Member:
                 self._over = True
                 self._changed.notify_all()
 
-    def _turn(self) -> None:
-        """Take in what came, go on, and send what is to be said."""
-        heard = [message for data in self._transport.receive() if (message := self._read(data))]
+    def _step(self) -> None:
+        """Receive messages, advance the protocol, send its output and start the jobs that are due."""
+        received = [message for data in self._transport.receive() if (message := self._read(data))]
         with self._changed:
-            said = self._core.act(self._now(), heard)
+            outgoing = self._core.act(self._now(), received)
             due, self._core.due = self._core.due, {}
             self._changed.notify_all()
-        for message in said:
+        for message in outgoing:
             self._transport.send(self.names[message.to], _encoder.encode(message))
         for name, attempt in due.items():
             threading.Thread(target=self._do, args=(name, attempt), name=f"job {name}", daemon=True).start()
 
     def _read(self, data: bytes) -> Message | None:
-        """Return a message of another member for this one, or None."""
+        """Decode a message; return None unless it is from a peer and addressed to this member."""
         try:
             message = _decoder.decode(data)
         except UNREADABLE:

@@ -1,4 +1,4 @@
-"""Members that reach each other over UDP."""
+"""UDP transport for `Member`."""
 
 from __future__ import annotations
 
@@ -7,23 +7,23 @@ from collections.abc import Iterator, Mapping
 
 from swarm_consensus.errors import InputError
 
-LARGEST = 2000  # bytes of a datagram, more than any message has
+LARGEST = 2000  # bytes; receive buffer, larger than any message
 
 
 class Udp:
-    """One member's socket. Nothing is encrypted or signed: take a network on which nobody else speaks.
+    """One member's UDP socket. Messages are neither encrypted nor authenticated, so use a trusted network.
 
     Parameters
     ----------
     own
-        Its name.
+        Name of this member.
     addresses
-        Host and port of each member, by name. This one listens at its own.
+        Host and port of each member, by name. The socket binds to this member's address.
 
     Raises
     ------
     InputError
-        If it can't listen there.
+        If the address cannot be bound.
     """
 
     def __init__(self, own: str, addresses: Mapping[str, tuple[str, int]]) -> None:
@@ -40,18 +40,18 @@ class Udp:
             ) from error
 
     def send(self, to: str, data: bytes) -> None:
-        """Send a datagram, or drop it."""
+        """Send a datagram, or drop it on a socket error."""
         try:
             self._socket.sendto(data, self._addresses[to])
         except OSError:
-            return  # lost, as it might be on the air
+            return  # Raft tolerates packet loss
 
     def receive(self) -> Iterator[bytes]:
-        """Yield the datagrams that have come."""
+        """Yield the pending datagrams without blocking."""
         while True:
             try:
                 yield self._socket.recv(LARGEST)
-            except OSError:  # there is none, or nobody listened to the last one that was sent
+            except OSError:  # nothing pending, or an earlier datagram went to a closed port
                 return
 
     def close(self) -> None:

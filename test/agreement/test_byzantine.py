@@ -63,7 +63,7 @@ def test_it_works_with_real_signatures() -> None:
 
 @pytest.mark.parametrize(("members", "liars", "bears"), [(3, 1, 0), (6, 2, 1), (7, 3, 2), (9, 3, 2)])
 def test_more_liars_than_n_bears_are_refused(members: int, liars: int, bears: int) -> None:
-    words = f"{members} members can't stand {liars} liars; they stand {bears}"
+    words = f"{members} members tolerate f = {bears} Byzantine faults, not {liars}"
     with pytest.raises(AgreementError, match=words):
         decider(0, members, liars)
     with pytest.raises(AgreementError, match=words):
@@ -73,9 +73,9 @@ def test_more_liars_than_n_bears_are_refused(members: int, liars: int, bears: in
 def test_wrong_input_is_a_sentence() -> None:
     with pytest.raises(AgreementError, match="member 4 does not exist, must be from 0 to 3"):
         decider(4)
-    with pytest.raises(AgreementError, match="sender 4 is no member"):
+    with pytest.raises(AgreementError, match="sender 4 is not a member"):
         Broadcast(0, 4, 1, 4, b"x", NOTARY.signer(0), NOTARY)
-    with pytest.raises(AgreementError, match="begins the broadcast of member 1"):
+    with pytest.raises(AgreementError, match="cannot start the broadcast of member 1"):
         Broadcast(0, 4, 1, 1, b"x", NOTARY.signer(0), NOTARY).begin(b"")
     with pytest.raises(AgreementError, match="513 bytes, must be at most 512"):
         Broadcast(0, 4, 1, 0, b"x", NOTARY.signer(0), NOTARY).begin(bytes(513))

@@ -246,7 +246,7 @@ def test_a_transfer_that_fails_ends(stage: Stage) -> None:
         stage.tick(0)
         stage.flow(0, 2)
     assert stage.node(0).propose(b"")
-    with pytest.raises(AgreementError, match="member 7 can't take over, must be another voter"):
+    with pytest.raises(AgreementError, match="member 7 cannot become leader, must be another voter"):
         stage.node(0).transfer(7)
 
 
@@ -269,11 +269,11 @@ def test_a_configuration_that_is_cut_off_is_not_in_force_any_more(voter: Node) -
 def test_a_change_waits_for_the_terms_first_commit_and_for_the_last_change() -> None:
     stage = Stage(range(3), learners=[3])
     stage.elect(0, 1, 2)
-    with pytest.raises(AgreementError, match="nothing of this leader's term is committed yet"):
+    with pytest.raises(AgreementError, match="no entry of this leader's term is committed yet"):
         stage.node(0).change(members([0, 1], [2, 3]))
     stage.flow(*range(4))
     stage.node(0).change(members([0, 1], [2, 3]))
-    with pytest.raises(AgreementError, match="the change at index 2 is not committed yet; one at a time"):
+    with pytest.raises(AgreementError, match="the change at index 2 is not committed yet; retry later"):
         stage.node(0).change(members([0, 1, 3], [2]))
     with pytest.raises(AgreementError, match="only the leader changes members; member 0 leads"):
         stage.node(1).change(members([0, 1]))

@@ -67,5 +67,5 @@ def test_two_byzantine_quorums_share_an_honest_member_and_the_honest_can_fill_on
 
 
 def test_too_many_liars_is_a_sentence() -> None:
-    with pytest.raises(AgreementError, match="3 members can't stand 1 liars; they stand 0"):
+    with pytest.raises(AgreementError, match="3 members tolerate f = 0 Byzantine faults, not 1"):
         byzantine_quorum(3, 1)

@@ -29,7 +29,7 @@ def test_the_defaults_fit_together() -> None:
         ({"window": 0}, "window is 0"),
         ({"snapshot_entries": 0}, "snapshot_entries is 0"),
         ({"election_ticks": 6}, "election_ticks is 6, must be more than 6: two heartbeats and a round trip"),
-        ({"election_ticks": 7, "clock_drift": 0.2}, "a lease lasts 4 ticks and is renewed every 4: it would lapse"),
+        ({"election_ticks": 7, "clock_drift": 0.2}, "a lease lasts 4 ticks and is renewed every 4: it would expire"),
     ],
 )
 def test_what_does_not_fit_is_a_sentence(change: dict[str, Any], sentence: str) -> None:
@@ -61,7 +61,7 @@ def test_nobody_voting_is_refused() -> None:
 
 
 def test_one_member_twice_is_refused() -> None:
-    with pytest.raises(SettingsError, match="member 3 stands 2 times among voters and learners"):
+    with pytest.raises(SettingsError, match="member 3 is listed 2 times among voters and learners"):
         members([1, 2, 3], [3])
     with pytest.raises(SettingsError, match="member 300 must be from 0 to 255"):
         members([300])
@@ -69,7 +69,7 @@ def test_one_member_twice_is_refused() -> None:
 
 def test_an_even_number_of_voters_is_worth_a_sentence() -> None:
     assert advice(members([1, 2, 3])) == ""
-    assert advice(members([1, 2, 3, 4])) == "4 voters stand no more crashes than 3 would, 1; take an odd number"
+    assert advice(members([1, 2, 3, 4])) == "4 voters tolerate no more failures than 3 would (1); use an odd number"
 
 
 @pytest.mark.parametrize("new", [[1, 2], [1, 2, 3, 4], [1, 2, 3]])
@@ -80,7 +80,7 @@ def test_one_voter_may_come_or_go(new: list[int]) -> None:
 def test_two_at_once_or_the_last_may_not() -> None:
     with pytest.raises(AgreementError, match=r"voters \[3, 4\] would change at once"):
         check_step(members([1, 2, 3]), members([1, 2, 4]))
-    with pytest.raises(AgreementError, match="the last voter can't leave"):
+    with pytest.raises(AgreementError, match="the last voter cannot be removed"):
         check_step(members([1]), Config((), (1,)))
 
 

@@ -134,7 +134,7 @@ def test_any_other_file_is_refused(path: Path) -> None:
 
 def test_a_database_of_somebody_else_is_refused(path: Path) -> None:
     altered(path, "CREATE TABLE recipes (name TEXT)")
-    with pytest.raises(StorageError, match="no storage of a robot's log"):
+    with pytest.raises(StorageError, match="not a robot's log database"):
         opened(path)
 
 
@@ -153,7 +153,7 @@ def test_a_database_of_somebody_else_is_refused(path: Path) -> None:
 def test_an_altered_row_is_named_and_refused(path: Path, statement: str, what: str) -> None:
     filled(path)
     altered(path, statement)
-    with pytest.raises(StorageError, match=f"{what} is not what was written. A member must not go on"):
+    with pytest.raises(StorageError, match=f"{what} is not what was written. A member must not run"):
         opened(path)
 
 

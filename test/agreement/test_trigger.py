@@ -234,7 +234,7 @@ def test_a_schedule_that_is_never_due_is_a_sentence() -> None:
 @pytest.mark.parametrize("expression", ["R * * * *", "0 r(0-6) * * *", "0 0 * * R/2", "0,R 0 * * *"])
 def test_a_schedule_by_chance_is_refused_since_each_robot_would_draw_another_time(expression: str) -> None:
     pytest.importorskip("croniter")
-    with pytest.raises(SettingsError, match="R is drawn by chance, and robots would not agree when it is due"):
+    with pytest.raises(SettingsError, match="R is a random value, so robots would disagree on when it is due"):
         Schedule(expression)
     assert Schedule("0 0 * MAR FRI").after(0) == 64 * 86400  # Friday, 6 March 1970
 

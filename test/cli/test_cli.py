@@ -140,7 +140,7 @@ def test_what_builds_messages_of_ros_is_not_loaded_to_use_them() -> None:
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        ((), "VERB"),
+        ((), "COMMAND"),
         (("rnu",), "did you mean 'run'?"),
         (("run",), "WORLD"),
         (("run", "rendevous"), "did you mean 'rendezvous'?"),
@@ -207,7 +207,7 @@ def test_what_is_no_world_in_a_folder_of_worlds_is_passed_over(
     assert status("worlds") == 0
     shown = capsys.readouterr()
     assert "swap " in shown.out
-    assert "params.yaml is no world" in shown.err
+    assert "params.yaml is not a world file" in shown.err
 
 
 def test_an_interrupted_command_ends_with_130(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -340,7 +340,7 @@ def test_keys_are_made_shown_and_listed_and_never_printed(tmp_path: Path, capsys
     assert status("keys", "list", *where) == 0
     out = capsys.readouterr().out
     assert "until 2999-01-31" in out
-    assert "private half here" in out
+    assert "private and public key" in out
     lines = [line for path in (tmp_path / "keys").iterdir() for line in path.read_text().splitlines()]
     secrets = [line.partition(": ")[2] for line in lines if line.startswith(("seed", "secret"))]
     assert len(secrets) == 3
@@ -365,9 +365,9 @@ def test_keys_are_where_the_environment_says(
         (("new", "scout"), "exists; a key is never written over"),
         (("new", "a", "a"), "'a' is given twice"),
         (("new", "../a"), "letters, digits"),
-        (("new", "a", "--expires", "31.1.2999"), "not a day such as"),
-        (("new", "a", "--expires", "2001-01-31"), "must be a day to come"),
-        (("new", "a", "--group", "--expires", "2999-01-31"), "does not go with --group"),
+        (("new", "a", "--expires", "31.1.2999"), "not a date such as"),
+        (("new", "a", "--expires", "2001-01-31"), "must be a future date"),
+        (("new", "a", "--group", "--expires", "2999-01-31"), "cannot be used with --group"),
         (("show", "scuot"), "did you mean 'scout'?"),
         (("lst",), "did you mean 'list'?"),
     ],

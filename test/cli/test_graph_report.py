@@ -40,11 +40,11 @@ def test_blanks_commas_quotes_and_comments() -> None:
     [
         ("", "has 0 nodes"),
         ("a a", r"links 'a' to itself \(line 1\)"),
-        ("a b\nb a", r"a second time; links work both ways \(line 2\)"),
+        ("a b\nb a", r"a second time; links are undirected \(line 2\)"),
         ("a b x", "weight is 'x', must be a number"),
         ("a b -1", "must be positive"),
         ("a b nan", "must be positive and finite"),
-        ("a b 1 2", "has 4 words"),
+        ("a b 1 2", "has 4 fields"),
         ("\n".join(f"{i}" for i in range(2001)), "has 2001 nodes"),
     ],
 )
@@ -76,7 +76,7 @@ def test_the_report_tells_the_trap(trap: Path, capsys: pytest.CaptureFixture[str
 
     assert "8, 16" in row("nodes, links")
     assert "0, 1, 2, 3 | 4, 5, 6, 7" in row("weakest two groups")
-    assert " 0 " in row("liars it bears, in all")
+    assert " 0 " in row("Byzantine nodes tolerated, in total")
     assert "0.333333" in row("fastest")  # lambda 2, 4, 6 of the product: best of two weights has norm 1/3
 
 
@@ -89,7 +89,7 @@ def test_a_picture_is_drawn(source: str, ending: str, start: bytes, trap: Path, 
 
 
 @pytest.mark.parametrize(
-    ("text", "words"), [("a b\nc d", "falls into 2 parts"), ("a b c d", "has 4 words"), ("\xff\xfe", "")]
+    ("text", "words"), [("a b\nc d", "has 2 connected components"), ("a b c d", "has 4 fields"), ("\xff\xfe", "")]
 )
 def test_a_file_that_is_no_graph_ends_with_2(
     text: str, words: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]

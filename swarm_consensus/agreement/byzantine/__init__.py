@@ -1,1 +1,1 @@
-"""Agreement among liars: signed votes, reliable broadcast, and decisions that survive captured robots."""
+"""Byzantine fault tolerance: signed votes, reliable broadcast and single-value PBFT."""

@@ -1,11 +1,11 @@
-"""Reliable broadcast among liars: what one honest member delivers, all do, even if the sender lies. No clock, no I/O.
+"""Bracha's reliable broadcast: if one honest member delivers a value, all do, even if the sender is Byzantine.
 
-The sender *sends* its value to all; who gets it first hand *echoes* it to all; who has echoes of a Byzantine quorum,
-or f + 1 who are *ready*, is ready itself and says so to all; who has a quorum that is ready delivers. Of n + 2 n^2
-messages in all, those to oneself included.
+The sender broadcasts *send* with its value, and each member that receives it broadcasts *echo*. A member broadcasts
+*ready* after a Byzantine quorum of echoes or f + 1 readies, and delivers after a quorum of readies. This takes n + 2
+n^2 messages, including those to oneself. The module has no clock and no I/O.
 
-Each message carries the vote by which the sender vouched for the value, so that a sender of two values is found out
-as soon as both meet in one honest member. Channels may lose: `again` gives what is to be said once more.
+Every message includes the sender's signed vote for the value, so equivocation is detected as soon as an honest member
+sees two values. On lossy channels, retransmit what `again` returns.
 
 References
 ----------
@@ -20,49 +20,49 @@ from swarm_consensus.agreement.byzantine.votes import Kind, Poll, Ring, SignedVo
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.quorum import byzantine_quorum, one_honest
 
-LARGEST = 512  # bytes of a value
+LARGEST = 512  # largest value, bytes
 
 
 class Say(msgspec.Struct, array_like=True, frozen=True, tag="bs"):
-    """One message."""
+    """A send, echo or ready message."""
 
     vote: SignedVote  # send, echo or ready
     value: bytes
-    vouched: SignedVote  # the sender's own vote for the value; of a `send` it is `vote` again
+    vouched: SignedVote  # the broadcast sender's vote for the value; equal to `vote` in a `send`
 
 
 class BroadcastState(msgspec.Struct, array_like=True, frozen=True):
-    """What must survive a crash: what this member has said, at most one of each."""
+    """Persistent state: the messages that this member has sent, at most one of each kind."""
 
     said: tuple[Say, ...] = ()
     delivered: bytes | None = None
 
 
 class Broadcast:
-    """One member in one broadcast.
+    """One member's part in one reliable broadcast.
 
-    Whoever drives it stores `saved` before it hands out what `step` returned, each message to all members, itself
-    included.
+    The caller must persist `saved` before it sends the messages that `step` returns. Each goes to all members,
+    including this one.
 
     Parameters
     ----------
     own
-        Its place.
+        Index of this member.
     members, liars
-        n and f.
+        Number of members n, and of Byzantine faults to tolerate, f.
     sender
-        Whose broadcast it is.
+        Index of the member that broadcasts.
     instance
-        A name that is never used twice.
+        Identifier of this broadcast; must never be reused.
     signer, ring
-        For votes.
+        Sign this member's votes and verify those of the others.
     saved
-        What it said before it crashed.
+        The persistent state, after a restart.
 
     Raises
     ------
     AgreementError
-        If n < 3f + 1, or the sender is no member.
+        If n < 3f + 1, or the sender is not a member.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class Broadcast:
         self._quorum = byzantine_quorum(members, liars)
         self._honest = one_honest(liars)
         if not 0 <= sender < members:
-            raise AgreementError(f"sender {sender} is no member, must be from 0 to {members - 1}")
+            raise AgreementError(f"sender {sender} is not a member, must be from 0 to {members - 1}")
         self._own, self._members, self._sender, self._instance = own, members, sender, instance
         self._signer = signer
         self.poll = Poll(instance, ring)
@@ -89,47 +89,47 @@ class Broadcast:
 
     @property
     def saved(self) -> BroadcastState:
-        """What is to be stored."""
+        """The state to persist."""
         return BroadcastState(tuple(self._said.values()), self.delivered)
 
     def begin(self, value: bytes) -> list[Say]:
-        """Send a value; asked again, also after a crash, the first one.
+        """Broadcast a value. Further calls, even after a restart, repeat the first value.
 
         Raises
         ------
         AgreementError
-            If this member is not the sender, or the value too large.
+            If this member is not the sender, or the value is too large.
         """
         if self._own != self._sender:
-            raise AgreementError(f"member {self._own} begins the broadcast of member {self._sender}")
+            raise AgreementError(f"member {self._own} cannot start the broadcast of member {self._sender}")
         if len(value) > LARGEST:
             raise AgreementError(f"a value of {len(value)} bytes, must be at most {LARGEST}")
         if "send" in self._said:
             return [self._said["send"]]
-        return self._say("send", value, None)
+        return self._emit("send", value, None)
 
     def step(self, say: Say) -> list[Say]:
-        """Take in a message; return what is to be said to all."""
+        """Process a message, and return the messages to broadcast."""
         if not self._is_sound(say):
             return []
-        self.poll.take(say.vouched)  # a second value of the sender becomes a proof
+        self.poll.take(say.vouched)  # records a proof if the sender equivocates
         if not self.poll.take(say.vote):
             return []
         out: list[Say] = []
         if say.vote.kind == "send" and "echo" not in self._said:
-            out += self._say("echo", say.value, say.vouched)
+            out += self._emit("echo", say.value, say.vouched)
         digest = say.vote.digest
         ready = len(self.poll.votes("ready", 0, digest))
         if "ready" not in self._said and (
             len(self.poll.votes("echo", 0, digest)) >= self._quorum or ready >= self._honest
         ):
-            out += self._say("ready", say.value, say.vouched)
+            out += self._emit("ready", say.value, say.vouched)
         if self.delivered is None and ready >= self._quorum:
             self.delivered = say.value
         return out
 
     def again(self) -> list[Say]:
-        """Return everything that was said, for channels that lose."""
+        """Return all messages sent so far, for retransmission."""
         return list(self._said.values())
 
     def _is_sound(self, say: Say) -> bool:
@@ -144,7 +144,7 @@ class Broadcast:
             return False
         return self.poll.is_sound(vouched) and self.poll.is_sound(vote)
 
-    def _say(self, kind: Kind, value: bytes, vouched: SignedVote | None) -> list[Say]:
+    def _emit(self, kind: Kind, value: bytes, vouched: SignedVote | None) -> list[Say]:
         vote = cast(self._signer, kind, self._instance, 0, digest_of(value), self._own)
         say = Say(vote, value, vouched or vote)
         self._said[kind] = say

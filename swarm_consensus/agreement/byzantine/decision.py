@@ -1,13 +1,14 @@
-"""One decision among liars, with a primary that is replaced when it fails. No clock, no I/O, no network.
+"""PBFT consensus on a single value, with view changes. It has no clock, disk or network.
 
-In a view its primary *proposes*; the others *prepare* if they may; who has a quorum behind a value has a *certificate*
-and *commits*; who has the commits of a quorum has decided. Of 2 n (n - 1) messages when nobody fails. Who loses
-patience goes to the next view and brings its certificate, and the next primary proposes what the certificates of a
-quorum bind it to. Any two quorums share an honest member: so no two values are decided, whatever f liars do and
-however late messages are. That something is decided takes messages that get through in the end.
+In each view the primary *proposes* a value (PBFT's pre-prepare), and the other members *prepare* it if it is valid. A
+member with a quorum of these votes holds a quorum *certificate* and *commits*; a quorum of commits decides. Without
+faults this takes 2 n (n - 1) messages. On a timeout a member starts a view change that carries its latest certificate,
+and the next primary must propose the value of the latest certificate in a quorum of view changes. Any two quorums share
+an honest member, so at most one value is decided, whatever f Byzantine members do and however long messages are
+delayed. Liveness requires that messages are eventually delivered.
 
-Whoever drives it does this, again and again: `tick()` for each tick, `step(message)` for what was heard, then
-`ready()`: store what is to be stored, only then send.
+The caller repeats these steps: `tick()` for each tick, `step(message)` for each received message, then `ready()`, whose
+state must be persisted before its messages are sent.
 
 References
 ----------
@@ -41,19 +42,19 @@ from swarm_consensus.agreement.quorum import byzantine_quorum, one_honest
 
 @dataclass(frozen=True, slots=True)
 class Timing:
-    """Ticks; safety never depends on them."""
+    """PBFT timeouts in ticks. Safety does not depend on them."""
 
-    patience: int = 20  # in view 0; doubled with each view up to `doublings`
+    patience: int = 20  # timeout of view 0; doubles with each view, at most `doublings` times
     doublings: int = 6
-    again: int = 8  # between repetitions of what was said and perhaps lost
+    again: int = 8  # retransmission interval
 
     def validate(self) -> None:
-        """Check each number.
+        """Check the range of each value.
 
         Raises
         ------
         SettingsError
-            With a sentence for each that can't work.
+            With one message per invalid value.
         """
         least = {"patience": 1, "doublings": 0, "again": 1}
         problems = [
@@ -66,31 +67,31 @@ class Timing:
 
 
 class Decider:
-    """One member in one decision.
+    """One member's part in one PBFT decision.
 
     Parameters
     ----------
     own
-        Its place.
+        Index of this member.
     members, liars
-        n and f.
+        Number of members n, and of Byzantine faults to tolerate, f.
     instance
-        A name that is never used twice.
+        Identifier of this decision; must never be reused.
     value
-        What it proposes if it may choose.
+        The value that this member proposes as primary, unless a certificate dictates another.
     is_valid
-        Whether a value makes sense; an honest member stands behind no other.
+        Validity predicate; an honest member prepares only values that satisfy it.
     signer, ring
-        For votes.
+        Sign this member's votes and verify those of the others.
     timing
-        The same for all.
+        Must be the same on all members.
     saved
-        What was stored before a crash.
+        The persistent state, after a restart.
 
     Raises
     ------
     AgreementError, SettingsError
-        If n < 3f + 1, or a number is out of its range.
+        If n < 3f + 1, or a number is out of range.
     """
 
     def __init__(
@@ -118,69 +119,69 @@ class Decider:
         self._is_valid, self._signer = is_valid, signer
         self._poll = Poll(instance, ring)
         self._rules = Rules(members, self._quorum, self._poll.is_sound)
-        self._changes: dict[int, Change] = {}  # the newest of each member
+        self._changes: dict[int, Change] = {}  # latest view change of each member
         self._out: list[Letter] = []
         self._ticks = self._waited = 0
         self._state = saved or DecisionState()
         self._stored = saved
         self._resume()
 
-    # what is known
+    # queries
 
     @property
     def decided(self) -> bytes | None:
-        """The decided value, or None so far."""
+        """The decided value, or None if there is none yet."""
         return self._state.decision.value if self._state.decision else None
 
     @property
     def decision(self) -> ProvenDecision | None:
-        """The decided value with its proof."""
+        """The decided value with its commit certificate."""
         return self._state.decision
 
     @property
     def view(self) -> int:
-        """The present view."""
+        """The current view number."""
         return self._state.view
 
     @property
     def conflicts(self) -> dict[int, Conflict]:
-        """Proofs that a member lies, by member."""
+        """Proofs of equivocation, by member."""
         return self._poll.conflicts
 
     @property
     def votes(self) -> tuple[SignedVote, ...]:
-        """What members voted, as far as this one knows and remembers."""
+        """The latest vote of each kind seen from each member."""
         return self._poll.held
 
     def look(self, votes: Iterable[SignedVote]) -> None:
-        """Look at votes that somebody else heard: they may not fit to what their members said here."""
+        """Record votes that another member received, to detect equivocation across recipients."""
         for vote in votes:
             self._poll.take(vote)
 
     def ready(self) -> tuple[DecisionState | None, list[Letter]]:
-        """Return what is to be stored, or None, and what is to be sent after that."""
+        """Return the state to persist (None if unchanged) and the messages to send afterwards."""
         saved = None if self._state is self._stored else self._state
         self._stored = self._state
         out, self._out = self._out, []
         return saved, out
 
-    # what happens
+    # events
 
     def tick(self) -> None:
-        """Let one tick of the local clock pass."""
+        """Advance the local clock by one tick."""
         self._ticks += 1
         if self._state.decision:
             return
-        # A member that is cut off must not run ahead of the others: it waits until a quorum is in its view or beyond.
+        # The timer runs only once a quorum has reached this view, so that a partitioned member does not run ahead.
         if self.view == 0 or self._how_many_reached(self.view) >= self._quorum:
             self._waited += 1
         if self._waited >= self._timing.patience << min(self.view, self._timing.doublings):
             self._enter(self.view + 1)
         elif self._ticks % self._timing.again == 0:
-            self._repeat()
+            self._retransmit()
 
     def step(self, message: Message) -> None:
-        """Take in a message, whoever brought it: each carries its own proof."""
+        """Process a message. Messages are signed, so it does not matter which member relayed it."""
         if self._state.decision:
             self._after_decision(message)
         elif isinstance(message, Proposal):
@@ -195,7 +196,7 @@ class Decider:
             self._update(decision=message)
 
     def _after_decision(self, message: Message) -> None:
-        """Help who has lost patience, and go on looking for lies."""
+        """Answer view changes with the decision, and keep checking for equivocation."""
         if isinstance(message, SignedVote | Prepare):
             self._count(message)
         elif isinstance(message, Change) and self._rules.is_change(message):
@@ -216,7 +217,7 @@ class Decider:
             self._poll.take(proposed)
         return self._poll.take(vote)
 
-    # the normal case
+    # normal operation
 
     def _propose(self, value: bytes, changes: tuple[Change, ...] = ()) -> None:
         proposal = Proposal(self._cast("propose", digest_of(value)), value, changes)
@@ -237,7 +238,7 @@ class Decider:
             return
         for change in proposal.changes:
             self._remember(change)
-        if view > self.view:  # a quorum asked for this view
+        if view > self.view:  # the proposal proves that a quorum requested this view
             self._update(view=view, asked=None, accepted=None)
             self._waited = 0
         if self._state.accepted is None and vote.member != self._own:
@@ -246,10 +247,10 @@ class Decider:
         self._advance()
 
     def _advance(self) -> None:
-        """Commit what is certified, decide what is committed."""
+        """Commit on a quorum of prepares, and decide on a quorum of commits."""
         accepted, certificate = self._state.accepted, self._state.certificate
         if accepted and (certificate is None or certificate.view < self.view):
-            votes = self._behind(accepted)
+            votes = self._supporting_votes(accepted)
             if len({vote.member for vote in votes}) >= self._quorum:
                 self._update(certificate=Certificate(self.view, accepted.value, votes))
                 self._commit(accepted.vote.digest)
@@ -258,12 +259,12 @@ class Decider:
             if len(commits) >= self._quorum:
                 self._update(decision=ProvenDecision(accepted.value, tuple(commits)))
 
-    def _behind(self, proposal: Proposal) -> tuple[SignedVote, ...]:
-        """Return the votes for a proposal: the primary's is the proposal itself."""
+    def _supporting_votes(self, proposal: Proposal) -> tuple[SignedVote, ...]:
+        """Return the votes for a proposal. The proposal itself counts as the primary's vote."""
         prepares = self._poll.votes("prepare", self.view, proposal.vote.digest)
         return (proposal.vote, *(vote for vote in prepares if vote.member != proposal.vote.member))
 
-    # views
+    # view changes
 
     def _enter(self, view: int) -> None:
         certificate = self._state.certificate
@@ -284,7 +285,7 @@ class Decider:
         self._remember(change)
         views = sorted((each.vote.view for each in self._changes.values()), reverse=True)
         if len(views) >= self._honest and views[self._honest - 1] > self.view:
-            self._enter(views[self._honest - 1])  # an honest one among them has lost patience
+            self._enter(views[self._honest - 1])  # at least one of these f + 1 members is honest
         else:
             self._lead()
 
@@ -292,7 +293,7 @@ class Decider:
         known = self._changes.get(change.vote.member)
         if change.certificate:
             self.look(change.certificate.votes)
-        self._poll.take(change.vote)  # whatever it makes of it: others may have told of a later vote of a liar before
+        self._poll.take(change.vote)  # result ignored: a Byzantine member's later vote may already be recorded
         if known is None or change.vote.view > known.vote.view:
             self._changes[change.vote.member] = change
 
@@ -300,7 +301,7 @@ class Decider:
         return sum(change.vote.view >= view for change in self._changes.values())
 
     def _lead(self) -> None:
-        """Propose, if this member is the primary and a quorum asked for the view."""
+        """Propose a value if this member is the primary and a quorum has requested the view."""
         if self._rules.primary(self.view) != self._own or self._state.accepted or self.view == 0:
             return
         changes = [change for change in self._changes.values() if change.vote.view == self.view][: self._quorum]
@@ -310,7 +311,7 @@ class Decider:
         self._propose(self._value if newest is None else newest.value, tuple(changes))
         self._advance()
 
-    # what is said
+    # output
 
     def _prepare(self, proposal: Proposal) -> None:
         vote = self._cast("prepare", proposal.vote.digest)
@@ -333,7 +334,7 @@ class Decider:
         self._state = DecisionState(**{**state, **fields})
 
     def _resume(self) -> None:
-        """Begin, or take up what was stored."""
+        """Start the protocol, or resume it from the persistent state."""
         state = self._state
         if state.asked:
             self._remember(state.asked)
@@ -341,12 +342,12 @@ class Decider:
             self._remember(change)
         if self.view == 0 and state.accepted is None and self._rules.primary(0) == self._own and not state.decision:
             self._propose(self._value)
-            self._advance()  # a member that is alone is a quorum
+            self._advance()  # a single member is its own quorum
         elif state.decision is None:
-            self._repeat()
+            self._retransmit()
 
-    def _repeat(self) -> None:
-        """Say once more what was said in this view: signatures are deterministic, so it is the same to the bit."""
+    def _retransmit(self) -> None:
+        """Resend this view's messages. Signatures are deterministic, so the copies are identical."""
         state = self._state
         accepted, certificate = state.accepted, state.certificate
         if accepted is None:

@@ -1,4 +1,4 @@
-"""What members of a decision say to each other, and what makes it believable by itself."""
+"""PBFT messages and the rules that validate them. Each message carries its own proof."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from msgspec import Meta
 from swarm_consensus.agreement.byzantine.votes import Digest, SignedVote, are_distinct, digest_of
 from swarm_consensus.agreement.raft.messages import Count, Member
 
-LARGEST = 512  # bytes of a value
-NOTHING = digest_of(b"")  # stands for a certificate where there is none
+LARGEST = 512  # largest value, bytes
+NOTHING = digest_of(b"")  # digest of an absent certificate
 Value: TypeAlias = Annotated[bytes, Meta(max_length=LARGEST)]
 
 
 class Prepare(msgspec.Struct, array_like=True, frozen=True, tag="bq"):
-    """A member stands behind a proposal, and shows it: a primary that proposed two is found out here."""
+    """A prepare vote. It includes the primary's vote, which exposes a primary that proposes two values."""
 
     vote: SignedVote
     proposed: SignedVote  # the primary's
 
 
 class Certificate(msgspec.Struct, array_like=True, frozen=True):
-    """A quorum stood behind a value in a view: the primary's proposal and the others' prepares."""
+    """A quorum certificate for a value in a view: the primary's proposal and the other members' prepares."""
 
     view: Count
     value: Value
@@ -32,14 +32,14 @@ class Certificate(msgspec.Struct, array_like=True, frozen=True):
 
 
 class Change(msgspec.Struct, array_like=True, frozen=True, tag="bc"):
-    """A member goes to a view, and brings the newest certificate it has."""
+    """A view change, with the sender's latest certificate."""
 
-    vote: SignedVote  # its digest is that of the certificate
+    vote: SignedVote  # signs the digest of the certificate
     certificate: Certificate | None
 
 
 class Proposal(msgspec.Struct, array_like=True, frozen=True, tag="bp"):
-    """The primary's value, with the changes that made it primary and show that it may propose this."""
+    """The primary's value (pre-prepare). After view 0 it includes the view changes that justify it (new-view)."""
 
     vote: SignedVote
     value: Value
@@ -47,7 +47,7 @@ class Proposal(msgspec.Struct, array_like=True, frozen=True, tag="bp"):
 
 
 class ProvenDecision(msgspec.Struct, array_like=True, frozen=True, tag="bd"):
-    """A decided value, with the commits of a quorum."""
+    """A decided value, with a quorum of commit votes."""
 
     value: Value
     votes: tuple[SignedVote, ...]
@@ -57,51 +57,44 @@ Message: TypeAlias = SignedVote | Prepare | Change | Proposal | ProvenDecision
 
 
 class Letter(msgspec.Struct, frozen=True):
-    """A message to one other member."""
+    """A message addressed to one member."""
 
     to: Member
     message: Message
 
 
 class DecisionState(msgspec.Struct, array_like=True, frozen=True):
-    """What must survive a crash, so that a member never says two things where it may say one."""
+    """Persistent state, which keeps a member from equivocating after a restart."""
 
     view: Count = 0
-    asked: Change | None = None  # by which it came to the view
-    accepted: Proposal | None = None  # for which it voted in the view
+    asked: Change | None = None  # the view change that this member sent for the view
+    accepted: Proposal | None = None  # the proposal that it voted for in the view
     certificate: Certificate | None = None
     decision: ProvenDecision | None = None
 
 
 def certificate_digest(certificate: Certificate | None) -> Digest:
-    """Return what a change's vote covers."""
+    """Return the digest that a view change signs."""
     if certificate is None:
         return NOTHING
     return digest_of(msgspec.msgpack.encode((certificate.view, digest_of(certificate.value))))
 
 
 class Rules:
-    """Which messages prove what they say, in one instance.
+    """Validates the messages of one instance.
 
-    Parameters
-    ----------
-    members
-        n.
-    quorum
-        A Byzantine one.
-    is_sound
-        Checks a vote's signature and instance.
+    `members` is n, `quorum` the Byzantine quorum size, and `is_sound` checks a vote's signature and instance.
     """
 
     def __init__(self, members: int, quorum: int, is_sound: Callable[[SignedVote], bool]) -> None:
         self._members, self._quorum, self._is_sound = members, quorum, is_sound
 
     def primary(self, view: int) -> int:
-        """Return who proposes in a view: each in turn."""
+        """Return the primary of a view, in round-robin order."""
         return view % self._members
 
     def is_certificate(self, certificate: Certificate) -> bool:
-        """Tell whether a quorum stood behind the value: the primary by proposing, the others by preparing."""
+        """Return whether a certificate has a quorum of valid votes: the primary's proposal and prepares."""
         digest, primary = digest_of(certificate.value), self.primary(certificate.view)
 
         def is_good(vote: SignedVote) -> bool:
@@ -113,7 +106,7 @@ class Rules:
         return are_distinct(certificate.votes, is_good, self._quorum)
 
     def is_change(self, change: Change) -> bool:
-        """Tell whether a change is signed, and its certificate sound and older than the view."""
+        """Return whether a view change is signed and its certificate is valid and from an earlier view."""
         vote, certificate = change.vote, change.certificate
         if vote.kind != "change" or vote.member >= self._members or vote.view == 0:
             return False
@@ -122,10 +115,10 @@ class Rules:
         return certificate is None or (certificate.view < vote.view and self.is_certificate(certificate))
 
     def may_propose(self, view: int, value: bytes, changes: Sequence[Change]) -> bool:
-        """Tell whether the primary of a view may propose a value: one that was perhaps decided binds it.
+        """Return whether the view changes allow the primary to propose a value.
 
-        Any quorum that committed shares an honest member with the quorum of these changes, and that one brings the
-        certificate. So the newest certificate among them is the value; without any, it is free.
+        Any quorum that committed shares an honest member with this quorum of view changes, and that member includes its
+        certificate. The latest certificate therefore dictates the value; without one, any value is allowed.
         """
         if view == 0:
             return not changes
@@ -138,7 +131,7 @@ class Rules:
         return newest is None or newest.value == value
 
     def is_decision(self, decision: ProvenDecision) -> bool:
-        """Tell whether a quorum committed the value in one view."""
+        """Return whether a quorum committed the value in one view."""
         digest = digest_of(decision.value)
         view = decision.votes[0].view if decision.votes else 0
 

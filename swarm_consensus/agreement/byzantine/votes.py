@@ -1,7 +1,7 @@
-"""Signed votes, who gave them, and the proof that somebody gave two that exclude each other.
+"""Signed votes, vote counting and proofs of equivocation.
 
-An honest member votes at most once in each (instance, kind, view). Two votes of one member there for different values,
-both with its signature, are a proof that anybody can check without having been there.
+An honest member votes at most once per (instance, kind, view). Two signed votes of one member for different values
+prove that it is Byzantine, and any third party can verify the proof.
 """
 
 from __future__ import annotations
@@ -18,47 +18,47 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 
 PURPOSE = b"swarm vote"
-REMEMBERED = 4096  # signatures that were checked and need not be checked again
+REMEMBERED = 4096  # size of the cache of verified signatures
 Kind: TypeAlias = Literal["send", "echo", "ready", "propose", "prepare", "commit", "change"]
 Digest: TypeAlias = Annotated[bytes, Meta(min_length=32, max_length=32)]
 Signature: TypeAlias = Annotated[bytes, Meta(min_length=64, max_length=64)]
 
 
 class SignedVote(msgspec.Struct, array_like=True, frozen=True, tag="bv"):
-    """One member's signed word."""
+    """One member's signed vote."""
 
     kind: Kind
-    instance: Annotated[bytes, Meta(max_length=32)]  # what is voted on
-    view: Count  # 0 where there are no views
+    instance: Annotated[bytes, Meta(max_length=32)]  # identifies the decision or broadcast
+    view: Count  # 0 in a broadcast
     digest: Digest  # of the value
     member: Member
     signature: Signature
 
 
 class Conflict(msgspec.Struct, array_like=True, frozen=True):
-    """Two votes of one member that exclude each other."""
+    """A proof of equivocation: two conflicting votes of one member."""
 
     one: SignedVote
     other: SignedVote
 
 
 class Signer(Protocol):
-    """Signs for one member."""
+    """Signs the votes of one member."""
 
     def sign(self, data: bytes) -> bytes:
-        """Return 64 bytes."""
+        """Return a 64-byte signature."""
 
 
 class Ring(Protocol):
-    """Knows by what each member's signature is checked."""
+    """Verifies the signatures of all members."""
 
     def verify(self, member: int, data: bytes, signature: bytes) -> bool:
-        """Tell whether a member signed; False for a stranger."""
+        """Return whether the signature is this member's; False for an unknown member."""
 
 
 @dataclass(frozen=True, slots=True)
 class KeySigner:
-    """Ed25519."""
+    """Signs votes with an Ed25519 private key."""
 
     key: PrivateKey
 
@@ -69,12 +69,12 @@ class KeySigner:
 
 @dataclass(frozen=True, slots=True)
 class KeyRing:
-    """Ed25519 keys of the members, in their order."""
+    """The members' Ed25519 public keys, by member index."""
 
     keys: tuple[PublicKey, ...]
 
     def verify(self, member: int, data: bytes, signature: bytes) -> bool:
-        """Tell whether a member signed a vote."""
+        """Return whether the member signed the vote."""
         return 0 <= member < len(self.keys) and self.keys[member].verify(PURPOSE, data, signature)
 
 
@@ -82,12 +82,12 @@ _encoder = msgspec.msgpack.Encoder()
 
 
 def digest_of(value: bytes) -> bytes:
-    """Return what stands for a value in votes: its BLAKE2b, 32 bytes."""
+    """Return the 32-byte BLAKE2b digest that represents a value in votes."""
     return blake2b(value, digest_size=32).digest()
 
 
 def signed_bytes(kind: Kind, instance: bytes, view: int, digest: bytes, member: int) -> bytes:
-    """Return what a vote's signature covers: all of it, its member included."""
+    """Return the bytes that a vote's signature covers: all its other fields, including the member."""
     return _encoder.encode((kind, instance, view, digest, member))
 
 
@@ -98,42 +98,42 @@ def cast(signer: Signer, kind: Kind, instance: bytes, view: int, digest: bytes, 
 
 
 def is_signed(vote: SignedVote, ring: Ring) -> bool:
-    """Tell whether the member that a vote names signed it."""
+    """Return whether a vote was signed by the member that it names."""
     data = signed_bytes(vote.kind, vote.instance, vote.view, vote.digest, vote.member)
     return ring.verify(vote.member, data, vote.signature)
 
 
 def is_proof(conflict: Conflict, ring: Ring) -> bool:
-    """Tell whether a conflict proves that its member lies; whoever shows it."""
+    """Return whether a conflict proves equivocation, regardless of which member presents it."""
     one, other = conflict.one, conflict.other
-    place = (one.kind, one.instance, one.view, one.member)
-    if place != (other.kind, other.instance, other.view, other.member) or one.digest == other.digest:
+    slot = (one.kind, one.instance, one.view, one.member)
+    if slot != (other.kind, other.instance, other.view, other.member) or one.digest == other.digest:
         return False
     return is_signed(one, ring) and is_signed(other, ring)
 
 
 class Poll:
-    """The votes of one instance: for each kind the newest view of each member, where its first vote counts.
+    """The votes of one instance: for each member and kind, the first vote in that member's latest view.
 
-    So a member that floods takes the place of its own votes only.
+    A member that floods the poll can therefore displace only its own votes.
 
     Parameters
     ----------
     instance
-        What is voted on.
+        Identifier of the decision or broadcast.
     ring
-        Checks signatures.
+        Verifies signatures.
     """
 
     def __init__(self, instance: bytes, ring: Ring) -> None:
-        self.conflicts: dict[int, Conflict] = {}  # by member; the first of each is enough
+        self.conflicts: dict[int, Conflict] = {}  # first proof against each member
         self._instance = instance
         self._ring = ring
         self._newest: dict[tuple[Kind, int], SignedVote] = {}
         self._sound: set[SignedVote] = set()
 
     def is_sound(self, vote: SignedVote) -> bool:
-        """Tell whether a vote is signed and about this instance; it is not counted."""
+        """Return whether a vote is correctly signed and belongs to this instance, without counting it."""
         if vote.instance != self._instance:
             return False
         if vote in self._sound:
@@ -146,9 +146,9 @@ class Poll:
         return True
 
     def take(self, vote: SignedVote) -> bool:
-        """Count a vote if it is sound and the first of its member in its view; keep it as proof if it conflicts."""
-        place = (vote.kind, vote.member)
-        known = self._newest.get(place)
+        """Count a valid vote if it is its member's first in the view; keep a conflicting one as a proof."""
+        slot = (vote.kind, vote.member)
+        known = self._newest.get(slot)
         if known is not None and (vote.view < known.view or vote == known):
             return vote == known
         if not self.is_sound(vote):
@@ -158,16 +158,16 @@ class Poll:
                 return True
             self.conflicts.setdefault(vote.member, Conflict(known, vote))
             return False
-        self._newest[place] = vote
+        self._newest[slot] = vote
         return True
 
     @property
     def held(self) -> tuple[SignedVote, ...]:
-        """All votes that are remembered."""
+        """All retained votes."""
         return tuple(self._newest.values())
 
     def votes(self, kind: Kind, view: int, digest: bytes) -> list[SignedVote]:
-        """Return the votes that count for a value, one a member, in the order of members."""
+        """Return the counted votes for a value, one per member, ordered by member."""
         found = [
             vote
             for (what, _), vote in self._newest.items()
@@ -177,7 +177,7 @@ class Poll:
 
 
 def are_distinct(votes: Iterable[SignedVote], is_good: Callable[[SignedVote], bool], enough: int) -> bool:
-    """Tell whether votes are all good and from enough different members."""
+    """Return whether all votes are valid and come from at least `enough` members, without duplicates."""
     listed = list(votes)
     members = {vote.member for vote in listed}
     return len(members) == len(listed) >= enough and all(map(is_good, listed))

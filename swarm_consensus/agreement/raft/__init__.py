@@ -1,1 +1,1 @@
-"""Raft as a state machine: messages and ticks in; what to store, send and apply out."""
+"""Raft as a pure state machine: messages and ticks in; state to persist, messages and committed entries out."""

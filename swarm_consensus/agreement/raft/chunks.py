@@ -1,4 +1,4 @@
-"""Snapshots in pieces that fit into frames: stop and wait, with the offset as the acknowledgement."""
+"""Snapshot transfer in chunks that fit a frame: stop-and-wait, acknowledged by offset."""
 
 from __future__ import annotations
 
@@ -11,19 +11,16 @@ from swarm_consensus.errors import UNREADABLE
 
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Snapshot)
-LARGEST = 64 * 2**20  # bytes: what claims to be larger is no snapshot of ours
+LARGEST = 64 * 2**20  # bytes; a snapshot that claims to be larger is rejected
 
 
 def digest_of(data: bytes | bytearray) -> bytes:
-    """Return what names a snapshot's bytes."""
+    """Return the hash that identifies an encoded snapshot."""
     return blake2b(data, digest_size=16).digest()
 
 
 class Outgoing:
-    """A snapshot on its way to one follower.
-
-    It stays the same however often the leader takes a newer one meanwhile, so that the transfer ends.
-    """
+    """A snapshot being sent to one follower. Newer snapshots do not replace it, so that the transfer terminates."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self.index = snapshot.index
@@ -32,39 +29,39 @@ class Outgoing:
         self.offset = 0
 
     def piece(self, size: int) -> bytes:
-        """Return the piece that is due."""
+        """Return the next chunk to send."""
         return self.data[self.offset : self.offset + size]
 
 
 class Incoming:
-    """A snapshot as far as it has arrived; lost in a crash, and then sent again."""
+    """A partly received snapshot. It is not persisted, so the transfer restarts after a crash."""
 
     def __init__(self) -> None:
-        self._name = (0, b"")
+        self._identity = (0, b"")
         self._data = bytearray()
 
     def offset_of(self, chunk: Chunk) -> int:
-        """Return how many bytes have arrived of the snapshot that a chunk belongs to."""
-        return len(self._data) if self._name == (chunk.index, chunk.digest) else 0
+        """Return how many bytes of the chunk's snapshot have been received."""
+        return len(self._data) if self._identity == (chunk.index, chunk.digest) else 0
 
     def add(self, chunk: Chunk) -> Snapshot | None:
-        """Take in a piece that continues what is here; return the snapshot once it is complete and whole.
+        """Append a chunk if it is the next one; return the snapshot once it is complete and its digest matches.
 
-        The first piece of any other snapshot starts anew: a new leader's may reach less far.
+        The first chunk of any other snapshot restarts the transfer, since a new leader's snapshot may be older.
         """
-        name = (chunk.index, chunk.digest)
-        if name != self._name and chunk.offset == 0:
-            self._name, self._data = name, bytearray()
-        if name != self._name or chunk.offset != len(self._data) or chunk.size > LARGEST:
+        identity = (chunk.index, chunk.digest)
+        if identity != self._identity and chunk.offset == 0:
+            self._identity, self._data = identity, bytearray()
+        if identity != self._identity or chunk.offset != len(self._data) or chunk.size > LARGEST:
             return None
         self._data += chunk.data
         if len(self._data) < chunk.size:
             return None
-        whole, self._name, self._data = self._data, (0, b""), bytearray()
-        if digest_of(whole) != chunk.digest:
+        complete, self._identity, self._data = self._data, (0, b""), bytearray()
+        if digest_of(complete) != chunk.digest:
             return None
         try:
-            snapshot = _decoder.decode(whole)
+            snapshot = _decoder.decode(complete)
         except UNREADABLE:
             return None
         return snapshot if snapshot.index == chunk.index else None

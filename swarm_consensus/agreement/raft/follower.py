@@ -1,4 +1,4 @@
-"""What a member does with the entries and snapshots of the leader of one term."""
+"""The follower's side of log replication: AppendEntries and InstallSnapshot."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from swarm_consensus.agreement.raft.state import State
 
 
 class Follower:
-    """Keeps the log as the leader has it, and tells the leader how far that is so; a new one for each term."""
+    """Replicates the leader's log and acknowledges progress. Each term has a new instance."""
 
     def __init__(self, state: State) -> None:
         self._state = state
         self._incoming = Incoming()
         self._round_answered = 0
-        self._refused = False  # the last answer was no: the leader waits until something fits
+        self._refused = False  # the last reply was a rejection, so the leader is probing
 
     def append(self, message: Append) -> None:
-        """Take entries in where they fit (section 3.5)."""
+        """Handle AppendEntries (section 3.5)."""
         log, entries, previous = self._state.log, message.entries, message.previous_index
-        if previous < log.commit:  # old: what is committed is the leader's too
+        if previous < log.commit:  # a delayed message; committed entries always match the leader's
             agreed = log.commit
         elif log.term_at(previous) != message.previous_term:
-            self._refuse(message)
+            self._reject(message)
             return
         elif entries and not self._take_in(message):
             return
@@ -32,10 +32,10 @@ class Follower:
             if message.commit > log.commit:
                 log.commit = min(message.commit, agreed)
         if message.round > self._round_answered or (entries and self._is_awaited()):
-            self._agree(message, agreed)
+            self._acknowledge(message, agreed)
 
     def _take_in(self, message: Append) -> bool:
-        """Append what is missing, after cutting off what conflicts; False if that were committed, or no entries."""
+        """Truncate conflicting entries and append new ones; False if one is malformed or conflicts with a commit."""
         state = self._state
         if not all(map(is_sound, message.entries)):
             state.faults += 1
@@ -54,28 +54,28 @@ class Follower:
         state.append(entries)
         return True
 
-    def _agree(self, message: Append | Chunk, index: int) -> None:
-        """Answer that everything up to an index is here."""
+    def _acknowledge(self, message: Append | Chunk, index: int) -> None:
+        """Acknowledge that the log matches the leader's up to `index`."""
         state = self._state
         self._round_answered, self._refused = message.round, False
         state.send(AppendReply(state.term, state.own, message.sender, True, index, message.round, disk=state.disk))
 
     def _is_awaited(self) -> bool:
-        """Tell whether the leader waits for more than one answer a round: to entries, but hardly from a learner."""
+        """Return whether the leader needs more than one reply per round: from a voter, or after a rejection."""
         return self._refused or self._state.own in self._state.members.current.voters
 
-    def _refuse(self, message: Append) -> None:
-        """Answer that what comes before the entries isn't here, and where the logs may agree."""
+    def _reject(self, message: Append) -> None:
+        """Reject a message that fails the consistency check, with a hint at where the logs may match."""
         self._round_answered, self._refused = message.round, True
         state, index = self._state, message.previous_index
         hint = state.log.agreeing(index, message.previous_term)
         state.send(AppendReply(state.term, state.own, message.sender, False, index, message.round, *hint, state.disk))
 
     def take_chunk(self, chunk: Chunk) -> None:
-        """Take in a piece of a snapshot (section 5.3)."""
+        """Handle one chunk of a snapshot (section 5.3)."""
         state = self._state
         if chunk.index <= state.log.commit:
-            self._agree(chunk, state.log.commit)
+            self._acknowledge(chunk, state.log.commit)
             return
         snapshot = self._incoming.add(chunk)
         if snapshot is None:
@@ -84,10 +84,10 @@ class Follower:
             state.send(ChunkReply(state.term, state.own, chunk.sender, *name, offset, chunk.round, state.disk))
             return
         self._install(snapshot)
-        self._agree(chunk, snapshot.index)
+        self._acknowledge(chunk, snapshot.index)
 
     def _install(self, snapshot: Snapshot) -> None:
-        """Put a snapshot in place of the log, or only commit up to it if the log has it all (section 5.3)."""
+        """Replace the log with a snapshot, or only advance the commit index if the log covers it (section 5.3)."""
         log = self._state.log
         if log.term_at(snapshot.index) == snapshot.term:
             log.commit = snapshot.index

@@ -1,4 +1,4 @@
-"""What a member hands out to whoever drives it, and what it takes note of once that is stored."""
+"""The `Ready` and `advance` cycle between a Raft node and the code that drives it."""
 
 from __future__ import annotations
 
@@ -7,14 +7,9 @@ from swarm_consensus.agreement.raft.state import State
 
 
 class Handover:
-    """Between a member and its disk: one `Ready` after the other, each stored before the next is collected.
+    """Collects a node's pending output into `Ready` batches; each must be persisted before the next is collected.
 
-    Parameters
-    ----------
-    state
-        The member's, whose outbox and log are emptied into what is handed out.
-    stored
-        The vote that its disk holds.
+    `stored` is the vote that is currently on disk.
     """
 
     def __init__(self, state: State, stored: Vote) -> None:
@@ -23,7 +18,7 @@ class Handover:
         self._out: Ready | None = None
 
     def collect(self) -> Ready | None:
-        """Return what is to be stored, sent and applied, or None."""
+        """Return what is to be persisted, sent and applied, or None."""
         state, log, stored = self._state, self._state.log, self._stored
         voted = stored.term != state.term or stored.voted_for != state.voted_for
         vote = Vote(state.term, state.voted_for) if voted else None
@@ -37,13 +32,7 @@ class Handover:
         return self._out
 
     def settle(self) -> bool:
-        """Take note that all of the last `Ready` is stored; return whether entries were among it.
-
-        Raises
-        ------
-        RuntimeError
-            If nothing was handed out: a mistake of whoever drives the member.
-        """
+        """Mark the last `Ready` as persisted, and return whether it contained entries."""
         done, state, log = self._out, self._state, self._state.log
         if done is None:
             raise RuntimeError("advance() without ready()")

@@ -1,7 +1,7 @@
-"""The log of one member, in memory from shortly before the newest snapshot on.
+"""One member's in-memory Raft log.
 
-Indexes count from 1; the snapshot stands for everything up to its index, at first index 0. A tail of what it covers
-is kept in memory, for followers that are only a little behind; it is gone after a restart.
+Indexes start at 1. The snapshot replaces all entries up to its index, initially 0. The last few of those entries stay
+in memory, until a restart, for followers that are only slightly behind.
 """
 
 from __future__ import annotations
@@ -12,19 +12,11 @@ from swarm_consensus.agreement.raft.messages import Entry, Snapshot
 
 
 class Log:
-    """Entries with how far they are stored, committed and applied.
-
-    Parameters
-    ----------
-    snapshot
-        The newest.
-    entries
-        Those after it, all of them stored.
-    """
+    """The latest snapshot and the entries after it, with the persisted, commit and applied indexes."""
 
     def __init__(self, snapshot: Snapshot, entries: Sequence[Entry]) -> None:
         self.snapshot = snapshot
-        self.base = snapshot.index  # index before the first entry in memory, and its term
+        self.base = snapshot.index  # index before the first entry in memory
         self.base_term = snapshot.term
         self.last = snapshot.index + len(entries)
         self.commit = snapshot.index
@@ -38,38 +30,38 @@ class Log:
         return self._entries[-1].term if self._entries else self.base_term
 
     def term_at(self, index: int) -> int:
-        """Return the term of an entry, or -1 if there is none or it is not kept any more."""
-        place = index - self.base - 1
-        if place >= 0 and index <= self.last:
-            return self._entries[place].term
-        return self.base_term if place == -1 else -1
+        """Return the term of an entry, or -1 if it does not exist or has been compacted."""
+        position = index - self.base - 1
+        if position >= 0 and index <= self.last:
+            return self._entries[position].term
+        return self.base_term if position == -1 else -1
 
     def is_at_least(self, last_index: int, last_term: int) -> bool:
-        """Tell whether another log is at least as up to date as this one (section 3.6.1)."""
+        """Return whether another log is at least as up to date as this one (section 3.6.1)."""
         return (last_term, last_index) >= (self.last_term, self.last)
 
     def between(self, first: int, last: int) -> list[Entry]:
-        """Return the entries from `first`, above the base, to `last`, both included."""
+        """Return the entries from `first` (above `base`) to `last`, inclusive."""
         return self._entries[first - self.base - 1 : last - self.base]
 
     def unsaved(self) -> tuple[Entry, ...]:
-        """Return the entries that are not stored yet."""
+        """Return the entries that are not yet persisted."""
         return tuple(self._entries[self.saved - self.base :])
 
     def unapplied(self) -> list[tuple[int, Entry]]:
-        """Return what is committed and not applied, each with its index."""
+        """Return the committed entries that are not yet applied, with their indexes."""
         applied, base = self.applied, self.base
         return list(enumerate(self._entries[applied - base : self.commit - base], applied + 1))
 
     def fitting(self, first: int, most: int, size: int) -> tuple[Entry, ...]:
-        """Return entries from `first` on, at most so many, with so many bytes of data; at least one if there is one."""
+        """Return up to `most` entries from `first` that fit into `size` bytes, but at least one if any exists."""
         start = first - self.base - 1
         chosen = self._entries[start : start + most]
         if len(chosen) > 1:
-            for place, entry in enumerate(chosen):
+            for position, entry in enumerate(chosen):
                 size -= len(entry.data) + 6  # term, kind, lengths
                 if size < 0:
-                    return tuple(chosen[: max(place, 1)])
+                    return tuple(chosen[: max(position, 1)])
         return tuple(chosen)
 
     def append(self, entries: Sequence[Entry]) -> None:
@@ -78,26 +70,26 @@ class Log:
         self.last += len(entries)
 
     def cut(self, first: int) -> None:
-        """Drop the entries from an index on; never a committed one."""
+        """Truncate the log from index `first`, which must be above the commit index."""
         del self._entries[first - self.base - 1 :]
         self.last = first - 1
         self.saved = min(self.saved, self.last)
 
     def conflict(self, previous: int, entries: Sequence[Entry]) -> int:
-        """Return the first index at which entries after `previous` are missing here or differ, or 0.
+        """Return the first index at which the entries after `previous` are missing or differ here, or 0.
 
-        What agrees is left alone: an old message must not cut off what came after it (section 3.5, step 3).
+        Matching entries are kept, so that a delayed message cannot truncate later ones (section 3.5, step 3).
         """
-        for place, entry in enumerate(entries, previous + 1):
-            if self.term_at(place) != entry.term:
-                return place
+        for position, entry in enumerate(entries, previous + 1):
+            if self.term_at(position) != entry.term:
+                return position
         return 0
 
     def agreeing(self, index: int, term: int) -> tuple[int, int]:
         """Return the last index up to `index` whose term is at most `term`, and its term.
 
-        Beyond it a log that has that term at that index can't agree with this one, so that a leader finds the place
-        after one try a term, not one an entry.
+        A log that has `term` at `index` cannot match this one beyond that point, so the leader needs one probe per term
+        instead of one per entry.
         """
         index = min(index, self.last)
         while index >= self.base and self.term_at(index) > term:
@@ -105,14 +97,14 @@ class Log:
         return index, max(self.term_at(index), 0)
 
     def compact(self, snapshot: Snapshot, kept: int) -> None:
-        """Let a snapshot of what is applied stand for the entries it covers, but keep the last few of them."""
+        """Discard the entries that a snapshot of the applied state covers, except for the last `kept`."""
         base = max(self.base, snapshot.index - kept)
         self.base_term = self.term_at(base)
         del self._entries[: base - self.base]
         self.snapshot, self.base = snapshot, base
 
     def replace(self, snapshot: Snapshot) -> None:
-        """Forget everything for a snapshot that came from the leader."""
+        """Discard the whole log in favour of a snapshot from the leader."""
         self._entries.clear()
         self.snapshot, self.base_term = snapshot, snapshot.term
         self.base = self.last = self.commit = self.applied = self.saved = snapshot.index

@@ -1,35 +1,35 @@
-"""Who belongs to the log, and how that changes: one voter at a time (section 4 of the dissertation).
+"""Raft cluster membership, changed one voter at a time (section 4 of the dissertation; no joint consensus).
 
-A configuration takes effect as soon as it stands in the log, committed or not. That is safe since any majority of the
-old voters and any majority of the new share a member when they differ by one voter. It needs two more rules: the next
-change waits until this one is committed, and a leader's first change waits until an entry of its own term is
-committed (the bug of 2015: D. Ongaro, "bug in single-server membership changes", raft-dev).
+A configuration takes effect when it is appended, committed or not. This is safe because majorities of two
+configurations that differ by one voter always intersect. Two more rules are needed: a change waits until the previous
+one is committed, and a leader's first change waits until an entry of its own term is committed (D. Ongaro, "bug in
+single-server membership changes", raft-dev, 2015).
 
-**A member is a robot with its disk.** Each disk has a number, drawn when it is made. A configuration names the number
-with which each voter votes, and votes and answers carry the one they come from. Who finds an empty disk is thereby
-another member than it was: the one that was a voter has died, and this one is none, whatever its place in the roster.
-It gives no vote, does not stand, and what it stores does not count. So all that holds while members crash for good
-holds while they lose their disks, in any number. The leader takes the new member in as any other, with two changes:
-out of the voters, and in again once it has the log. Nobody has to do anything, and no message has to arrive in time.
+**A member is a robot together with its disk.** Each disk gets a random ID when it is created. A configuration registers
+the disk ID of each voter, and votes and replies carry the sender's. A robot that starts with an empty disk is therefore
+a new member despite its unchanged index, and the old voter has failed permanently. The new member does not vote or
+campaign, and its log does not count towards a quorum. So every guarantee that holds under permanent crashes also holds
+when any number of disks is lost. The leader readmits the member in two changes: it demotes it to learner, and promotes
+it once it has caught up. This needs no operator and no timely message.
 
-**The beginning** needs one more rule, since no configuration names a disk before the first entry does. Members without
-a log elect each other with any disk, but by `quorum.founding_quorum` votes, q of n with 2 q >= n + 2:
+**Bootstrap** needs another rule, because no disk is registered before the first entry. Members without a log vote with
+any disk, but a candidate needs `quorum.founding_quorum` votes, q of n with 2 q >= n + 2:
 
-- two sets of q share two members, and q shares two with any majority. So if one has voted, or stored something, and
-  lost its disk since, another one still knows: no term has two leaders, and no second log begins beside a first;
-- the first entry names the disks of who voted; who comes later is taken in as above.
+- Two sets of q share two members, as do a set of q and any majority. If one of the two has lost its disk after voting
+  or storing an entry, the other still remembers: no term has two leaders, and no second log is created.
+- The first entry registers the disks of the members that voted. The others are admitted later, as above.
 
-Of three voters all three are needed for that, of five four. Fewer would not do: if one of two that are there has lost
-its disk, and the third, which knows, can't be heard, all looks as at a first start.
+This requires three of three voters, or four of five. Fewer is unsafe: if one of two connected voters has lost its disk
+and only the unreachable third has the log, the state is indistinguishable from a first start.
 
-A voter that never comes must not keep the others from a log for ever. So members that have been there since the swarm
-began say so, and after a while a majority of these is enough: any two such majorities share one that was never off, and
-so has forgotten nothing; and who comes back while others go on is told that it does.
+A voter that never starts must not block the bootstrap for ever. Members therefore report whether they have run since
+the swarm started, and after a timeout a majority of such members is enough. Any two of these majorities share a member
+that never restarted and so has forgotten nothing. A robot that rejoins a running swarm must be started as such.
 
-It follows what is not promised: a new log begins where so many voters have none because they lost their disks, or where
-a majority without any starts as if for the first time and hears nobody who has one.
+Not guaranteed: a new log is created if a bootstrap quorum has lost its disks, or if a majority without a log starts as
+if for the first time and cannot reach any member that has one.
 
-A disk without a number, 0, is of version 0.1.0, as are configurations that name none: they fit to each other.
+Disk ID 0 and configurations without IDs come from version 0.1.0, and match each other.
 """
 
 from __future__ import annotations
@@ -47,40 +47,40 @@ _decoder = msgspec.msgpack.Decoder(Config)
 
 
 def members(voters: Sequence[int], learners: Sequence[int] = ()) -> Config:
-    """Return a configuration.
+    """Return a configuration of voters and learners, given by robot index.
 
     Raises
     ------
     SettingsError
-        If nobody votes, or somebody stands there twice.
+        If there is no voter, or a member is listed twice or is outside 0 to 255.
     """
     problems = [] if voters else ["voters is empty, must name at least 1 member"]
-    everybody = [*voters, *learners]
-    for member in sorted({each for each in everybody if everybody.count(each) > 1}):
+    listed = [*voters, *learners]
+    for member in sorted({each for each in listed if listed.count(each) > 1}):
         problems.append(
-            f"member {member} stands {everybody.count(member)} times among voters and learners, must be once"
+            f"member {member} is listed {listed.count(member)} times among voters and learners, must be once"
         )
-    problems += [f"member {each} must be from 0 to 255" for each in everybody if not 0 <= each <= 255]
+    problems += [f"member {each} must be from 0 to 255" for each in listed if not 0 <= each <= 255]
     if problems:
         raise SettingsError(problems)
     return Config(tuple(sorted(voters)), tuple(sorted(learners)))
 
 
 def advice(config: Config) -> str:
-    """Return a sentence if the number of voters is even, else ''."""
+    """Return a warning if the number of voters is even, else ''."""
     count = len(config.voters)
     if count % 2:
         return ""
-    return f"{count} voters stand no more crashes than {count - 1} would, {(count - 1) // 2}; take an odd number"
+    return f"{count} voters tolerate no more failures than {count - 1} would ({(count - 1) // 2}); use an odd number"
 
 
 def entry_of(config: Config, term: int) -> Entry:
-    """Return the entry that makes a configuration take effect."""
+    """Return the log entry for a configuration."""
     return Entry(term, MEMBERS, _encoder.encode(config))
 
 
 def is_sound(entry: Entry) -> bool:
-    """Tell whether an entry is no configuration, or one that can be read and in which somebody decides."""
+    """Return False for a configuration entry that is unreadable, has no voter or lists a member twice."""
     if entry.kind != MEMBERS:
         return True
     try:
@@ -91,22 +91,22 @@ def is_sound(entry: Entry) -> bool:
 
 
 def check_step(old: Config, new: Config) -> None:
-    """Check that a change keeps majorities overlapping.
+    """Check that the majorities of two configurations intersect.
 
     Raises
     ------
     AgreementError
-        If more than one voter comes or goes, or none would be left.
+        If more than one voter is added or removed, or no voter would remain.
     """
     changed = set(old.voters) ^ set(new.voters)
     if len(changed) > 1:
         raise AgreementError(f"voters {sorted(changed)} would change at once, must be one at a time")
     if not new.voters:
-        raise AgreementError("the last voter can't leave: nobody could decide anything any more")
+        raise AgreementError("the last voter cannot be removed: nothing could be committed without it")
 
 
 class Members:
-    """The configurations in a log, of which the last is in force."""
+    """The configurations in a log. The latest is in effect."""
 
     def __init__(self, snapshot: Snapshot, entries: Iterable[Entry]) -> None:
         self._history = [(snapshot.index, snapshot.config)]
@@ -114,32 +114,31 @@ class Members:
         self.append(snapshot.index + 1, entries)
 
     def append(self, first: int, entries: Iterable[Entry]) -> None:
-        """Take in sound entries that were appended from an index on."""
-        for place, entry in enumerate(entries):
+        """Record the configurations among validated entries appended from index `first`."""
+        for offset, entry in enumerate(entries):
             if entry.kind == MEMBERS:
-                self._history.append((first + place, _decoder.decode(entry.data)))
+                self._history.append((first + offset, _decoder.decode(entry.data)))
                 self.index, self.current = self._history[-1]
 
     def cut(self, first: int) -> None:
-        """Forget configurations from an index on: the entries were replaced."""
+        """Drop the configurations from index `first` on, after the log was truncated."""
         while self._history[-1][0] >= first:
             self._history.pop()
         self.index, self.current = self._history[-1]
 
     def at(self, index: int) -> Config:
-        """Return the configuration in force at an index that is not below the snapshot's."""
-        return next(config for place, config in reversed(self._history) if place <= index)
+        """Return the configuration in effect at an index, which must not be below the snapshot's."""
+        return next(config for offset, config in reversed(self._history) if offset <= index)
 
     def compact(self, index: int) -> None:
-        """Forget configurations that a snapshot up to an index makes history."""
+        """Drop the configurations superseded at the snapshot's index."""
         self._history = [(index, self.at(index)), *(each for each in self._history if each[0] > index)]
         self.index, self.current = self._history[-1]
 
     def may_lead(self, member: int, committed: int) -> bool:
-        """Tell whether a member may stand for election.
+        """Return whether a member may campaign.
 
-        One that is no voter any more still may, as long as it does not know that its removal is committed: its log
-        may be needed until then (section 4.2.2).
+        A removed voter may until it knows that its removal is committed, as its log may be needed (section 4.2.2).
         """
         if member in self.current.voters:
             return True

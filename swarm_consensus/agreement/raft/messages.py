@@ -1,7 +1,7 @@
-"""What members of a log say to each other. Each message has its tag, so that it can ride on a frame.
+"""Raft messages and persistent state. Each message type has a tag that identifies it within a frame.
 
-Every message names its sender, whom it is for and the sender's term; the term of a pre-vote that is asked or granted is
-the one that would begin.
+Every message carries its sender, its recipient and the sender's term. A pre-vote request or grant carries the term that
+the election would start instead.
 """
 
 from __future__ import annotations
@@ -11,30 +11,30 @@ from typing import Annotated, TypeAlias
 import msgspec
 from msgspec import Meta
 
-Member: TypeAlias = Annotated[int, Meta(ge=0, le=255)]  # place in the roster
+Member: TypeAlias = Annotated[int, Meta(ge=0, le=255)]  # robot index
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
 Digest: TypeAlias = Annotated[bytes, Meta(min_length=16, max_length=16)]
 
-NOTHING, COMMAND, MEMBERS = 0, 1, 2  # kinds of entries
+NOTHING, COMMAND, MEMBERS = 0, 1, 2  # entry kinds: no-op, command, configuration
 
 
 class Config(msgspec.Struct, array_like=True, frozen=True):
-    """Who decides, and who only listens; both sorted.
+    """A cluster configuration: voters and non-voting learners, both sorted.
 
-    `disks` names the disk with which each voter votes, and with which a learner that lost its own is to vote again.
+    `disks` registers the disk ID of each voter, and the new disk of each learner that awaits readmission.
     """
 
     voters: tuple[Member, ...]
     learners: tuple[Member, ...] = ()
-    disks: tuple[tuple[Member, Count], ...] = ()  # sorted; a member that is not in it has disk 0
+    disks: tuple[tuple[Member, Count], ...] = ()  # sorted; an unlisted member has disk ID 0
 
     def disk_of(self, member: int) -> int:
-        """Return the disk with which a member votes."""
+        """Return a member's registered disk ID."""
         return next((disk for each, disk in self.disks if each == member), 0)
 
 
 class Entry(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """One line of the log. Its index is its place."""
+    """A log entry. Its index is implied by its position."""
 
     term: Count
     kind: Annotated[int, Meta(ge=NOTHING, le=MEMBERS)]
@@ -42,7 +42,7 @@ class Entry(msgspec.Struct, array_like=True, frozen=True, gc=False):
 
 
 class Snapshot(msgspec.Struct, array_like=True, frozen=True):
-    """Everything that the log up to an index amounts to."""
+    """The state machine and the configuration after applying the log up to `index`."""
 
     index: Count
     term: Count
@@ -57,50 +57,50 @@ class _RaftMessage(msgspec.Struct, array_like=True, frozen=True):
 
 
 class VoteRequest(_RaftMessage, frozen=True, tag="rv"):
-    """Section 3.4; a pre-vote asks what the answer would be (9.6); `forced` in a transfer (3.10)."""
+    """RequestVote (section 3.4). `pre` marks a pre-vote (9.6), `forced` a leadership transfer (3.10)."""
 
     last_index: Count
     last_term: Count
     pre: bool
     forced: bool
-    disks: tuple[tuple[Member, Count], ...] = ()  # of the voters, as the candidate knows them
+    disks: tuple[tuple[Member, Count], ...] = ()  # disk IDs in the candidate's configuration
 
 
 class VoteReply(_RaftMessage, frozen=True, tag="rw"):
-    """Granted or not; a refused one carries the term of who refuses."""
+    """Reply to RequestVote. A rejection carries the voter's own term."""
 
     granted: bool
     pre: bool
-    disk: Count = 0  # of who votes
-    stayed: bool = False  # who votes has been there since the swarm began, so that it has forgotten nothing
+    disk: Count = 0  # the voter's disk ID
+    stayed: bool = False  # the voter has run since the swarm started, so it has lost no state
 
 
 class Append(_RaftMessage, frozen=True, tag="ra"):
-    """Section 3.5. Without entries it is a heartbeat, or tells how far the log is committed."""
+    """AppendEntries (section 3.5). Without entries it is a heartbeat or a commit index update."""
 
     previous_index: Count
     previous_term: Count
     entries: tuple[Entry, ...]
     commit: Count
-    round: Count  # of the leader's rounds: who answers it was a follower after it began
+    round: Count  # heartbeat round; a reply proves that its sender still followed after the round began
 
 
 class AppendReply(_RaftMessage, frozen=True, tag="rb"):
-    """`index`: up to where the logs surely agree, and are stored; or the previous index that did not fit."""
+    """Reply to AppendEntries. `index` is the persisted match index, or the rejected `previous_index`."""
 
     success: bool
     index: Count
     round: Count
-    hint_index: Count = 0  # if it did not fit: the last place where they may agree, and the term there
+    hint_index: Count = 0  # on rejection: the last index at which the logs may match
     hint_term: Count = 0
-    disk: Count = 0  # on which it is stored
+    disk: Count = 0  # the follower's disk ID
 
 
 class Chunk(_RaftMessage, frozen=True, tag="rs"):
-    """A piece of a snapshot, which (index, digest) names."""
+    """InstallSnapshot: one chunk of the snapshot identified by (index, digest)."""
 
     index: Count
-    size: Count  # of the whole, bytes
+    size: Count  # bytes in the whole snapshot
     digest: Digest
     offset: Count
     data: bytes
@@ -108,7 +108,7 @@ class Chunk(_RaftMessage, frozen=True, tag="rs"):
 
 
 class ChunkReply(_RaftMessage, frozen=True, tag="rt"):
-    """The offset up to which the snapshot has arrived."""
+    """Acknowledges a snapshot up to `offset`."""
 
     index: Count
     digest: Digest
@@ -118,23 +118,23 @@ class ChunkReply(_RaftMessage, frozen=True, tag="rt"):
 
 
 class TimeoutNow(_RaftMessage, frozen=True, tag="rn"):
-    """The leader asks one follower to take over at once (3.10)."""
+    """Asks a follower to start an election at once, for a leadership transfer (section 3.10)."""
 
 
 class Forward(_RaftMessage, frozen=True, tag="rf"):
-    """A command on its way to the leader."""
+    """A proposal forwarded to the leader."""
 
     data: bytes
 
 
 class ReadRequest(_RaftMessage, frozen=True, tag="rq"):
-    """A follower asks for a read index."""
+    """A follower's ReadIndex request."""
 
     token: Count
 
 
 class ReadReply(_RaftMessage, frozen=True, tag="rr"):
-    """Who has applied up to the index may read."""
+    """Reply to ReadIndex: the read may be served once the log is applied up to `index`."""
 
     token: Count
     index: Count
@@ -146,39 +146,38 @@ Message: TypeAlias = (
 
 
 class Vote(msgspec.Struct, array_like=True, frozen=True):
-    """What must never be forgotten: the term, and who got this member's vote in it."""
+    """Persistent election state: the current term and the candidate voted for in it."""
 
     term: Count
     voted_for: Member | None = None
 
 
 class Saved(msgspec.Struct, frozen=True):
-    """What a member finds on its disk when it starts."""
+    """The persistent state that a member loads at startup."""
 
     vote: Vote
     snapshot: Snapshot
     entries: tuple[Entry, ...] = ()  # from snapshot.index + 1 on
-    disk: Count = 0  # drawn when the disk was made, so that a new one is known for what it is
+    disk: Count = 0  # random ID given to the disk at creation, which reveals a replaced disk
 
 
 class Read(msgspec.Struct, frozen=True):
-    """A read that may now be served from the state, once everything up to the index is applied."""
+    """A read that may be served once the log is applied up to `index`."""
 
     token: int
     index: int
 
 
 class Ready(msgspec.Struct, frozen=True):
-    """What is to be done, in this order: store, then send and apply.
+    """A batch of work for the node's driver: persist first, then send and apply.
 
-    `vote`, `snapshot` and `entries` must be on the disk, together or not at all, before any of the messages leaves
-    and before anything is applied.
+    `vote`, `snapshot` and `entries` must be persisted atomically before any message is sent or entry applied.
     """
 
     vote: Vote | None
     snapshot: Snapshot | None
-    restore: bool  # the snapshot came from the leader: it replaces the whole log, and the state
-    first: int  # the entries go here; whatever the disk holds from here on goes away
+    restore: bool  # the snapshot is from the leader and replaces the whole log and the state machine
+    first: int  # index of the first of `entries`; stored entries from this index on are overwritten
     entries: tuple[Entry, ...]
     messages: list[Message]
     committed: list[tuple[int, Entry]]

@@ -1,11 +1,11 @@
-"""One member of a replicated log: messages and ticks in, `Ready` out. No clock, no disk, no network.
+"""One Raft node: messages and ticks in, `Ready` out. It has no clock, disk or network.
 
-The rule that everything rests on is *store before you send*. Whoever drives a node does this, again and again:
+Safety depends on one rule: *persist before sending*. The code that drives a node repeats these steps:
 
-1. `tick()` for each tick that has passed, also for those it slept through, then `step(message)` for what was heard,
-   then whatever is asked of it (`propose`, `read`, `change`, `transfer`);
-2. `ready()`: store vote, snapshot and entries, durably and together; `advance()`; only then send the messages, apply
-   what is committed and serve the reads. Repeat until it returns None. `agreement.replica` does just that.
+1. Call `tick()` for each elapsed tick, including those missed while suspended, then `step(message)` for each received
+   message, then any of `propose`, `read`, `change` and `transfer`.
+2. Call `ready()`, persist its vote, snapshot and entries atomically, and call `advance()`. Only then send the messages,
+   apply the committed entries and serve the reads. Repeat until `ready()` returns None. `agreement.replica` does this.
 
 References
 ----------
@@ -45,26 +45,26 @@ from swarm_consensus.agreement.raft.state import State
 
 
 class Node:
-    """A member of the log.
+    """A Raft node, with pre-vote, CheckQuorum, learners, ReadIndex and lease reads.
 
     Parameters
     ----------
     own
-        Its place in the roster.
+        Robot index of this member.
     settings
-        The same for all members.
+        Must be the same on all members.
     saved
-        What its disk holds.
+        The persistent state, as loaded from disk.
     rng
-        For how long it waits before it stands for election; seeded differently from the others'.
+        Draws election timeouts. Seed it differently on each member.
     alone_after
-        It has been there since the swarm began, and for so many ticks waits for all who are to begin the log; then a
-        majority of such members is enough. 0: it has not, or waits for ever.
+        For a member that has run since the swarm started: ticks to wait for a bootstrap quorum, after which a majority
+        of such members is enough (see `membership`). 0: the member joined later, or waits for ever.
 
     Raises
     ------
     SettingsError
-        If the settings don't fit together.
+        If the settings are inconsistent.
     """
 
     ballot = ElectionBallot
@@ -75,33 +75,33 @@ class Node:
         settings.validate()
         self.state = State(own, settings, saved)
         self.lead: Leader | None = None
-        self._ballot: ElectionBallot | None = None  # of the present term, however late its votes arrive
-        self._poll: ElectionBallot | None = None  # whether standing in the next term would be worth it
-        self._stood = 0  # tick of the own candidacy in the present term
+        self._ballot: ElectionBallot | None = None  # votes of the current term, however late they arrive
+        self._pre_ballot: ElectionBallot | None = None  # pre-votes for the next term
+        self._campaign_tick = 0  # tick at which this member became a candidate in the current term
         self._alone_after = alone_after
         self._patience = Patience(settings.election_ticks, rng)
         self._follower = self.following(self.state)
         self._handover = Handover(self.state, saved.vote)
-        self._stirred = True  # something has happened since `ready` looked, without which nothing can be due
+        self._dirty = True  # an input has arrived since the last `ready`, so there may be output
         self._handlers = {kind: getattr(self, name) for kind, name in _HANDLERS.items()}
 
-    # what is asked of it
+    # requests
 
     def propose(self, data: bytes) -> bool:
-        """Take a command to the log, by way of the leader.
+        """Propose a command, forwarding it to the leader if necessary.
 
-        True promises nothing but that it is on its way; that it is applied is the only proof. Sent again it may be
-        applied twice, which sessions prevent.
+        True means only that the proposal was sent; it has succeeded when it is applied. A retried proposal may be
+        applied twice, which client sessions prevent.
 
         Raises
         ------
         AgreementError
-            If it does not fit into a message.
+            If the command does not fit into a message.
         """
         state = self.state
         if len(data) > state.settings.message_bytes:
             raise AgreementError(f"a command of {len(data)} bytes, must be at most {state.settings.message_bytes}")
-        self._stirred = True
+        self._dirty = True
         if self.lead:
             return self.lead.propose(data)
         if state.leader is None:
@@ -110,14 +110,14 @@ class Node:
         return True
 
     def read(self, token: int) -> bool:
-        """Ask for a read; it is allowed once its token comes out in a `Ready`, maybe never.
+        """Request a linearizable read. It may be served once its token appears in a `Ready`, which may never happen.
 
-        A read is linearizable: it sees everything whose outcome anybody knew when it was asked. A token must never
-        have been used before by this member, also not before it started anew: an answer to the older read may still
-        be on its way. A token may come out more than once, since answers may arrive twice.
+        The read observes every command that had completed when it was requested. A member must never reuse a token,
+        even across restarts, because a reply to the older read may still be in flight. Replies can be duplicated, so a
+        token may appear more than once.
         """
         state = self.state
-        self._stirred = True
+        self._dirty = True
         if self.lead:
             self.lead.read(state.own, token)
         elif state.leader is None:
@@ -127,27 +127,27 @@ class Node:
         return True
 
     def change(self, config: Config) -> None:
-        """Change who belongs to the log.
+        """Change the cluster membership.
 
         Raises
         ------
         AgreementError
-            If this is not the leader, the change must wait, or is no single step.
+            If this is not the leader, the change must wait, or it adds or removes more than one voter.
         """
-        self._led("members").change(config)
+        self._require_leader("members").change(config)
 
     def transfer(self, heir: int) -> None:
-        """Hand leadership over to another voter.
+        """Transfer leadership to another voter.
 
         Raises
         ------
         AgreementError
-            If this is not the leader, or the heir is no other voter.
+            If this is not the leader, or `heir` is not another voter.
         """
-        self._led("leadership").transfer(heir)
+        self._require_leader("leadership").transfer(heir)
 
     def compact(self, state: bytes) -> None:
-        """Let the state after everything that was handed out to apply stand for the log up to there."""
+        """Compact the log. `state` is the state machine's snapshot after all entries handed out so far."""
         log = self.state.log
         if log.applied == log.snapshot.index:
             return
@@ -156,23 +156,23 @@ class Node:
         log.compact(snapshot, kept=self.lead.needed() if self.lead else self.state.settings.window)
         self.state.members.compact(snapshot.index)
         self.state.snapshot_due = snapshot
-        self._stirred = True
+        self._dirty = True
 
-    def _led(self, what: str) -> Leader:
-        self._stirred = True
+    def _require_leader(self, what: str) -> Leader:
+        self._dirty = True
         if self.lead is None:
             known = self.state.leader
             where = "no leader is known" if known is None else f"member {known} leads"
             raise AgreementError(f"only the leader changes {what}; {where}")
         return self.lead
 
-    # what happens
+    # events
 
     def tick(self) -> None:
-        """Let one tick of the local clock pass."""
+        """Advance the local clock by one tick."""
         state = self.state
         state.now += 1
-        self._stirred = True
+        self._dirty = True
         if state.log.term_at(state.log.commit) == state.term:
             self._patience.settle(state.now)
         if self.lead:
@@ -181,14 +181,14 @@ class Node:
                 self._follow(state.term, None)
             return
         if self._ballot and state.log.last == 0:
-            self._look_at(self._ballot)  # who founds a log waits for all, but not for long
+            self._tally(self._ballot)  # at bootstrap, the wait for all voters times out
         if self.lead is None and self._patience.is_over(state.now) and state.may_lead():
             self._stand(pre=True, forced=False)
 
     def step(self, message: Message) -> None:
-        """Take in a message of another member."""
+        """Process a message from another member."""
         state = self.state
-        self._stirred = True
+        self._dirty = True
         if message.to != state.own:
             state.faults += 1
         elif message.term == state.term or (message.term > state.term and self._catch_up(message)):
@@ -197,7 +197,7 @@ class Node:
             self._answer_stale(message)
 
     def _catch_up(self, message: Message) -> bool:
-        """Go to a newer term unless the message does not oblige to; return whether it is worth reading."""
+        """Handle a message with a higher term, adopting the term if required; return whether to process it further."""
         if isinstance(message, VoteRequest):
             if self._ignores(message):
                 return False
@@ -212,7 +212,7 @@ class Node:
         return True
 
     def _answer_stale(self, message: Message) -> None:
-        """Tell the sender of an older term the newer one, so that it steps down or tries again."""
+        """Answer a message of an older term with the current one, so that its sender steps down or retries."""
         state = self.state
         if isinstance(message, VoteRequest):
             state.send(VoteReply(state.term, state.own, message.sender, False, message.pre))
@@ -222,9 +222,10 @@ class Node:
     # elections
 
     def _ignores(self, request: VoteRequest) -> bool:
-        """Tell whether a leader was heard of too lately to listen to others (section 4.2.3).
+        """Return whether to ignore a vote request because a leader was recently active (section 4.2.3).
 
-        Of the same term as well, or whoever heard of a newer term in another message would forget the lease.
+        This also applies in the current term. Otherwise a member that learned the term from another message would
+        violate the leader lease.
         """
         return not request.forced and self._trusts_leader()
 
@@ -232,7 +233,7 @@ class Node:
         return self.lead is not None or self._patience.trusts_leader(self.state.now)
 
     def _stand(self, pre: bool, forced: bool) -> None:
-        """Stand for election, or ask first whether it would be won (section 9.6)."""
+        """Start an election or a pre-vote (section 9.6)."""
         state = self.state
         if not pre:
             self._follow(state.term + 1, None)
@@ -244,47 +245,47 @@ class Node:
         ballot.disks[state.own] = state.disk
         ballot.stayed.update([state.own] if self._alone_after else [])
         if pre:
-            self._poll = ballot
+            self._pre_ballot = ballot
         else:
-            self._ballot, self._stood = ballot, state.now
+            self._ballot, self._campaign_tick = ballot, state.now
             self._patience.stood()
         term = state.term + 1 if pre else state.term
         log, config = state.log, state.members.current
         for voter in config.voters:
             if voter != state.own:
                 state.send(VoteRequest(term, state.own, voter, log.last, log.last_term, pre, forced, config.disks))
-        self._look_at(ballot)
+        self._tally(ballot)
 
-    def _look_at(self, ballot: ElectionBallot) -> None:
+    def _tally(self, ballot: ElectionBallot) -> None:
         state, voters = self.state, self.state.members.current.voters
         if ballot.is_won(voters):
-            patient = not ballot.pre and state.now - self._stood < state.settings.election_ticks // 2
+            patient = not ballot.pre and state.now - self._campaign_tick < state.settings.election_ticks // 2
             if state.log.last == 0 and not (ballot.founds(voters, patient) or self._founds_alone(ballot)):
                 return
             if ballot.pre:
                 self._stand(pre=False, forced=False)
             else:
                 state.founders = ballot.disks
-                self._take_office()
+                self._become_leader()
         elif ballot.is_lost(voters):
             if ballot.pre:
-                self._poll = None
+                self._pre_ballot = None
             else:
                 self._ballot = None
 
     def _founds_alone(self, ballot: ElectionBallot) -> bool:
-        """Tell whether to begin a log without those who did not come: see `membership`."""
+        """Return whether to bootstrap a log without the voters that never started; see `membership`."""
         waited = 0 < self._alone_after <= self.state.now
         return waited and has_majority(self.state.members.current.voters, ballot.stayed)
 
-    def _take_office(self) -> None:
-        """Lead. The candidacy took a majority a round trip, and so may answers."""
-        self._ballot = self._poll = None
+    def _become_leader(self) -> None:
+        """Become the leader, using the duration of the election as the round-trip estimate."""
+        self._ballot = self._pre_ballot = None
         self.state.leader = self.state.own
-        self.lead = self.leadership(self.state, self.state.now - self._stood)
+        self.lead = self.leadership(self.state, self.state.now - self._campaign_tick)
 
     def _follow(self, term: int, leader: int | None) -> None:
-        """Be a follower, in this term or a newer one."""
+        """Become a follower in the current or a higher term."""
         state = self.state
         if term > state.term:
             state.term, state.voted_for = term, None
@@ -292,7 +293,7 @@ class Node:
         if self.lead:
             self._patience.restart(state.now)
         state.leader = leader
-        self.lead = self._ballot = self._poll = None
+        self.lead = self._ballot = self._pre_ballot = None
 
     def _answer_pre_vote(self, request: VoteRequest) -> None:
         granted = self._finds_fit(request)
@@ -300,13 +301,13 @@ class Node:
         self._send_vote(request, term, granted)
 
     def _finds_fit(self, request: VoteRequest) -> bool:
-        """Tell whether a candidate has everything committed, and counts on this member with the disk that it has."""
+        """Return whether the candidate's log is up to date and its configuration has this member's current disk."""
         state = self.state
         fits = state.log.is_at_least(request.last_index, request.last_term)
         return fits and state.knows(request.disks, request.last_index)
 
     def _on_vote_request(self, request: VoteRequest) -> None:
-        """Vote for one candidate a term, who has everything committed (sections 3.4, 3.6.1)."""
+        """Vote for at most one candidate per term, whose log must be up to date (sections 3.4, 3.6.1)."""
         if self._ignores(request):
             return
         state = self.state
@@ -322,42 +323,42 @@ class Node:
 
     def _on_vote_reply(self, reply: VoteReply) -> None:
         if reply.pre and reply.granted and reply.term == self.state.term:
-            return  # about the term that has begun meanwhile
-        ballot, state = self._poll if reply.pre else self._ballot, self.state
+            return  # a pre-vote for a term that has since begun
+        ballot, state = self._pre_ballot if reply.pre else self._ballot, self.state
         if reply.granted and state.log.last and reply.disk != state.members.current.disk_of(reply.sender):
-            return  # given with a disk that is gone
+            return  # not from the voter's registered disk
         if ballot is not None:
             if reply.granted:
                 ballot.disks.setdefault(reply.sender, reply.disk)
                 ballot.stayed.update([reply.sender] if reply.stayed else [])
             ballot.count(reply.sender, reply.granted)
-            self._look_at(ballot)
+            self._tally(ballot)
 
     def _on_timeout_now(self, order: TimeoutNow) -> None:
         if self.lead is None and self.state.may_lead():
             self._stand(pre=False, forced=True)
 
-    # following
+    # follower
 
-    def _hear_leader(self, message: Append | Chunk) -> bool:
-        """Take note of the leader of this term; False if this member itself is it."""
+    def _accept_leader(self, message: Append | Chunk) -> bool:
+        """Record the sender as the leader of this term; return False if this member is the leader itself."""
         if self.lead:
             self.state.faults += 1
             return False
-        self._ballot = self._poll = None
+        self._ballot = self._pre_ballot = None
         self.state.leader = message.sender
         self._patience.heard_leader(self.state.now)
         return True
 
     def _on_append(self, message: Append) -> None:
-        if self._hear_leader(message):
+        if self._accept_leader(message):
             self._follower.append(message)
 
     def _on_chunk(self, chunk: Chunk) -> None:
-        if self._hear_leader(chunk):
+        if self._accept_leader(chunk):
             self._follower.take_chunk(chunk)
 
-    # leading
+    # leader
 
     def _on_append_reply(self, reply: AppendReply) -> None:
         if self.lead:
@@ -384,21 +385,21 @@ class Node:
             self.lead.send()  # so that the others learn that the removal is committed
             self._follow(self.state.term, None)
 
-    # what comes out
+    # output
 
     def ready(self) -> Ready | None:
-        """Return what is to be stored, sent and applied, or None; `advance` must follow before anything else."""
-        if not self._stirred:
+        """Return what is to be persisted, sent and applied, or None. Call `advance` before any other method."""
+        if not self._dirty:
             return None
-        self._stirred = False
+        self._dirty = False
         if self.lead:
             self.lead.send()
         return self._handover.collect()
 
     def advance(self) -> None:
-        """Tell that everything of the last `Ready` is stored, and will be sent and applied."""
+        """Confirm that the last `Ready` is persisted, and that it will be sent and applied."""
         if self._handover.settle() and self.lead:
-            self._stirred = True
+            self._dirty = True
             self.lead.commit()
             self._leave_if_removed()
 

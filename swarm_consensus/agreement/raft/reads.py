@@ -1,11 +1,11 @@
-"""Rounds: how a leader knows that it still was one, and what that allows.
+"""Heartbeat rounds, by which a leader confirms its leadership.
 
-Every message of the leader carries the number of its current round, and every answer brings it back. Whoever answers
-round r followed this leader after r began. When a majority has answered r, no other leader can have been elected
-before r began:
+Each message from the leader carries the current round number, and each reply echoes it. A member that acknowledges
+round r still followed this leader after r began. Once a majority has acknowledged r, no other leader can have been
+elected before r began. Therefore:
 
-- reads asked for before r began may be served (ReadIndex, section 6.4);
-- the leader stays in office for a while more (check-quorum), and by its lease for `lease_ticks` (6.4.1).
+- reads requested before r began may be served (ReadIndex, section 6.4);
+- CheckQuorum is satisfied, and the leader lease runs for `lease_ticks` from the start of r (section 6.4.1).
 """
 
 from __future__ import annotations
@@ -16,35 +16,35 @@ from swarm_consensus.agreement.quorum import reached_by_majority
 
 
 class Waiting(msgspec.Struct, frozen=True):
-    """A read that waits until a round is answered."""
+    """A read that waits for a round to be acknowledged."""
 
     round: int
-    member: int  # who asked
+    member: int  # the requester
     token: int
-    index: int  # commit index when it was asked
+    index: int  # commit index at the time of the request
 
 
 class ReadRounds:
-    """The rounds of one term of one leader."""
+    """The heartbeat rounds of one leader in one term."""
 
     def __init__(self, now: int) -> None:
         self.current = 1
-        self.answered = 0  # newest round that a majority answered
-        self.confirmed = now  # tick at which that one began; being elected is the first confirmation
+        self.answered = 0  # latest round acknowledged by a majority
+        self.confirmed = now  # tick at which that round began; the election is the first confirmation
         self._began = {1: now}
         self._waiting: list[Waiting] = []
 
     def begin(self, now: int) -> None:
-        """Begin a round; messages sent from now on belong to it."""
+        """Start a new round."""
         self.current += 1
         self._began[self.current] = now
 
     def wait(self, member: int, token: int, index: int) -> None:
-        """Let a read wait for the next round, which has not begun yet."""
+        """Queue a read until the next round is acknowledged."""
         self._waiting.append(Waiting(self.current + 1, member, token, index))
 
     def count(self, answers: list[int]) -> list[Waiting]:
-        """Take in the newest round that each voter answered; return the reads that this allows."""
+        """Given each voter's latest acknowledged round, return the reads that may now be served."""
         reached = reached_by_majority(answers)
         if reached <= self.answered:
             return []

@@ -1,4 +1,4 @@
-"""How far each follower is, and what to send it next."""
+"""The leader's replication progress and flow control for each follower."""
 
 from __future__ import annotations
 
@@ -8,45 +8,45 @@ from swarm_consensus.agreement.raft.state import State
 
 
 class Progress:
-    """One follower as its leader sees it.
+    """The leader's view of one follower.
 
-    It is *probed*, one message at a time, until one fits; then entries are sent ahead of the answers, up to a window.
-    What was lost on the way shows at the next heartbeat, which does not fit then. While a snapshot travels no entries
-    are sent.
+    The follower is *probed* with one message at a time until the logs match. Entries are then pipelined, up to a
+    window. A lost message is detected when the follower rejects the next heartbeat. No entries are sent during a
+    snapshot transfer.
     """
 
     def __init__(self, member: int, following: int) -> None:
         self.member = member
-        self.disk = 0  # from which it answers
-        self.forgot = False  # it lacks what it had stored: somebody put an older copy of its disk back
-        self.match = 0  # up to here the follower surely stores what the leader has
-        self._sure = self._since = 0  # `match` as it was known when a round began, and that round
+        self.disk = 0  # disk ID in its replies
+        self.forgot = False  # it lost acknowledged entries: its disk was restored from an older copy
+        self.match = 0  # highest index known to be persisted on the follower
+        self._known_match = self._since = 0  # `match` at the start of a round, and that round
         self.next = following
-        self.told = 0  # commit index of the last message
-        self.round = 0  # newest round it answered
+        self.sent_commit = 0  # commit index in the last message
+        self.round = 0  # latest round acknowledged
         self.probing = True
-        self._asked = False  # a probe is on its way
+        self._in_flight = False  # a probe or chunk awaits its reply
         self._sending: Outgoing | None = None
-        self._catches_up = False  # after a snapshot
+        self._catches_up = False  # catching up after a snapshot
 
     @property
     def needs(self) -> int | None:
-        """Index after which a follower that gets a snapshot needs entries, until it has caught up; None: none does."""
+        """Index after which entries must be retained while the follower catches up from a snapshot, else None."""
         if self._sending:
             return self._sending.index
         return self.match if self._catches_up else None
 
     def accept(self, reply: AppendReply, state: State) -> bool:
-        """Take in an answer of this term; return whether it says that more is stored than was known.
+        """Handle a reply of this term, and return whether `match` advanced.
 
-        Answers come late, twice and in any order. A yes never moves `match` back: what was stored under this leader
-        stays. A no about an index at or below it is old, or the follower has another disk.
+        Replies may be delayed, duplicated and reordered. An acknowledgement never lowers `match`, because entries
+        stored under this leader stay. A rejection at or below `match` is stale, or the follower's disk has changed.
         """
         self.round = max(self.round, reply.round)
         if not reply.success:
             self._step_back(reply, state)
             return False
-        self._asked = False
+        self._in_flight = False
         self.probing = False
         if self._sending and reply.index >= self._sending.index:
             self._sending = None
@@ -59,27 +59,27 @@ class Progress:
         return True
 
     def accept_chunk(self, reply: ChunkReply) -> None:
-        """Take in how far a snapshot has arrived."""
+        """Record how much of the snapshot has been received."""
         self.round = max(self.round, reply.round)
         sending = self._sending
         if sending and (reply.index, reply.digest) == (sending.index, sending.digest):
             sending.offset = min(reply.offset, len(sending.data))
-            self._asked = False
+            self._in_flight = False
 
     def _step_back(self, reply: AppendReply, state: State) -> None:
-        if 0 < reply.index <= self._sure and reply.round >= self._since:
-            # it stored that before it was asked, so its disk is another one: from the start
-            self.match = self._sure = 0
+        if 0 < reply.index <= self._known_match and reply.round >= self._since:
+            # It acknowledged this index before the round began, so it has lost data: start again from index 0.
+            self.match = self._known_match = 0
             self.forgot = True
         if reply.index <= self.match or reply.index >= self.next:
             return
         index, _ = state.log.agreeing(reply.hint_index, reply.hint_term)
         self.next = max(min(index, reply.index - 1), self.match) + 1
         self.probing = True
-        self._asked = False
+        self._in_flight = False
 
     def send(self, state: State, round_: int) -> None:
-        """Send what the follower lacks, as far as it may be sent now."""
+        """Send the entries that the follower lacks, as far as flow control allows."""
         if state.crowded:
             return
         log = state.log
@@ -90,33 +90,33 @@ class Progress:
         end = self.match + state.settings.window + 1
         while self.next <= log.last and self.next < end:
             self._send_append(state, round_, most=end - self.next)
-        if self.told < log.commit:
+        if self.sent_commit < log.commit:
             self._send_append(state, round_, most=0)
 
     def beat(self, state: State, round_: int) -> None:
-        """Send something whether or not there is anything new: the leader must be heard."""
-        self._asked = False
-        if self.match > self._sure:
-            self._sure, self._since = self.match, round_
+        """Send a heartbeat, or repeat the pending probe or chunk in its place."""
+        self._in_flight = False
+        if self.match > self._known_match:
+            self._known_match, self._since = self.match, round_
         if state.crowded and not self._sending and self.next > state.log.base:
-            self._send_sign(state, round_)
+            self._send_heartbeat(state, round_)
         elif self.probing or self._sending or self.next <= state.log.base:
             self._send_one(state, round_)
         else:
             self._send_append(state, round_, most=0)
 
-    def _send_sign(self, state: State, round_: int) -> None:
-        """Send a heartbeat about what the follower surely has, if that is known.
+    def _send_heartbeat(self, state: State, round_: int) -> None:
+        """Send a heartbeat at the match index, if that is known.
 
-        It overtakes entries that wait for their turn on the air. One about these would be refused, and they would be
-        sent once more, and once more, until nothing else is on the air.
+        Under congestion a heartbeat overtakes queued entries. One that referred to them would be rejected, and the
+        resulting retransmissions would saturate the radio channel.
         """
         previous = self.match if self.match >= state.log.base and not self.probing else self.next - 1
         self._send(state, round_, previous, ())
 
     def _is_full(self, state: State) -> bool:
         if self.probing or self._sending:
-            return self._asked
+            return self._in_flight
         return self.next > self.match + state.settings.window
 
     def _send_one(self, state: State, round_: int) -> None:
@@ -131,7 +131,7 @@ class Progress:
         previous = self.next - 1
         self._send(state, round_, previous, entries)
         if self.probing:
-            self._asked = True
+            self._in_flight = True
         else:
             self.next += len(entries)
 
@@ -140,24 +140,24 @@ class Progress:
         state.send(
             Append(state.term, state.own, self.member, previous, log.term_at(previous), entries, log.commit, round_)
         )
-        self.told = log.commit
+        self.sent_commit = log.commit
 
     def _send_chunk(self, state: State, round_: int) -> None:
         if self._sending is None:
             self._sending, self._catches_up = Outgoing(state.log.snapshot), True
             self.next = self._sending.index + 1
-        whole = self._sending
+        transfer = self._sending
         state.send(
             Chunk(
                 state.term,
                 state.own,
                 self.member,
-                whole.index,
-                len(whole.data),
-                whole.digest,
-                whole.offset,
-                whole.piece(state.settings.message_bytes),
+                transfer.index,
+                len(transfer.data),
+                transfer.digest,
+                transfer.offset,
+                transfer.piece(state.settings.message_bytes),
                 round_,
             )
         )
-        self._asked = True
+        self._in_flight = True

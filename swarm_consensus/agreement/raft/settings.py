@@ -1,4 +1,4 @@
-"""What can be set about the log, and which settings fit together."""
+"""Raft timing and size settings, and their validation."""
 
 from __future__ import annotations
 
@@ -8,55 +8,54 @@ from dataclasses import dataclass
 
 from swarm_consensus.agreement.errors import SettingsError
 
-LARGEST_MESSAGE = 1000  # bytes of entries or snapshot, so that the message fits into a frame of 1400 beside its beacon
+LARGEST_MESSAGE = 1000  # bytes of entries or snapshot that fit into a 1400-byte frame next to the beacon
 SMALLEST_MESSAGE = 64
 
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """Settings of one replica; all replicas of a log use the same."""
+    """Raft settings. All replicas of a log must use the same."""
 
-    # A follower that heard no leader for so long stands for election. It draws its patience anew each time, uniformly
-    # from election_ticks to 2 election_ticks - 1. Safety never depends on it, except that of lease reads.
+    # Election timeout; each timeout is drawn uniformly from election_ticks to 2 election_ticks - 1. Only the safety of
+    # lease reads depends on it.
     election_ticks: int = 10
-    # The leader is heard at least so often.
+    # Heartbeat interval.
     heartbeat_ticks: int = 2
-    # Usual one-way delay, hops included. Longer delays cost elections and nothing else.
+    # Typical one-way latency over all hops. Higher latency only causes extra elections.
     delay_ticks: int = 1
-    # Share by which any robot's tick may be shorter or longer than the nominal one. LEASE READS ASSUME THIS: if two
-    # clocks drift apart faster, or a robot that was suspended serves a read before it has counted the ticks it slept
-    # through, a lease read may be stale. Nothing else depends on it.
+    # Bound on the relative error of any robot's tick length. ONLY LEASE READS DEPEND ON IT: one may be stale if clocks
+    # drift faster, or if a suspended robot serves it before counting the ticks that it missed.
     clock_drift: float = 0.01
-    # Reads while the lease holds cost no message. Without, each read waits for one round of a majority, and nothing at
-    # all is assumed about clocks.
+    # Serve reads without messages while the leader lease holds. If False, each read waits for a heartbeat round
+    # (ReadIndex), and nothing is assumed about clocks.
     lease_reads: bool = True
-    # Data of entries or of a snapshot in one message, bytes.
+    # Bytes of entries or snapshot data per message.
     message_bytes: int = 600
-    # Entries sent to a follower ahead of its answers; also how far behind a learner may be that becomes a voter, and
-    # how far behind a snapshot a follower may be that still gets entries instead of it.
+    # Unacknowledged entries per follower. Also the largest lag at which a learner can be promoted, and the number of
+    # entries retained behind a snapshot for slow followers.
     window: int = 64
     # Entries between two snapshots.
     snapshot_entries: int = 256
 
     @property
     def lease_ticks(self) -> int:
-        """Ticks for which a leader may trust a round that a majority answered, by its own clock.
+        """Duration of the leader lease from the start of an acknowledged round, in the leader's ticks.
 
-        A follower ignores candidates for E of its ticks after it heard the leader. They last at least (E - 1)(1 -
-        drift) nominal ticks, since the first may come at once. L ticks of the leader, the one begun included, last at
-        most L (1 + drift). So L = floor((E - 1)(1 - drift) / (1 + drift)).
+        A follower ignores candidates for E of its ticks after a message from the leader. These last at least (E - 1)(1
+        - drift) nominal ticks, since the first may come at once. L ticks of the leader, including the current one, last
+        at most L (1 + drift). So L = floor((E - 1)(1 - drift) / (1 + drift)).
         """
         return math.floor((self.election_ticks - 1) * (1 - self.clock_drift) / (1 + self.clock_drift))
 
     def validate(self) -> None:
-        """Check each setting and how they fit together.
+        """Check the range of each setting and their consistency.
 
         Raises
         ------
         SettingsError
-            With one sentence for each that does not fit.
+            With one message per problem.
         """
-        problems = [*self._out_of_range()] or [*self._unrelated()]
+        problems = [*self._out_of_range()] or [*self._inconsistent()]
         if problems:
             raise SettingsError(problems)
 
@@ -71,16 +70,16 @@ class Settings:
         if not SMALLEST_MESSAGE <= self.message_bytes <= LARGEST_MESSAGE:
             yield f"message_bytes is {self.message_bytes}, must be from {SMALLEST_MESSAGE} to {LARGEST_MESSAGE}"
 
-    def _unrelated(self) -> Iterator[str]:
+    def _inconsistent(self) -> Iterator[str]:
         round_trip = 2 * self.delay_ticks
         least = 2 * self.heartbeat_ticks + round_trip
         if self.election_ticks <= least:
             yield (
                 f"election_ticks is {self.election_ticks}, must be more than {least}: two heartbeats and a round trip, "
-                "or one lost heartbeat costs the leader its place"
+                "or a single lost heartbeat triggers an election"
             )
         elif self.lease_reads and self.lease_ticks <= self.heartbeat_ticks + round_trip:
             yield (
                 f"a lease lasts {self.lease_ticks} ticks and is renewed every {self.heartbeat_ticks + round_trip}: "
-                "it would lapse between; raise election_ticks, or switch lease_reads off"
+                "it would expire between renewals; raise election_ticks or disable lease_reads"
             )
