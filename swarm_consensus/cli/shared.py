@@ -205,7 +205,7 @@ def _journal(args: argparse.Namespace) -> int:
     for file, lines, wrong in found:
         sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all as they were signed'}\n")
     if keys is None and any("not signed by" in wrong for _, _, wrong in found):
-        sys.stdout.write("note: verified against the keys of simulated robots; for real robots, pass --keys DIR\n")
+        sys.stdout.write("note: used the keys of simulated robots; real robots need a key folder for --keys\n")
     return FAILED if any(wrong for _, _, wrong in found) else HELD
 
 
