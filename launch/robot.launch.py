@@ -148,7 +148,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     if driver:
         executable, example = DRIVERS[driver]
         if not argument("connection"):
-            raise InputError([f"connection is missing: how driver:={driver} reaches it, as {example}"])
+            raise InputError([f"connection is missing: driver:={driver} needs one, such as {example}"])
         settings: dict[str, object] = {name: own[name] for name in ("scenario", "robot")}
         settings["connection"] = ParameterValue(argument("connection"), value_type=str)
         if driver == "mavlink":
@@ -159,7 +159,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         nodes.append(node(executable, [settings]))
     foreign = [f"{name}:={argument(name)}" for name, usual in MAVLINK.items() if argument(name) != usual]
     if foreign and driver != "mavlink":
-        raise InputError([f"{foreign[0]} is for driver:=mavlink alone"])
+        raise InputError([f"{foreign[0]} applies only to driver:=mavlink"])
     return [*handlers, *nodes]
 
 

@@ -90,7 +90,7 @@ def _swarm(context: LaunchContext) -> list[LaunchDescriptionEntity]:
 def _ended(event: ProcessExited, context: LaunchContext) -> Shutdown:
     """End the launch with the run. Only an exception makes ``ros2 launch`` exit with a non-zero status."""
     if event.returncode not in CLEAN_EXITS and not context.is_shutdown:
-        how = "did not hold" if event.returncode == 1 else "could not be judged"
+        how = "did not hold" if event.returncode == 1 else "could not be evaluated"
         raise SwarmError(f"the world's expectations {how}: world_node ended with exit status {event.returncode}")
     return Shutdown(reason="the run has ended")
 

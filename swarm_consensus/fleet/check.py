@@ -20,7 +20,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.text_file import read_text
 
-MAKE = "'swarm fleet make' writes it"
+MAKE = "run 'swarm fleet make' to create it"
 
 
 def check(where: Path, now: int) -> dict[str, list[str]]:
@@ -32,7 +32,7 @@ def check(where: Path, now: int) -> dict[str, list[str]]:
         return {where.name or str(where): [*_check_folder(where, now)]}
     folders = sorted(path.parent for path in where.glob(f"*/{WORLD}")) if where.is_dir() else []
     if not folders:
-        raise InputError([f"{where}: has no {WORLD}, nor folders that do; 'swarm fleet make WORLD' makes them"])
+        raise InputError([f"{where}: no {WORLD} in it or its subfolders; run 'swarm fleet make WORLD'"])
     found = {folder.name: [*_check_folder(folder, now)] for folder in folders}
     for folder, problem in _mismatches(folders):
         found[folder.name].append(problem)
@@ -60,7 +60,7 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
     name = robot_of(start.read_text(encoding="utf-8", errors="replace")) if start.exists() else folder.name
     owners = [name] if name in (*robots, *devices) else [*operators] if folder.name == GROUND else []
     if not owners and folder.name != GROUND:
-        yield f"{name} is no robot of {WORLD}{nearest(name, robots)}; remove the folder, or add the robot"
+        yield f"{name} is not a robot of {WORLD}{nearest(name, robots)}; remove the folder, or add the robot"
         return
     if name in robots and not start.exists():
         yield f"start is missing: {MAKE}"
@@ -74,22 +74,22 @@ def _private(keys: Path, name: str) -> Iterator[str]:
     """Yield the problems of a private key and its epoch file."""
     file = f"{KEYS}/{name}{PRIVATE}"
     if not (keys / (name + PRIVATE)).exists():
-        yield f"{file} is missing, without which nobody speaks for {name}: copy it from where it was made"
+        yield f"{file} is missing, so {name} cannot sign: copy it from where it was generated"
         return
     try:
         own = key_files.private_key(keys, name).public
         if (keys / (name + PUBLIC)).exists() and key_files.identity(keys, name).key != own:
-            yield f"{file} is not the other half of {name}{PUBLIC}: copy both from where they were made"
+            yield f"{file} does not match {name}{PUBLIC}: copy both from where they were generated"
     except KeyFault as fault:
         yield str(fault)
     if not (keys / (name + EPOCH)).exists():
-        yield f"{KEYS}/{name}{EPOCH} is missing: copy it from where the key was made"
+        yield f"{KEYS}/{name}{EPOCH} is missing: copy it from where the key was generated"
 
 
 def _public(keys: Path, name: str, now: int) -> Iterator[str]:
     file = f"{KEYS}/{name}{PUBLIC}"
     if not (keys / (name + PUBLIC)).exists():
-        yield f"{file} is missing: copy it from the folder of {name}, or of anybody who has it"
+        yield f"{file} is missing: copy it from the folder of {name}, or any other that has it"
         return
     try:
         expires = key_files.identity(keys, name).expires
@@ -97,7 +97,7 @@ def _public(keys: Path, name: str, now: int) -> Iterator[str]:
         yield str(fault)
         return
     if expires and expires <= now:
-        yield f"{file} has expired: make a new key"
+        yield f"{file} has expired: generate a new key"
 
 
 def _mismatches(folders: Sequence[Path]) -> Iterator[tuple[Path, str]]:
@@ -106,14 +106,14 @@ def _mismatches(folders: Sequence[Path]) -> Iterator[tuple[Path, str]]:
     usual = _most_common(worlds)
     for folder, text in worlds.items():
         if text != usual:
-            yield folder, f"{WORLD} is not that of the others: copy theirs, or 'swarm fleet make' with the right one"
+            yield folder, f"{WORLD} differs from the other folders: copy theirs, or rerun 'swarm fleet make'"
     names = sorted({file.stem for folder in folders for file in (folder / KEYS).glob("*" + PUBLIC)})
     for name in names:
         known = {folder: key for folder in folders if (key := _key(folder, name)) is not None}
         true = next((key for folder, key in known.items() if (folder / KEYS / (name + PRIVATE)).exists()), None)
         for folder, key in known.items():
             if key != (true or _most_common(known)):
-                yield folder, f"{KEYS}/{name}{PUBLIC} is of another key than {name} has: copy it from there"
+                yield folder, f"{KEYS}/{name}{PUBLIC} does not match the key of {name}: copy it from that folder"
 
 
 def _most_common(values: Mapping[Path, object]) -> object:

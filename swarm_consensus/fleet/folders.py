@@ -97,9 +97,9 @@ def _writable(out: Path) -> None:
     """Create the output directory, accessible to its owner only because it holds private keys."""
     if out.exists() and not out.is_dir():
         raise InputError([f"--out {out}: a file, must be a folder"])
-    strangers = [] if not out.exists() else [each.name for each in out.iterdir() if not (each / WORLD).exists()]
-    if strangers:
-        raise InputError([f"--out {out}: has {strangers[0]}, which is no part of a fleet; name a folder of its own"])
+    foreign = [] if not out.exists() else [each.name for each in out.iterdir() if not (each / WORLD).exists()]
+    if foreign:
+        raise InputError([f"--out {out}: contains {foreign[0]}, which is not part of a fleet; use another folder"])
     out.mkdir(mode=0o700, parents=True, exist_ok=True)
 
 

@@ -80,7 +80,7 @@ def files(robot: str, how: Starting) -> dict[str, str]:
         if found is None:
             problems.append(f"'{argument}' must be NAME:=VALUE, an argument of robot.launch.py")
         elif found[1] in OURS:
-            problems.append(f"'{argument}': each robot has its own {found[1]}, which its folder gives")
+            problems.append(f"'{argument}': {found[1]} is set by each robot's start script; leave it out")
     if problems:
         raise InputError(problems)
     variables = "" if how.domain is None else f"export ROS_DOMAIN_ID={how.domain}\n"

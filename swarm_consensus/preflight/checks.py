@@ -50,22 +50,17 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         yield Problem("odometry", measured.blind)
         return
     if odometry is None:
-        yield Problem("odometry", "tells no odometry: start the vehicle's driver, or name its topic (odom:=...)")
+        yield Problem("odometry", "tells no odometry: start the vehicle's driver, or set the topic (odom:=...)")
         return
     oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
     bound = vehicle.reach / config.roster[config.index].speed  # s
     if odometry.rate < SLOWEST_HZ:
-        words = (
-            f"odometry comes {odometry.rate:.1f} times a second, must be at least {SLOWEST_HZ:g}: "
-            "raise the driver's rate"
-        )
+        words = f"odometry comes at {odometry.rate:.1f} Hz, must be at least {SLOWEST_HZ:g}: raise the driver's rate"
         yield Problem("odometry", words)
     elif measured.blind:
-        yield Problem("odometry", "its driver says the same again and again: look whether it hears its vehicle")
+        yield Problem("odometry", "its driver says the same again and again: check its link to the vehicle")
     elif oldest > bound:
-        words = (
-            f"odometry gets {oldest:.2f} s old; below {bound:.2f} it moves no farther meanwhile than its body may stray"
-        )
+        words = f"odometry age reaches {oldest:.2f} s; above {bound:.2f} s the tracking error bound can be exceeded"
         yield Problem("odometry", words, red=False)
     if odometry.jump > vehicle.reach:
         words = (
@@ -77,36 +72,36 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         still = np.zeros(3)
         elsewhere = astray(Odometry(0, np.array(measured.place), turn, still, still), config)
         if elsewhere:
-            yield Problem("odometry", f"{elsewhere}: put it there, or let its odometry be in the world's frame")
+            yield Problem("odometry", f"{elsewhere}: move the robot there, or publish odometry in the world frame")
 
 
 def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if not measured.takers:
-        words = "nothing takes its commands: start the vehicle's driver, or name its topic (cmd_vel:=...)"
+        words = "nothing takes its commands: start the vehicle's driver, or set the topic (cmd_vel:=...)"
         yield Problem("commands", words)
     elif measured.commands not in measured.takers:
         given, taken = measured.commands.rpartition("/")[2], measured.takers[0].rpartition("/")[2]
-        words = f"gives a {given}, and the driver takes a {taken}: set stamped:={str(taken != 'Twist').lower()}"
+        words = f"gives a {given}, but the driver expects a {taken}: set stamped:={str(taken != 'Twist').lower()}"
         yield Problem("commands", words)
     for rival in measured.rivals:
-        yield Problem("commands", f"{rival} commands the vehicle, too: end it before this robot sets out", red=False)
+        yield Problem("commands", f"{rival} also commands the vehicle: stop it before this robot moves", red=False)
 
 
 def _battery(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.battery_pending:
-        yield Problem("battery", "its battery has not reported yet, which can take 10 s: run preflight again")
+        yield Problem("battery", "the battery has not reported yet, which can take 10 s: run preflight again")
     elif measured.charge is None:
         if config.battery is not None:
-            yield Problem("battery", "its charge is not known: let the driver tell `percentage`, 0 to 1, on `battery`")
+            yield Problem("battery", "battery charge unknown: publish `percentage`, 0 to 1, on `battery`")
     elif measured.charge < LOW:
-        yield Problem("battery", f"its battery is at {measured.charge:.0%}: charge it", red=measured.charge < EMPTY)
+        yield Problem("battery", f"battery is at {measured.charge:.0%}: charge it", red=measured.charge < EMPTY)
 
 
 def _vehicle(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     for words in measured.parameters:
-        yield Problem("vehicle", f"{words}; or start its driver with configure:=true")
+        yield Problem("vehicle", f"{words}; or start the driver with configure:=true")
     if measured.vehicle and not measured.parameters:
-        yield Problem("vehicle", f"its driver says: {measured.vehicle}", red=False)
+        yield Problem("vehicle", f"the driver reports: {measured.vehicle}", red=False)
 
 
 def _keys(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
@@ -116,16 +111,16 @@ def _keys(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     for name, link in measured.air.items():
         if link.believed or link.frames < 2 or not most or not _timely(link, config):
             continue
-        yield Problem("keys", f"hears {name} and refuses its frames ({most}): {_KEYS[most].format(name=name)}")
+        yield Problem("keys", f"rejects frames from {name} ({most}): {_KEYS[most].format(name=name)}")
 
 
 _KEYS = {
-    "forged": "copy {name}.pub anew from {name}; their world files need the same name, too",
-    "stranger": "the two have different world files; copy one to all",
-    "kind": "the parameter seal has to be the same on all",
-    "expired": "the key of {name} has expired; make a new one",
-    "replayed": "its file {name}.epoch is an old copy; make a new key for {name}",
-    "garbage": "the parameter seal has to be the same on all",
+    "forged": "copy {name}.pub from {name} again, and check that both world files have the same name",
+    "stranger": "the two robots have different world files; copy one to all robots",
+    "kind": "the parameter seal must be the same on all robots",
+    "expired": "the key of {name} has expired; generate a new one",
+    "replayed": "the file {name}.epoch is an old copy; generate a new key for {name}",
+    "garbage": "the parameter seal must be the same on all robots",
 }
 
 
@@ -138,14 +133,10 @@ def _clock(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     """Report frames that arrive before they were sent, which proves a clock offset."""
     for name, link in measured.air.items():
         if -link.late > allowed_offset(config):
-            words = (
-                f"its clock is at least {-link.late:.2f} s behind that of {name}, may be {allowed_offset(config):.2f}"
-            )
-            yield Problem("clock", f"{words}: set all by NTP, PTP or GPS")
+            words = f"its clock is at least {-link.late:.2f} s behind {name}, limit {allowed_offset(config):.2f} s"
+            yield Problem("clock", f"{words}: synchronise all clocks with NTP, PTP or GPS")
     if measured.synchronised is False:
-        yield Problem(
-            "clock", "its kernel does not know of a time server: 'timedatectl' says what is missing", red=False
-        )
+        yield Problem("clock", "clock is not synchronised: check 'timedatectl'", red=False)
 
 
 def allowed_offset(config: AgentConfig) -> float:
@@ -161,21 +152,21 @@ def _radio(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         name = config.roster[robot].name
         link = measured.air.get(name)
         if link is None:
-            yield Problem("radio", f"does not hear {name}: that needs its node and odometry, and one network for both")
+            yield Problem("radio", f"no frames from {name}: check its node, its odometry and the network")
         elif link.oldest > most and _timely(link, config):
             share = link.lost / (link.lost + link.frames)
-            words = f"news of {name} gets {link.oldest:.2f} s old, must stay below control.max_age_s, {most:g}"
-            yield Problem("radio", f"{words}; {share:.0%} of its frames are lost: bring them nearer, or ease the radio")
+            words = f"data age of {name} reaches {link.oldest:.2f} s, must stay below control.max_age_s, {most:g}"
+            yield Problem("radio", f"{words}; packet loss {share:.0%}: move the robots closer or reduce network load")
 
 
 def _disk(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.store is None:
-        yield Problem("disk", "nothing can be stored beside its world file: see who owns the folder, and if it is full")
+        yield Problem("disk", "nothing can be stored next to the world file: check permissions and free space")
     elif measured.free < ROOM_BYTES:
-        words = f"{measured.free / 1e6:.0f} MB are free on its disk, must be at least {ROOM_BYTES / 1e6:.0f}"
+        words = f"{measured.free / 1e6:.0f} MB are free on the disk, must be at least {ROOM_BYTES / 1e6:.0f}"
         yield Problem("disk", f"{words}: remove old files")
     elif measured.store > SLOW_DISK_S:
-        words = f"its disk takes {measured.store:.2f} s to store something, for which a tick waits: use a faster one"
+        words = f"a disk write takes {measured.store:.2f} s and blocks the tick: use a faster disk"
         yield Problem("disk", words, red=False)
 
 
@@ -189,7 +180,8 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
     "radio": _radio,
     "disk": _disk,
 }
-BINDING = ("odometry", "commands", "clock", "disk")  # checks that must pass before the robot moves
+# Checks that must pass before the robot moves. Their errors become its status, whose opening words programs match.
+BINDING = ("odometry", "commands", "clock", "disk")
 
 
 def agreed(config: AgentConfig) -> str:

@@ -54,20 +54,18 @@ def _links(reports: Mapping[str, Readiness]) -> Iterator[Text]:
     if not links:
         return
     name, other, stats = max(links, key=lambda link: link[2].oldest)
-    words = (
-        f"news of {other} get {stats.oldest:.2f} s old at {name}, {stats.lost / (stats.lost + stats.frames):.0%} lost"
-    )
+    words = f"{other} -> {name}, data age {stats.oldest:.2f} s, loss {stats.lost / (stats.lost + stats.frames):.0%}"
     back = reports[other].air.get(name) if other in reports else None
     if back is not None:  # a clock offset cancels in the sum of both directions
-        words += f", {500.0 * (stats.late + back.late):.0f} ms on the way"
-    yield Text(f"{len(links)} of {len(reports) * (len(reports) - 1)} ways are heard; the worst: {words}")
+        words += f", latency {500.0 * (stats.late + back.late):.0f} ms"
+    yield Text(f"{len(links)} of {len(reports) * (len(reports) - 1)} directed links up. Worst: {words}")
 
 
 def _modes(modes: Mapping[str, str]) -> Iterator[Text]:
     """Yield each distinct status mode with the robots that report it."""
     for mode in dict.fromkeys(modes.values()):
         names = [name for name, each in modes.items() if each == mode]
-        yield Text(f"{', '.join(names)} {'says' if len(names) == 1 else 'say'}: {mode}")
+        yield Text(f"{', '.join(names)} {'reports' if len(names) == 1 else 'report'}: {mode}")
 
 
 def _values(reports: Readiness, offset: float | None) -> dict[str, str]:

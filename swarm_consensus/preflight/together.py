@@ -34,9 +34,7 @@ def judged(
         ]
         usual = versions.most_common(1)[0][0]
         if mine.version != usual:
-            words = (
-                f"runs version {mine.version}, most others {usual}: see the changelog before you rely on what is new"
-            )
+            words = f"runs version {mine.version}, most others {usual}: see the changelog for the differences"
             found[name].append(Problem("node", words, red=False))
     return found
 
@@ -45,18 +43,16 @@ def _world(mine: Readiness, config: AgentConfig, text: str) -> Iterator[Problem]
     if mine.text == text:
         return
     if mine.world != agreed(config):
-        yield Problem("world", "has another world file than the one here: copy one to all, and start them again")
+        yield Problem("world", "world file differs from the local one: copy one to all robots and restart them")
     else:
-        words = (
-            "its world file reads otherwise than the one here, maybe in a remark, maybe in the mission: copy one to all"
-        )
+        words = "world file differs from the local one, perhaps in a comment or the mission: copy one to all robots"
         yield Problem("world", words, red=False)
 
 
 def _offset(offset: float, allowed: float) -> Iterator[Problem]:
     if abs(offset) > allowed:
         how = "ahead of" if offset > 0.0 else "behind"
-        words = f"its clock is {abs(offset):.3f} s {how} the others, may be {allowed:.3f}: set it by NTP, PTP or GPS"
+        words = f"clock is {abs(offset):.3f} s {how} the others, limit {allowed:.3f} s: use NTP, PTP or GPS"
         yield Problem("clock", words)
 
 

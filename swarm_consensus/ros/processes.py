@@ -43,6 +43,6 @@ def only_one(robot: str, environ: Mapping[str, str] = os.environ) -> Iterator[No
             claim.bind(f"\0swarm_consensus.robot.{domain}.{robot}")  # abstract socket: released at exit, no file
         except OSError as error:
             if error.errno == errno.EADDRINUSE:
-                words = f"{robot} runs on this machine already, in ROS domain {domain}; end that node first"
+                words = f"{robot} is already running on this machine in ROS domain {domain}; stop that node first"
                 raise SwarmError(words) from None
         yield

@@ -50,7 +50,7 @@ def on_cluster(address: str, run: Callable[[int], _Found], seeds: Iterable[int])
             try:
                 found: _Found = future.result()
             except KilledWorker:
-                why = "each worker that ran it died, maybe for want of memory"
+                why = "each worker that ran it died, perhaps for lack of memory"
                 raise SwarmError(f"--cluster {address}: seed {seed}: {why}; try it here: --seeds {seed}") from None
             except CancelledError:
                 raise SwarmError(f"--cluster {address}: the scheduler ended before seed {seed} was done") from None

@@ -13,9 +13,9 @@ from swarm_consensus.evaluation.verdict import Verdict
 # Metrics whose worst seed is reported: label, key, whether the smallest (1) or the largest (-1) is worst, and unit.
 _EXTREMES = (
     ("smallest separation", "min_separation_m", 1, " m"),
-    ("longest held link", "longest_held_link_m", -1, " m"),
+    ("longest maintained link", "longest_held_link_m", -1, " m"),
     ("smallest lambda2, radio graph", "lambda2_min", 1, ""),
-    ("smallest lambda2, held links", "lambda2_held_min", 1, ""),
+    ("smallest lambda2, maintained links", "lambda2_held_min", 1, ""),
 )
 _MOST_NAMED = 8  # failed seeds listed per expectation
 

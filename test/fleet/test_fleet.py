@@ -100,7 +100,7 @@ def test_keys_that_were_made_on_the_robots_are_spread_without_their_private_half
 def test_a_folder_of_something_else_is_not_written_into(world: Path, tmp_path: Path) -> None:
     (tmp_path / "home").mkdir()
     (tmp_path / "home" / "thesis.tex").write_text("")
-    with pytest.raises(InputError, match=r"has thesis\.tex, which is no part of a fleet"):
+    with pytest.raises(InputError, match=r"contains thesis\.tex, which is not part of a fleet"):
         make(str(world), tmp_path / "home", Starting())
     assert [path.name for path in (tmp_path / "home").iterdir()] == ["thesis.tex"]
 
@@ -113,12 +113,16 @@ def test_a_folder_of_something_else_is_not_written_into(world: Path, tmp_path: P
         (lambda fleet: (fleet / "rover_2/keys/rover_2.key").chmod(0o644), "rover_2", "must be 0600"),
         (lambda fleet: (fleet / "rover_2/start").unlink(), "rover_2", "start is missing"),
         (lambda fleet: shutil.rmtree(fleet / "rover_3"), "rover_3", "has no folder"),
-        (lambda fleet: (fleet / "rover_3/world.yaml").write_text(WORLD + "\n"), "rover_3", "not that of the others"),
+        (
+            lambda fleet: (fleet / "rover_3/world.yaml").write_text(WORLD + "\n"),
+            "rover_3",
+            "differs from the other folders",
+        ),
         (lambda fleet: (fleet / "rover_3/world.yaml").write_text("a: 1"), "rover_3", "file_version"),
         (
             lambda fleet: shutil.copy(fleet / "rover_1/keys/rover_1.pub", fleet / "rover_3/keys/rover_2.pub"),
             "rover_3",
-            "rover_2.pub is of another key than rover_2 has",
+            "rover_2.pub does not match the key of rover_2",
         ),
     ],
 )
@@ -177,7 +181,7 @@ def test_the_script_launches_the_robot_and_knows_when_the_others_go_on(world: Pa
 
 @pytest.mark.parametrize(
     ("argument", "words"),
-    [("clearpath", "must be NAME:=VALUE"), ("robot:=rover_2", "each robot has its own robot")],
+    [("clearpath", "must be NAME:=VALUE"), ("robot:=rover_2", "robot is set by each robot's start script")],
 )
 def test_an_argument_that_the_launch_can_not_take_is_refused(
     world: Path, tmp_path: Path, argument: str, words: str

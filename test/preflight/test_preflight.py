@@ -89,18 +89,18 @@ def test_a_robot_that_has_all_has_no_problem_and_may_set_out() -> None:
         ({"odometer": None, "place": None}, "odometry", "start the vehicle's driver"),
         ({"place": None, "blind": "odometry not used: it has no orientation"}, "odometry", "it has no orientation"),
         ({"place": None, "blind": "odometry stale"}, "odometry", "its driver says the same again and again"),
-        ({"odometer": odometer(rate=2.0)}, "odometry", "2.0 times a second, must be at least 4"),
+        ({"odometer": odometer(rate=2.0)}, "odometry", "2.0 Hz, must be at least 4"),
         ({"odometer": odometer(jump=0.4)}, "odometry", "jumps by 0.40 m, must stay below 0.18"),
         ({"place": (0.0, 0.9, 0.0)}, "odometry", "odom says 0.0, 0.9, the scenario 0.0, 0.0"),
         ({"takers": ()}, "commands", "nothing takes its commands"),
-        ({"takers": (TWIST + "Stamped",)}, "commands", "gives a Twist, and the driver takes a TwistStamped"),
+        ({"takers": (TWIST + "Stamped",)}, "commands", "gives a Twist, but the driver expects a TwistStamped"),
         ({"charge": 0.1}, "battery", "at 10%"),
         ({"parameters": ("parameter GUID_TIMEOUT is 3, must be at most 0.2",)}, "vehicle", "GUID_TIMEOUT"),
-        ({"air": ear(believed=False), "refused": {"forged": 60}}, "keys", "copy b.pub anew from b"),
+        ({"air": ear(believed=False), "refused": {"forged": 60}}, "keys", "copy b.pub from b again"),
         ({"air": ear(believed=False), "refused": {"replayed": 60}}, "keys", "b.epoch is an old copy"),
-        ({"air": ear(late=-0.3)}, "clock", "at least 0.30 s behind that of b, may be 0.05"),
-        ({"air": {"c": healthy().air["c"]}}, "radio", "does not hear b"),
-        ({"air": ear(oldest=1.4, lost=60)}, "radio", "1.40 s old, must stay below control.max_age_s, 1; 50%"),
+        ({"air": ear(late=-0.3)}, "clock", "at least 0.30 s behind b, limit 0.05 s"),
+        ({"air": {"c": healthy().air["c"]}}, "radio", "no frames from b"),
+        ({"air": ear(oldest=1.4, lost=60)}, "radio", "1.40 s, must stay below control.max_age_s, 1; packet loss 50%"),
         ({"store": None}, "disk", "nothing can be stored"),
         ({"free": 1e6}, "disk", "1 MB are free"),
     ],
@@ -212,7 +212,7 @@ def test_the_page_names_who_is_silent_and_who_has_another_world() -> None:
     measured = {"a": healthy(), "b": healthy(1, text="other", world="other", version="2")}
     found = judged(measured, orders(), "t", "told nothing")
     assert [each.words for each in found["c"]] == ["told nothing"]
-    assert "has another world file" in " ".join(each.words for each in found["b"] if each.red)
+    assert "world file differs from the local one" in " ".join(each.words for each in found["b"] if each.red)
     assert not found["a"] or not found["a"][0].red
     table, sentences = page(measured, found, {"a": "moving", "b": "moving"})
     console = Console(width=80, record=True, quiet=False, file=open("/dev/null", "w"))  # noqa: SIM115
@@ -220,7 +220,7 @@ def test_the_page_names_who_is_silent_and_who_has_another_world() -> None:
     shown = console.export_text()
     assert all(name in shown for name in NAMES)
     assert "✗ c: told nothing" in [str(each) for each in sentences]
-    assert "a, b say: moving" in [str(each) for each in sentences]
+    assert "a, b report: moving" in [str(each) for each in sentences]
 
 
 def test_the_page_tells_where_the_radio_is_worst() -> None:
@@ -228,7 +228,7 @@ def test_the_page_tells_where_the_radio_is_worst() -> None:
     measured = {"a": healthy(air=ear(oldest=0.4, lost=20, late=0.06)), "b": healthy(1)}
     measured["b"].air["a"] = msgspec.structs.replace(measured["b"].air["a"], late=0.02)
     _, sentences = page(measured, judged(measured, orders()[:2], "t", ""), {})
-    assert "the worst: news of b get 0.40 s old at a, 25% lost, 40 ms on the way" in str(sentences[-1])
+    assert "Worst: b -> a, data age 0.40 s, loss 25%, latency 40 ms" in str(sentences[-1])
 
 
 def test_only_who_reads_another_world_is_said_to_have_one() -> None:

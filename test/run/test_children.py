@@ -15,7 +15,9 @@ from swarm_consensus.ros.sim import children
 def test_processes_that_cannot_be_made_are_a_sentence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(children, "_NURSERY", (sys.executable, "-c", "raise SystemExit('no memory')"))
     crew = children.Children(tmp_path / "world.yaml", ["a"], "lockstep")
-    with pytest.raises(SwarmError, match=r"can't be started: .* ended with exit status 1 \(no memory\)"):
+    with pytest.raises(
+        SwarmError, match=r"cannot start robot processes: the fork server ended with exit status 1 \(no memory\)"
+    ):
         crew.start(0, rejoin=False)
     crew.close()
     assert crew.ended() == []

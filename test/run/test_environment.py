@@ -192,7 +192,7 @@ def test_a_robot_runs_once_in_a_domain() -> None:
     here, elsewhere = {"ROS_DOMAIN_ID": "231"}, {"ROS_DOMAIN_ID": "232"}
     with only_one("a", here), only_one("b", here), only_one("a", elsewhere):
         again = only_one("a", here)
-        with pytest.raises(SwarmError, match="a runs on this machine already, in ROS domain 231"):
+        with pytest.raises(SwarmError, match="a is already running on this machine in ROS domain 231"):
             again.__enter__()
     with only_one("a", here):
         pass

@@ -45,9 +45,9 @@ def test_each_extreme_has_its_own_seed() -> None:
         ]
     )
     assert rows["smallest separation"] == "0.500 m seed 1"
-    assert rows["longest held link"] == "5.000 m seed 2"
+    assert rows["longest maintained link"] == "5.000 m seed 2"
     assert rows["smallest lambda2, radio graph"] == "0.500 seed 3"
-    assert rows["smallest lambda2, held links"] == "0.250 seed 4"
+    assert rows["smallest lambda2, maintained links"] == "0.250 seed 4"
     assert rows["worst seed"] == "nothing failed seed 1"
 
 

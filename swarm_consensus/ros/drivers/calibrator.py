@@ -113,13 +113,13 @@ class Calibrator(Node):
         """End the calibration if there is no driver, simulated time is paused, or another node sends commands."""
         now, topic = time.monotonic(), self._cmd_vel.topic_name
         if self.begun and now - self._stepped > self._wait:
-            self.fault = "simulated time (/clock) stands still: let the simulation run on"
+            self.fault = "simulated time (/clock) is not advancing: resume the simulation"
             self._end()
         elif not self.begun and now - self._born > self._wait:
             self.fault = self._missing(topic)
             self._end()
         elif not self.fault and self.count_publishers(topic) > 1:
-            self.fault = f"something else commands {self._plan.robot} on {topic}: end its robot_node or joystick first"
+            self.fault = f"something else commands {self._plan.robot} on {topic}: stop its robot_node or joystick first"
             if self.begun:
                 self._flight.abort(self.fault)  # sends stop commands until the vehicle is at rest
             else:
@@ -136,7 +136,7 @@ class Calibrator(Node):
                 f"ROS_DOMAIN_ID and with a clock that agrees, or name its topic with --odom"
             )
         kind, other = ("TwistStamped", "--no-stamped") if self._plan.stamped else ("Twist", "--stamped")
-        return f"nothing listens for a {kind} on {topic}: give {other}, or name the driver's topic with --cmd-vel"
+        return f"no subscriber for {kind} on {topic}: pass {other}, or set the driver's topic with --cmd-vel"
 
     def _send(self, command: VelocityCommand) -> None:
         head = pack_stamp(self.get_clock().now().nanoseconds) + self._coordinates if self._plan.stamped else b""
@@ -161,7 +161,7 @@ def calibrate(plan: Plan, tell: Callable[[str], None], wait: float) -> Ended:
             loop.run()
             interrupted = loop.signal is not None
             if interrupted and node.begun:
-                tell("interrupted: stops")
+                tell("interrupted: stopping")
                 loop.remove(node)
                 loop.close()
                 loop = EventLoop()

@@ -107,17 +107,17 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
 
     Raises `SwarmError` if a parameter is missing, or the world file is invalid or does not fit a Crazyflie.
     """
-    scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, as cf231")
+    scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, such as cf231")
     crazyflie = given["connection"].strip("/")
     if crazyflie == own.name:
         raise SwarmError(
             f"the robot and its Crazyflie are both named '{crazyflie}', so that both would have the topics"
-            f" /{crazyflie}/odom and /{crazyflie}/status: name the robot otherwise in the world file"
+            f" /{crazyflie}/odom and /{crazyflie}/status: rename the robot in the world file"
         )
     if own.model.silence < OBEYS_S:
         raise SwarmError(
             f"{given['scenario']}: silence_s of {own.name}'s vehicle '{own.vehicle}' is {own.model.silence:g}, must be"
-            f" {OBEYS_S:g} or more: so long a Crazyflie goes on as told last. The vehicle 'crazyflie' has that"
+            f" {OBEYS_S:g} or more: that is a Crazyflie's command timeout. Use the vehicle 'crazyflie'"
         )
     altitude = takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2]))
     return own.name, CrazyflieTask(own.model, own.speed, altitude)

@@ -61,7 +61,7 @@ class DeadmanNode(Node):
             if self._stamped:
                 self._stop.header.stamp = self.get_clock().now().to_msg()
             self._commands.publish(self._stop)
-            self.get_logger().warning("stopped: the robot's node is silent", throttle_duration_sec=5.0)
+            self.get_logger().warning("stopped: no command from the robot node", throttle_duration_sec=5.0)
 
 
 def run(arguments: list[str]) -> None:

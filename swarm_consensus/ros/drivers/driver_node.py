@@ -102,7 +102,7 @@ class DriverNode(Node):
 
     def _on_command(self, data: bytes) -> None:
         if first_text(data) in WORLDS:
-            words = "cmd_vel is east, north, up, and this driver takes forward, left, up: leave cmd_vel_frame out"
+            words = "cmd_vel is east, north, up, but this driver expects forward, left, up: unset cmd_vel_frame"
             self.get_logger().error(words, throttle_duration_sec=5.0)
             return
         stamp, (*linear, _, _, turn) = read_numbers(data, TWIST)
@@ -163,9 +163,11 @@ def own_multirotor(given: Mapping[str, Any], namespace: str, connection: str) ->
     """
     robot = given.get("robot") or namespace.rpartition("/")[2]
     if not robot:
-        raise SwarmError("parameter robot is missing, and no namespace (__ns) names the robot in its place")
+        raise SwarmError("parameter robot is missing: set it, or set the namespace (__ns) to the robot's name")
     if not given.get("scenario"):
-        raise SwarmError("parameter scenario is missing: the path of a placed world file, as runs/<run>/world.yaml")
+        raise SwarmError(
+            "parameter scenario is missing: the path of a placed world file, such as runs/<run>/world.yaml"
+        )
     if not given.get("connection"):
         raise SwarmError(f"parameter connection is missing: {connection}")
     scenario = load(given["scenario"])

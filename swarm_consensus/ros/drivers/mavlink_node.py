@@ -112,10 +112,10 @@ class MavlinkNode(DriverNode):
 
 def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask]:
     """Return the robot's name and its pilot's configuration, or raise `SwarmError` for invalid parameters."""
-    scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, as {EXAMPLES}")
+    scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, such as {EXAMPLES}")
     system = given.get("system", 0)
     if not 0 <= system <= 255:
-        raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first that is heard")
+        raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first autopilot detected")
     origin = scenario.origin
     farthest = max(math.dist(corner, own.position[:2]) for corner in fence_corners(scenario.bounds_m))
     task = FlightTask(

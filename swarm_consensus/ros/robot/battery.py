@@ -28,14 +28,14 @@ class BatteryReader:
             self._full = PERCENT
         full = self._full or 1.0
         if not 0.0 <= reported <= full:
-            self.words = f"battery: its percentage is {reported:g}, must be from 0 to {full:g}: its charge is not known"
+            self.words = f"battery: percentage is {reported:g}, must be from 0 to {full:g}: charge unknown"
             return None
         if not self._full and reported == 1.0:
             self.words = (
-                "battery: a percentage of 1 is taken for full. If its driver counts to 100: battery_full:=100.0"
+                "battery: percentage 1 is read as full. If the driver reports 0 to 100, set battery_full:=100.0"
             )
         elif self._full == PERCENT:
-            self.words = "battery: its percentage is taken from 0 to 100"
+            self.words = "battery: percentage is read as 0 to 100"
         return reported / full
 
     def _by_content(self, message: BatteryState) -> float | None:
@@ -43,6 +43,6 @@ class BatteryReader:
         left, most = float(message.charge), float(message.capacity)
         if most > 0.0 and 0.0 <= left <= most and message.present:
             return left / most
-        why = "its percentage is nan" if message.present else "its driver says that there is none"
-        self.words = f"battery: {why}: its charge is not known"
+        why = "percentage is nan" if message.present else "the driver reports no battery"
+        self.words = f"battery: {why}: charge unknown"
         return None

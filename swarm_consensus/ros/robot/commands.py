@@ -84,11 +84,11 @@ class CommandPublisher:
         other = next((_NAMES[kind] for kind in subscribed if kind in _NAMES), None)
         if other is None:
             kinds = ", ".join(sorted(set(subscribed)))
-            return f"nobody takes a {own} on {self.topic}" + (f", but {kinds}" if kinds else "")
+            return f"no subscriber for {own} on {self.topic}" + (f", only for {kinds}" if kinds else "")
         if not self._detects_type:
             wanted = TYPES[other].__name__
             return (
-                f"whoever listens on {self.topic} takes a {wanted}, and gets a {own}:"
+                f"the subscriber of {self.topic} expects {wanted}, not {own}:"
                 f" set stamped:={str(other).lower()}, or leave it out"
             )
         if self.publisher is not None:

@@ -80,7 +80,7 @@ class OdometryReader:
         if isinstance(pose, str):
             return (
                 f"it is in frame '{frame}', not in '{WORLDS[0]}', and {pose}."
-                f" If it counts from the scenario's zero: world_frame:={frame}"
+                f" If that frame has the world's origin, set world_frame:={frame}"
             )
         moved = pose.of(Pose(odometry.position, odometry.orientation))
         return replace(odometry, position=moved.position, orientation=moved.orientation)
@@ -92,8 +92,8 @@ class OdometryReader:
         if not math.isfinite(widest) or widest <= self._bound**2:
             return ""
         return (
-            f"odom says that it may be off by {math.sqrt(widest):.2f} m (its covariance): distances allow for"
-            f" {self._bound:.2f} m, by the vehicle's tracking_m"
+            f"odom covariance implies an error of {math.sqrt(widest):.2f} m, but safety margins allow for"
+            f" {self._bound:.2f} m (the vehicle's tracking_m)"
         )
 
 
@@ -103,13 +103,13 @@ def _fault(numbers: tuple[float, ...]) -> str:
     if all(map(math.isnan, numbers)):
         return ""
     if not any(turn):
-        return "it has no orientation: its quaternion is 0, 0, 0, 0. A position alone does not say where forward is"
+        return "it has no orientation: its quaternion is 0, 0, 0, 0. The robot needs a heading"
     if not all(map(math.isfinite, numbers)):
         return "not all of its numbers are finite"
     if abs(sum(part * part for part in turn) - 1.0) >= UNIT_TOLERANCE:
         return f"its quaternion has the length {math.hypot(*turn):.2f}, must be 1"
     farthest = max(map(abs, place))
     return (
-        f"its position is {farthest:.0f} m from zero, must be at most {FARTHEST:g}: coordinates of a map grid?"
-        " Take off the place of the scenario's zero"
+        f"its position is {farthest:.0f} m from the origin, must be at most {FARTHEST:g}."
+        " If these are map grid coordinates, subtract the world's origin"
     )

@@ -84,9 +84,9 @@ UNHEARD = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
 KEY_FAULTS = {"forged", "stranger", "kind", "expired"}  # rejection causes that indicate a key problem
 SLOW = 2.0  # periods; a longer tick is logged
 _ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signature if there are operators
-    "resume": "moves on",
+    "resume": "resumes",
     "arm": "arms as soon as its checks pass",
-    "disarm": "comes down and disarms",
+    "disarm": "lands and disarms",
     "land": "lands",
     "home": "returns to its take-off point and lands",
 }
@@ -170,7 +170,7 @@ class RobotNode(Node):
         if self._inputs.tick == self._seen:
             self.stop()
             if self.get_parameter("use_sim_time").value:  # normal before a simulation starts and after it ends
-                self.get_logger().info("waiting: simulated time (/clock) stands still", throttle_duration_sec=5.0)
+                self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
             else:
                 self.get_logger().warning("stopped: no tick came, the clock was set back", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
@@ -191,7 +191,7 @@ class RobotNode(Node):
         response = self._agent.tick(tick_input, report=tick_input.tick >= self._due)
         took = time.monotonic() - began
         if self._real and took * self._rate > SLOW:  # meanwhile the vehicle follows the previous command
-            words = f"a tick took {took:.2f} s, has {1.0 / self._rate:g}: a slow disk or a busy computer"
+            words = f"a tick took {took:.2f} s, but the period is {1.0 / self._rate:g} s: slow disk or busy computer"
             self.get_logger().warning(words, throttle_duration_sec=5.0)
         if response.status is not None:
             self._report(response.status, tick_input.tick)
@@ -224,7 +224,7 @@ class RobotNode(Node):
             self._logged_causes |= rejected
             causes = ", ".join(sorted(rejected))
             self.get_logger().warning(
-                f"refuses frames of others ({causes}): 'swarm preflight' says whose, and which key to copy from whom"
+                f"rejects frames ({causes}): run 'swarm preflight' to see the senders and which keys to copy"
             )
         subscribed = self._diagnostics.get_subscription_count() > 0
         if self._wants(self._status) or subscribed:
@@ -266,14 +266,14 @@ class RobotNode(Node):
             self.stop()
         self._agent.halt()
         answer.success = True
-        answer.message = f"{self._name} stops and stays so"
+        answer.message = f"{self._name} stops until it is resumed"
         return answer
 
     def _order(self, order: LocalOrder, _: Any, answer: Any) -> Any:
         trust = self._agent.config.trust
         if trust is not None and trust.people:  # a service call is not authenticated
             answer.success = False
-            answer.message = f"an operator has to order it: swarm command {order} --to {self._name}"
+            answer.message = f"this needs a signed operator order: swarm command {order} --to {self._name}"
             return answer
         self._agent.order(order)
         answer.success, answer.message = True, f"{self._name} {_ANSWERS[order]}"

@@ -28,7 +28,6 @@ from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
 from swarm_consensus.scenario.placement import place
 
-WITHOUT = "seal:=none goes without, and anybody is believed"
 Pace = Literal["lockstep", "clock"]
 Seal = Literal["identity", "group", "none", "simulated"]
 
@@ -76,15 +75,17 @@ def check_orders(given: Mapping[str, Any], namespace: str) -> RobotParameters:
     """
     robot = given.get("robot") or namespace.rpartition("/")[2]
     if not robot:
-        raise SwarmError("parameter robot is missing, and no namespace (__ns) names the robot in its place")
+        raise SwarmError("parameter robot is missing: set it, or set the namespace (__ns) to the robot's name")
     if not given.get("scenario"):
-        raise SwarmError("parameter scenario is missing: the path of a placed world file, as runs/<run>/world.yaml")
+        raise SwarmError(
+            "parameter scenario is missing: the path of a placed world file, such as runs/<run>/world.yaml"
+        )
     pace = given.get("pace", "clock")
     if pace not in get_args(Pace):
         raise SwarmError(f"parameter pace is '{pace}', must be clock or lockstep{nearest(pace, get_args(Pace))}")
     stamped = given.get("stamped", True if pace == "lockstep" else None)
     if pace == "lockstep" and not stamped:
-        raise SwarmError("parameter stamped is false, must be true in lockstep: the stamp says which tick it answers")
+        raise SwarmError("parameter stamped is false, must be true in lockstep: the stamp identifies the tick")
     sealing = given.get("seal", "identity")
     if sealing not in get_args(Seal):
         known = ", ".join(get_args(Seal))
@@ -170,7 +171,7 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
 def warning(orders: RobotParameters) -> str:
     """Return a warning if the robot's authentication is weak, or ''."""
     if orders.seal == "simulated":
-        return "seal is simulated: this robot's keys are no secret; for simulated worlds only"
+        return "seal is simulated: this robot's keys are not secret; use it only in simulation"
     words = WEAKNESS[orders.seal]
     return f"seal is {orders.seal}: {words}" if words else ""
 
@@ -202,9 +203,9 @@ def _trusted(
         marks = key_files.MarkFile(where / (orders.robot + key_files.MARKS))
         secrets = Secrets(key, key_files.next_epoch(where, orders.robot, int(time.time())), marks, group)
     except KeyFault as fault:
-        why = "Frames are sealed by keys; seal:=none goes without, and anybody is believed"
+        why = "Authentication needs keys; seal:=none disables it, and any sender is then trusted"
         if orders.seal == "none":
-            why = "The scenario has a section security: what people order and robots vote is signed whatever seal is"
+            why = "The world file has a security section, so orders and votes are signed regardless of seal"
         raise SwarmError(f"{fault}. {why}") from fault
     return Trust(swarm.encode(), orders.seal, ring, people, freshness_of(scenario), devices), secrets
 

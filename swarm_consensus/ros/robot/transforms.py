@@ -57,9 +57,9 @@ class Transforms:
             if frame in worlds:
                 return found
             if frame not in self._latest:
-                return self.unavailable or f"no tf says where '{frame}' is"
+                return self.unavailable or f"tf has no transform for '{frame}'"
             parent, pose, until = self._latest[frame]
             if now > until:
                 return f"tf from '{parent}' to '{frame}' is {now - until + OLD_S:.0f} s old"
             frame, found = parent, pose.of(found)
-        return f"tf has '{frame}' in itself"
+        return f"tf has a cycle through '{frame}'"

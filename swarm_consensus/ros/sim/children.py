@@ -75,7 +75,7 @@ class Children:
         except (OSError, ValueError):  # an empty reply means that the fork server has exited
             output.close()
             how = _describe_exit(self._server.wait(), self._server_output)
-            raise SwarmError(f"robots' processes can't be started: what makes them {how}") from None
+            raise SwarmError(f"cannot start robot processes: the fork server {how}") from None
         self._children[robot] = _Child(pid, output)
 
     def stop(self, robot: int) -> None:

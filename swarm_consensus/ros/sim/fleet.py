@@ -62,7 +62,9 @@ class Fleet:
     def lose(self, robot: int, why: str) -> None:
         """Drop a robot: stop its node, power off its vehicle and record the reason."""
         simulation = self._simulation
-        note = f"{simulation.robots[robot].name}: its node {why}, at {simulation.time:g} s; the run goes on without it"
+        note = (
+            f"{simulation.robots[robot].name}: its node {why}, at {simulation.time:g} s; the run continues without it"
+        )
         self.notes.append(note)
         _LOG.warning(note)
         self._shut(robot)

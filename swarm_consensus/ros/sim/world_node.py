@@ -61,7 +61,7 @@ def check_options(given: Mapping[str, Any]) -> Options:
     Raises `SwarmError` if ``world`` is missing, or ``physics`` or ``pace`` is invalid.
     """
     if not given.get("world"):
-        raise SwarmError("parameter world is missing: a scenario file, or the name of a world")
+        raise SwarmError("parameter world is missing: a world file, or the name of a shipped world")
     physics = given.get("physics") or usual_physics()
     pace = given.get("pace") or "realtime"
     for name, value, known in (("physics", physics, get_args(Physics)), ("pace", pace, get_args(Pace))):

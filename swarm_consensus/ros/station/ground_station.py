@@ -171,7 +171,7 @@ def run(arguments: list[str]) -> None:
         node = GroundStation(side, robot)
         name = given["operator"]
         node.get_logger().warning(
-            f"whoever publishes on /goal_pose sends the swarm there in the name of {name}; swarm console asks first"
+            f"any goal published on /goal_pose is signed as {name}; 'swarm console' asks for confirmation"
         )
         show_ground(node, load(Path(given["scenario"])))
         node._told = lambda ruling: node.get_logger().info(said(ruling)) and None

@@ -54,8 +54,8 @@ def test_odometry_in_a_frame_of_its_own_is_none_until_tf_places_it() -> None:
     learnt: list[Transforms] = []
     read, steady = reader(learnt.append)
     assert read.read(message("odom")) == (
-        "it is in frame 'odom', not in 'map', and no tf says where 'odom' is."
-        " If it counts from the scenario's zero: world_frame:=odom"
+        "it is in frame 'odom', not in 'map', and tf has no transform for 'odom'."
+        " If that frame has the world's origin, set world_frame:=odom"
     )
     (transforms,) = learnt
     transforms.learn("map", "site", Pose(np.array([10.0, 0.0, 0.0]), LEVEL), math.inf)
@@ -72,7 +72,7 @@ def test_frames_in_a_ring_lead_nowhere() -> None:
     transforms = Transforms()
     for parent, child in (("a", "b"), ("b", "a")):
         transforms.learn(parent, child, Pose(np.zeros(3), LEVEL), math.inf)
-    assert str(transforms.place("a", {"map"}, 0.0)).endswith("in itself")
+    assert str(transforms.place("a", {"map"}, 0.0)).startswith("tf has a cycle through")
 
 
 def test_missing_tf2_msgs_is_named_instead_of_a_missing_transform(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -101,10 +101,10 @@ def test_tf_is_listened_to_where_its_messages_are_installed(monkeypatch: pytest.
 @pytest.mark.parametrize(
     ("sent", "words"),
     [
-        (message(w=0.0), "it has no orientation: its quaternion is 0, 0, 0, 0. A position alone does not say where"),
+        (message(w=0.0), "it has no orientation: its quaternion is 0, 0, 0, 0. The robot needs a heading"),
         (message(w=0.5), "its quaternion has the length 0.50, must be 1"),
         (message(x=math.nan), "not all of its numbers are finite"),
-        (message(x=3e7), "its position is 30000000 m from zero, must be at most 1e+07"),
+        (message(x=3e7), "its position is 30000000 m from the origin, must be at most 1e+07"),
     ],
 )
 def test_what_is_no_odometry_is_said(sent: bytes, words: str) -> None:
@@ -127,7 +127,7 @@ def test_a_driver_that_is_less_sure_than_distances_allow_for_is_told_of_once() -
         node.hear("odom", message(deviation=deviation))
         steady.pass_s(DOUBTS_S)
     assert len(node.warned) == 1
-    assert "may be off by 0.80 m (its covariance): distances allow for 0.20 m" in node.warned[0]
+    assert "covariance implies an error of 0.80 m, but safety margins allow for 0.20 m" in node.warned[0]
 
 
 def test_a_robot_says_what_is_wrong_with_its_odometry() -> None:
@@ -150,19 +150,19 @@ def battery(percentage: float, *, present: bool = True, **more: float) -> Batter
     [
         ([battery(0.5)], 0.5, ""),
         ([battery(0.5, present=False)], 0.5, ""),  # many drivers leave out that there is one
-        ([battery(87.0)], 0.87, "battery: its percentage is taken from 0 to 100"),
-        ([battery(2.0), battery(1.0)], 0.01, "battery: its percentage is taken from 0 to 100"),
+        ([battery(87.0)], 0.87, "battery: percentage is read as 0 to 100"),
+        ([battery(2.0), battery(1.0)], 0.01, "battery: percentage is read as 0 to 100"),
         (
             [battery(1.0)],
             1.0,
-            "battery: a percentage of 1 is taken for full. If its driver counts to 100: battery_full",
+            "battery: percentage 1 is read as full. If the driver reports 0 to 100, set battery_full",
         ),
-        ([battery(math.nan)], None, "battery: its percentage is nan: its charge is not known"),
+        ([battery(math.nan)], None, "battery: percentage is nan: charge unknown"),
         ([battery(math.nan, charge=2.0, capacity=4.0)], 0.5, ""),
-        ([battery(0.0, present=False)], None, "battery: its driver says that there is none: its charge is not known"),
+        ([battery(0.0, present=False)], None, "battery: the driver reports no battery: charge unknown"),
         ([battery(0.0)], 0.0, ""),
-        ([battery(-1.0)], None, "battery: its percentage is -1, must be from 0 to 1: its charge is not known"),
-        ([battery(300.0)], None, "battery: its percentage is 300, must be from 0 to 1: its charge is not known"),
+        ([battery(-1.0)], None, "battery: percentage is -1, must be from 0 to 1: charge unknown"),
+        ([battery(300.0)], None, "battery: percentage is 300, must be from 0 to 1: charge unknown"),
     ],
 )
 def test_a_charge_is_read_as_it_was_meant(sent: list[BatteryState], charge: float | None, words: str) -> None:
@@ -212,11 +212,11 @@ def test_commands_come_in_the_type_that_the_base_takes() -> None:
 @pytest.mark.parametrize(
     ("kinds", "stamped", "words"),
     [
-        (("TwistStamped",), False, "takes a TwistStamped, and gets a Twist: set stamped:=true, or leave it out"),
-        (("Twist",), True, "takes a Twist, and gets a TwistStamped: set stamped:=false, or leave it out"),
+        (("TwistStamped",), False, "expects TwistStamped, not Twist: set stamped:=true, or leave it out"),
+        (("Twist",), True, "expects Twist, not TwistStamped: set stamped:=false, or leave it out"),
         (("Twist", "TwistStamped"), False, ""),
-        ((), None, "nobody takes a Twist on /r0/cmd_vel"),
-        (("Accel",), None, "nobody takes a Twist on /r0/cmd_vel, but geometry_msgs/msg/Accel"),
+        ((), None, "no subscriber for Twist on /r0/cmd_vel"),
+        (("Accel",), None, "no subscriber for Twist on /r0/cmd_vel, only for geometry_msgs/msg/Accel"),
     ],
 )
 def test_who_is_not_heard_says_so(kinds: tuple[str, ...], stamped: bool | None, words: str) -> None:

@@ -102,7 +102,7 @@ def test_it_may_not_move_before_the_first_look_nor_while_its_driver_takes_someth
     assert "nothing takes its commands" in agent.unready
     node.takes = [TWIST]
     drive(node, 1.0)
-    assert "gives a TwistStamped, and the driver takes a Twist" in agent.unready
+    assert "gives a TwistStamped, but the driver expects a Twist" in agent.unready
     node.takes = [STAMPED]
     drive(node, 1.0)
     assert agent.unready == ""
@@ -176,7 +176,7 @@ def test_deadman_is_neither_a_base_nor_a_competing_controller(probe: Any) -> Non
     assert (agent.unready, checks(node)["commands"]) == ("", "ok")
     node.beside.append("teleop")
     drive(node, 3.0)
-    assert checks(node)["commands"].startswith("/r0/teleop commands the vehicle, too")
+    assert checks(node)["commands"].startswith("/r0/teleop also commands the vehicle")
 
 
 def test_low_battery_that_reported_before_anybody_asked_fails_preflight(probe: Any) -> None:
@@ -187,7 +187,7 @@ def test_low_battery_that_reported_before_anybody_asked_fails_preflight(probe: A
     node.others = True
     drive(node, 4.0)
     assert node.sent["preflight"][-1].status[0].level == DiagnosticStatus.ERROR
-    assert checks(node)["battery"] == "its battery is at 8%: charge it"
+    assert checks(node)["battery"] == "battery is at 8%: charge it"
 
 
 @pytest.mark.usefixtures("ros")

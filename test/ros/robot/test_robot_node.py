@@ -160,7 +160,7 @@ def test_halt_stops_it_from_the_next_tick_on_for_good(pair: tuple[OtherEnd, Robo
     assert moves(tester.heard["cmd_vel"][-1].twist)
     answer = tester.call("halt")
     assert answer.success
-    assert answer.message == "r0 stops and stays so"
+    assert answer.message == "r0 stops until it is resumed"
     for tick in range(1, 31):
         tester.stimulate(tick)
     assert not any(moves(message.twist) for message in tester.heard["cmd_vel"][1:])
@@ -280,7 +280,7 @@ def test_a_tick_that_waits_for_its_disk_is_told_of(
     monkeypatch.setattr(robot, "get_logger", lambda: logger)
     robot._tick(TickInput(7, None, ()))
     monkeypatch.undo()
-    assert said == ["a tick took 0.20 s, has 0.05: a slow disk or a busy computer"] * slow
+    assert said == ["a tick took 0.20 s, but the period is 0.05 s: slow disk or busy computer"] * slow
 
 
 @pytest.mark.parametrize("pair", [{"pace": "clock"}], indirect=True)
@@ -379,7 +379,7 @@ def test_whom_it_does_not_believe_is_in_its_log_once(
     for tick, refused in enumerate(((), (("late", 3),), (("forged", 1),), (("forged", 2),))):
         robot._report(Status("moving", still, still, still, (), (), (), 0, refused=refused), tick)
     monkeypatch.undo()
-    assert said == ["refuses frames of others (forged): 'swarm preflight' says whose, and which key to copy from whom"]
+    assert said == ["rejects frames (forged): run 'swarm preflight' to see the senders and which keys to copy"]
 
 
 def test_a_mistyped_robot_name_leaves_no_folder(tmp_path):

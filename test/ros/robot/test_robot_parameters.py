@@ -85,7 +85,7 @@ def test_a_whole_number_is_no_duration_and_true_is_no_seed() -> None:
     [
         ({"robot": "a"}, "/", "parameter scenario is missing"),
         ({"robot": "a", "scenario": ""}, "/", "parameter scenario is missing"),
-        ({"scenario": "w"}, "/", "parameter robot is missing, and no namespace"),
+        ({"scenario": "w"}, "/", "parameter robot is missing: set it, or set the namespace"),
         (
             {"scenario": "w", "robot": "a", "pace": "lockstp"},
             "/",
@@ -157,7 +157,7 @@ def test_without_its_keys_a_robot_does_not_start_and_says_so_in_a_sentence(tmp_p
         load_agent(RobotParameters(Path(SWAP), "rover_west", keys=tmp_path))
     said = sentence(error)
     assert "rover_west.key: does not exist; 'swarm keys new' makes keys" in said
-    assert said.endswith("seal:=none goes without, and anybody is believed")
+    assert said.endswith("seal:=none disables it, and any sender is then trusted")
 
 
 def test_of_another_robot_it_wants_the_key_that_this_has(tmp_path: Path) -> None:

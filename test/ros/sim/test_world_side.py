@@ -147,7 +147,7 @@ def test_a_status_that_can_not_be_read_is_not_heard_and_who_sends_no_other_is_gi
     stage.look()
     assert stage.tick == 1
     assert stage.driver.fleet.notes == [
-        "c: its node did not answer tick 0 within 60 s and was stopped, at 0 s; the run goes on without it"
+        "c: its node did not answer tick 0 within 60 s and was stopped, at 0 s; the run continues without it"
     ]
 
 
