@@ -51,23 +51,23 @@ def read_plan(content: dict[str, Any], path: Path, tolerance: float) -> Outline:
     free = _outline(_free(plan, path.parent / plan.image, path))
     free = affinity.affine_transform(free, [plan.resolution, 0.0, 0.0, plan.resolution, x, y])
     free = affinity.rotate(free, yaw, origin=(x, y), use_radians=True)
-    room = shrunk(free, tolerance)
-    if room.is_empty:
-        raise InputError([f"{path}: nothing on {plan.image} is free, at {plan.resolution:g} m a pixel"])
-    fence = shapely.box(*np.add(room.bounds, (-AROUND, -AROUND, AROUND, AROUND)).tolist())
-    lost = sum(part.area for part in shapely.get_parts(free) if not part.intersects(room))
-    notes = (f"{lost:.0f} m² of it can't be reached from the largest place, and are solid",) if lost >= 1.0 else ()
-    return Outline(fence, fence.difference(room), notes=notes)
+    interior = shrunk(free, tolerance)
+    if interior.is_empty:
+        raise InputError([f"{path}: {plan.image} has no free space at {plan.resolution:g} m per pixel"])
+    fence = shapely.box(*np.add(interior.bounds, (-AROUND, -AROUND, AROUND, AROUND)).tolist())
+    lost = sum(part.area for part in shapely.get_parts(free) if not part.intersects(interior))
+    notes = (f"{lost:.0f} m² of free space are cut off from the largest area, and are solid",) if lost >= 1.0 else ()
+    return Outline(fence, fence.difference(interior), notes=notes)
 
 
-def _free(plan: _Plan, picture: Path, path: Path) -> NDArray[np.bool_]:
+def _free(plan: _Plan, image_path: Path, path: Path) -> NDArray[np.bool_]:
     """Return the mask of pixels that are known to be free, bottom row first."""
     try:
-        with Image.open(picture) as image:
+        with Image.open(image_path) as image:
             opaque = np.asarray(image.convert("RGBA"))[::-1, :, 3] == 255
             lightness = np.asarray(image.convert("RGB"), dtype=float)[::-1].mean(axis=-1)
     except FileNotFoundError:
-        raise InputError([f"{path}: image is '{plan.image}', and there is no {picture}"]) from None
+        raise InputError([f"{path}: image is '{plan.image}', and there is no {image_path}"]) from None
     except (UnidentifiedImageError, Image.DecompressionBombError, OSError) as error:
         raise InputError([f"{path}: image is '{plan.image}', which can't be read: {error}"]) from None
     if plan.mode == "raw":

@@ -56,7 +56,7 @@ def read_geojson(content: dict[str, Any], path: Path, tolerance: float, origin: 
     """
     polygons = list(_polygons(content))
     if not polygons:
-        raise InputError([f"{path}: has no Polygon; lines and points make neither a fence nor an obstacle"])
+        raise InputError([f"{path}: has no Polygon; lines and points cannot form a geofence or an obstacle"])
     rings = [[_Ring([corner[1::-1] for corner in ring]) for ring in polygon] for polygon in polygons]
     zero = origin or _middle([corner for outer, *_ in rings for corner in outer.corners], path)
     shapes = [shapely.Polygon(_local(outer, zero, path)) for outer, *_ in rings]
@@ -81,7 +81,7 @@ def read_fence(content: dict[str, Any], path: Path, tolerance: float, origin: Or
     rings += [(each.inclusion, _Ring([each.circle.center], each.circle.radius)) for each in fence.circles]
     inner = [ring for inclusion, ring in rings if inclusion]
     if len(inner) != 1:
-        raise InputError([f"{path}: geoFence has {len(inner)} areas to stay in, must have 1"])
+        raise InputError([f"{path}: geoFence has {len(inner)} inclusion zones, must have 1"])
     home = content.get("mission", {}).get("plannedHomePosition") if isinstance(content.get("mission"), dict) else None
     zero = origin or _home(home) or _middle(inner[0].corners, path)
     outside = [shapely.Polygon(_local(ring, zero, path, around=True)) for inclusion, ring in rings if not inclusion]
@@ -101,7 +101,7 @@ def _polygons(node: Any) -> Iterator[Any]:
 def _fence_problems(known: dict[str, Any], path: Path) -> Iterator[str]:
     """Yield the validation errors of a geofence. Unknown keys are ignored."""
     if not any(known.values()):
-        yield f"{path}: geoFence is missing or empty; draw the area to stay in as a fence, and save the plan again"
+        yield f"{path}: geoFence is missing or empty; draw an inclusion fence, and save the plan again"
         return
     for problem in problems(known, inspect.type_info(_Fence), "geoFence"):
         if "is not a known key" not in problem:
@@ -155,8 +155,8 @@ def _site(
             raise InputError([f"{path}: a polygon crosses itself: {shapely.is_valid_reason(shape)}, m from the origin"])
     inner = shrunk(fence, tolerance)
     if inner.is_empty:
-        raise InputError([f"{path}: the fence has no room in it"])
+        raise InputError([f"{path}: the geofence encloses no free space"])
     walls = grown(shapely.union_all(solid), tolerance) if solid else shapely.Polygon()
     parts = [part for part in shapely.get_parts(walls) if part.intersects(inner)]
-    ground = () if origin.altitude_m else ("origin.altitude_m is 0: give that of the ground there for flights",)
+    ground = () if origin.altitude_m else ("origin.altitude_m is 0: set it to the ground elevation before flying",)
     return Outline(inner, shapely.union_all(parts), origin, ground)

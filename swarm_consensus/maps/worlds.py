@@ -44,7 +44,7 @@ def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tupl
         If the format is not supported, or the free area is too narrow for a rover.
     """
     site = _site(path, tolerance, origin)
-    room = site.fence.difference(site.solid)
+    free_area = site.fence.difference(site.solid)
     name = re.sub(r"\W+", "_", path.stem).strip("_") or "site"
     scenario = Scenario(
         file_version=1,
@@ -53,7 +53,7 @@ def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tupl
         # Maps have no heights. The default height equals the default flight ceiling, so walls cannot be overflown.
         obstacles=[Obstacle(polygon_m=_corners(wall)) for wall in without_holes(site.solid)],
         radio=Radio(range_m=20.0),
-        robots=[_robots(room, path)],
+        robots=[_robots(free_area, path)],
         expect=Expect(connected=True, contacts=0),
         duration_s=30.0,
         origin=site.origin,
@@ -92,7 +92,7 @@ def _content(path: Path) -> Any:
     try:
         text = path.read_text(encoding="utf-8-sig")
     except UnicodeDecodeError:
-        words = "is no text; name the YAML file that goes with a picture"
+        words = "is not a text file; for a map image, pass its YAML file"
         raise InputError([f"{path}: {words}"]) from None
     if not text.lstrip().startswith("{"):
         return read(text, str(path))[0]
@@ -106,14 +106,14 @@ def _corners(shape: shapely.Polygon) -> list[list[float]]:
     return [[round(x, 3), round(y, 3)] for x, y in shape.exterior.coords[:-1]]
 
 
-def _robots(room: shapely.Geometry, path: Path) -> Robot:
+def _robots(free_area: shapely.Geometry, path: Path) -> Robot:
     """Place three rovers in the widest free area, or one rover if that area is small."""
-    widest = max(shapely.get_parts(room), key=shapely.area)
+    widest = max(shapely.get_parts(free_area), key=shapely.area)
     circle = shapely.maximum_inscribed_circle(widest, tolerance=0.05)
     x, y = circle.coords[0]
     free = circle.length - WALLS
     if free <= 0.0:
-        raise InputError([f"{path}: no place on it is {2.0 * WALLS:g} m wide, as a rover needs"])
+        raise InputError([f"{path}: no free area is {2.0 * WALLS:g} m wide, which a rover needs"])
     if free < ROOMY:
         return Robot(name="rover", vehicle="rover", position_m=[round(x, 3), round(y, 3)])
     half = min(free / math.sqrt(2.0), 3.0)

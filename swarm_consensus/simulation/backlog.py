@@ -19,16 +19,16 @@ class Backlog:
 
     def __init__(self, observers: Sequence[Observer]) -> None:
         self._observers = tuple(observers)
-        self._untold: list[Callable[[], None]] = []
+        self._pending: list[Callable[[], None]] = []
 
     def observe(self, path: Array) -> None:
-        self._untold += [partial(observer.observe, path) for observer in self._observers]
+        self._pending += [partial(observer.observe, path) for observer in self._observers]
 
     def record(self, record: TickRecord) -> None:
-        self._untold += [partial(observer.record, record) for observer in self._observers]
+        self._pending += [partial(observer.record, record) for observer in self._observers]
 
     def tell(self) -> None:
         """Deliver all queued calls."""
-        untold, self._untold = self._untold, []
-        for show in untold:
+        pending, self._pending = self._pending, []
+        for show in pending:
             show()

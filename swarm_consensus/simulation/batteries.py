@@ -41,8 +41,8 @@ class Batteries:
 
     def sensed(self) -> list[float]:
         """Return the state of charge that each robot measures, rounded to float32 as in sensor_msgs/BatteryState."""
-        told: list[float] = self.share.astype(np.float32).astype(float).tolist()
-        return told
+        charges: list[float] = self.share.astype(np.float32).astype(float).tolist()
+        return charges
 
     def step(self, velocity: Array, alive: NDArray[np.bool_], given: Array) -> None:
         """Advance one tick, given true velocities, (n, 3) m/s, the powered robots, (n,), and supplied power, (n,) W."""

@@ -37,7 +37,7 @@ class SimulatedDrone:
         changes += [(fault.until_s, False, fault) for fault in faults if fault.until_s is not None]
         self._changes = sorted(changes, key=lambda change: change[:2], reverse=True)
 
-    def sense(self, now: float, state: Sequence[float], altitude: float, told: TickInput) -> Seen | None:
+    def sense(self, now: float, state: Sequence[float], altitude: float, tick_input: TickInput) -> Seen | None:
         """Run the autopilot's sensors and the driver's receiver, and add the driver's report to the robot's input.
 
         `state` has 13 numbers: measured position (NaN during a dropout), orientation, world-frame velocity and
@@ -54,13 +54,13 @@ class SimulatedDrone:
             self._endpoint.reset()
         if self.pilot is None and now >= self._driver_from:
             self.pilot = Pilot(self._task)
-        if told.charge is not None:  # the world has the section `battery`
-            firmware.charge = min(firmware.charge, told.charge)
+        if tick_input.charge is not None:  # the world has the section `battery`
+            firmware.charge = min(firmware.charge, tick_input.charge)
         east, north, up, x, y, z, w, u, v, climb = state[:10]
         heading = math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))
         firmware.sense(now, None if math.isnan(east) else (east, north, up), (u, v, climb), heading, altitude)
         seen = self._receive(now, state)
-        told.charge, (told.away, told.vehicle) = self._charge, self._report
+        tick_input.charge, (tick_input.away, tick_input.vehicle) = self._charge, self._report
         return seen
 
     def _receive(self, now: float, state: Sequence[float]) -> Seen | None:

@@ -86,8 +86,8 @@ class Simulation:
         self.events: tuple[PowerEvent, ...] = ()
         self.observers: list[Observer] = []
         self._run_dry: Callable[[int], None] = getattr(world, "run_dry", lambda _: None)
-        obey = ("",) * len(robots)
-        self._away: Callable[[], Sequence[str]] = getattr(world, "away", lambda: obey)
+        no_reasons = ("",) * len(robots)
+        self._away: Callable[[], Sequence[str]] = getattr(world, "away", lambda: no_reasons)
         self._channel = Channel(channel_model(scenario, robots), radio_rng)
         self._sensor = OdometrySensor(robots, sensor_rng, scenario.control.rate_hz)
         readings, lies, strangers, answers = other_rngs
@@ -143,17 +143,17 @@ class Simulation:
         self._truth = self.world.truth()
         self._odometry = self._sensor.measure(self._truth, self.tick)
         readings = self._read = self._surroundings.sense(self._truth.position)
-        heard = self._channel.deliver(self.time, self._on_air)
-        heard, self._asked = heard[: len(self.robots)], heard[len(self.robots) :]
+        received = self._channel.deliver(self.time, self._powered_radios)
+        received, self._asked = received[: len(self.robots)], received[len(self.robots) :]
         for device in self.devices:
-            device.speak(self._now, heard)
+            device.speak(self._now, received)
         charge = [None] * len(self.robots) if self.batteries is None else self.batteries.sensed()
-        frames = map(tuple, heard)
-        told = list(map(TickInput, repeat(self.tick), self._odometry, frames, readings, charge, self._away()))
+        frames = map(tuple, received)
+        inputs = list(map(TickInput, repeat(self.tick), self._odometry, frames, readings, charge, self._away()))
         if self._drones is not None:
-            self._drones.sense(self.tick, self._truth, self._sensor.numbers, told)
-            self._odometry = tuple([each.odometry for each in told])
-        return tuple([each if alive else None for each, alive in zip(told, self.alive.tolist(), strict=True)])
+            self._drones.sense(self.tick, self._truth, self._sensor.numbers, inputs)
+            self._odometry = tuple([each.odometry for each in inputs])
+        return tuple([each if alive else None for each, alive in zip(inputs, self.alive.tolist(), strict=True)])
 
     def _power_events(self) -> tuple[PowerEvent, ...]:
         """Return this tick's power events: scripted faults, and batteries that have run empty."""
@@ -177,13 +177,15 @@ class Simulation:
         `responses` has one entry per robot. A robot whose entry is None sends nothing and stops.
         """
         frames = [response.frame or None if response else None for response in responses]
-        told = [STOP if response is None else response.command for response in responses]
-        commands = np.zeros((len(told), 4))
-        commands[:, :3], commands[:, 3] = [each.linear for each in told], [each.yaw_rate for each in told]
-        stands = self._truth.position
+        velocities = [STOP if response is None else response.command for response in responses]
+        commands = np.zeros((len(velocities), 4))
+        commands[:, :3], commands[:, 3] = [each.linear for each in velocities], [each.yaw_rate for each in velocities]
+        positions = self._truth.position
         if self._others:
-            stands = np.concatenate((stands, self._surroundings.antennas))
-        self._channel.send(self.time, [*frames, *self._surroundings.answer(self._asked)], stands, self._on_air)
+            positions = np.concatenate((positions, self._surroundings.antennas))
+        self._channel.send(
+            self.time, [*frames, *self._surroundings.answer(self._asked)], positions, self._powered_radios
+        )
         for device in self.devices:
             device.listen(self._now, frames)
         flown = commands if self._drones is None else self._drones.steer(self.tick, responses, commands)
@@ -208,7 +210,7 @@ class Simulation:
         return Now(self.tick, self.time, self._truth.position, self.alive)
 
     @property
-    def _on_air(self) -> NDArray[np.bool_]:
+    def _powered_radios(self) -> NDArray[np.bool_]:
         """Mask of the powered radios: the robots, then the device antennas."""
         return np.append(self.alive, np.ones(self._others, dtype=bool)) if self._others else self.alive
 

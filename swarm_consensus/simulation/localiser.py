@@ -40,35 +40,35 @@ class Localiser:
 
         self._rng, self._count = rng, len(sensors)
         self._deviation = each("drift_std_m")[:, None]
-        self._keeps = np.exp(-1.0 / (rate * each("drift_s")))[:, None]
+        self._decay = np.exp(-1.0 / (rate * each("drift_s")))[:, None]
         self._farthest = 0.5 * each("jump_m")  # two such offsets differ by at most `jump_m`
         self._corrects, self._breaks = (1.0 / (rate * each(name)) for name in ("jump_every_s", "gap_every_s"))
         self._gap = np.round(rate * each("gap_s")).astype(int)  # ticks
-        self._late = np.round(rate * each("delay_s")).astype(int)
-        self._past: deque[Truth] = deque(maxlen=int(self._late.max(initial=0)) + 1)
+        self._delay = np.round(rate * each("delay_s")).astype(int)
+        self._past: deque[Truth] = deque(maxlen=int(self._delay.max(initial=0)) + 1)
         self._drift = self._deviation * rng.standard_normal((self._count, 3))
         self._offset = self._corrected()
         self._silent = np.zeros(self._count, dtype=int)  # remaining ticks of each dropout
 
     def _corrected(self) -> Array:
         """Draw an error for each robot, (n, 3) m, uniformly from a ball."""
-        way = self._rng.standard_normal((self._count, 3))
+        direction = self._rng.standard_normal((self._count, 3))
         share = np.cbrt(self._rng.random(self._count))
-        return np.asarray((self._farthest * share / length(way))[:, None] * way)
+        return np.asarray((self._farthest * share / length(direction))[:, None] * direction)
 
     def see(self, truth: Truth) -> tuple[Truth, NDArray[np.bool_]]:
         """Return the delayed and displaced states, and a mask of the robots whose odometry has dropped out."""
         rng, count = self._rng, self._count
-        fresh = self._deviation * np.sqrt(1.0 - self._keeps**2) * rng.standard_normal((count, 3))
-        self._drift = self._keeps * self._drift + fresh
+        fresh = self._deviation * np.sqrt(1.0 - self._decay**2) * rng.standard_normal((count, 3))
+        self._drift = self._decay * self._drift + fresh
         too_long = length(self._drift) / np.maximum(FARTHEST * self._deviation[:, 0], 1e-12)
         self._drift /= np.maximum(too_long, 1.0)[:, None]
-        anew = self._corrected()
-        self._offset = np.where((rng.random(count) < self._corrects)[:, None], anew, self._offset)
+        new_offset = self._corrected()
+        self._offset = np.where((rng.random(count) < self._corrects)[:, None], new_offset, self._offset)
         breaks = (rng.random(count) < self._breaks) & (self._silent == 0)
         self._silent = np.where(breaks, self._gap, np.maximum(self._silent - 1, 0))
         self._past.append(truth)
-        then = [self._past[max(len(self._past) - 1 - late, 0)] for late in self._late.tolist()]
+        then = [self._past[max(len(self._past) - 1 - late, 0)] for late in self._delay.tolist()]
         position, orientation, velocity, spin = (
             np.stack([getattr(each, name)[robot] for robot, each in enumerate(then)])
             for name in ("position", "orientation", "velocity", "angular_velocity")

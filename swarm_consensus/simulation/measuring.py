@@ -18,7 +18,7 @@ def measured(known: bytes) -> Array:
     `known` holds 20 float64 values per robot: position, m; quaternion (x, y, z, w), body to world; world-frame
     velocity, m/s, and angular velocity, rad/s; and the noise of position, velocity and heading.
     """
-    told = Numbers()
+    result = Numbers()
     for robot in range(len(known) // (8 * _KNOWN)):
         p = _KNOWN * robot
         q, v, s, e = p + 3, p + 7, p + 10, p + 13
@@ -27,20 +27,20 @@ def measured(known: bytes) -> Array:
         c, n = cos(half), sin(half)
         ahead, left, up = _in_body(x, y, z, w, _at(known, v), _at(known, v + 1), _at(known, v + 2))
         roll, pitch, yaw = _in_body(x, y, z, w, _at(known, s), _at(known, s + 1), _at(known, s + 2))
-        told.add(_at(known, p) + _at(known, e))
-        told.add(_at(known, p + 1) + _at(known, e + 1))
-        told.add(_at(known, p + 2) + _at(known, e + 2))
-        told.add(c * x - n * y)  # rotate by the heading noise about the world's z axis
-        told.add(c * y + n * x)
-        told.add(c * z + n * w)
-        told.add(c * w - n * z)
-        told.add(ahead + _at(known, e + 3))
-        told.add(left + _at(known, e + 4))
-        told.add(up + _at(known, e + 5))
-        told.add(roll)
-        told.add(pitch)
-        told.add(yaw)
-    return told.array().reshape(-1, 13)
+        result.add(_at(known, p) + _at(known, e))
+        result.add(_at(known, p + 1) + _at(known, e + 1))
+        result.add(_at(known, p + 2) + _at(known, e + 2))
+        result.add(c * x - n * y)  # rotate by the heading noise about the world's z axis
+        result.add(c * y + n * x)
+        result.add(c * z + n * w)
+        result.add(c * w - n * z)
+        result.add(ahead + _at(known, e + 3))
+        result.add(left + _at(known, e + 4))
+        result.add(up + _at(known, e + 5))
+        result.add(roll)
+        result.add(pitch)
+        result.add(yaw)
+    return result.array().reshape(-1, 13)
 
 
 def _at(numbers: bytes, index: int) -> float:

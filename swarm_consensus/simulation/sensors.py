@@ -41,11 +41,11 @@ class OdometrySensor:
             truth, silent = self._localiser.see(truth)
         noise = self._rng.standard_normal(self._deviation.shape) * self._deviation
         known = (truth.position, truth.orientation, truth.velocity, truth.angular_velocity, noise)
-        self.numbers = told = measured(np.concatenate(known, axis=1).tobytes())
-        odometry = map(Odometry, repeat(tick), told[:, :3], told[:, 3:7], told[:, 7:10], told[:, 10:])
+        self.numbers = values = measured(np.concatenate(known, axis=1).tobytes())
+        odometry = map(Odometry, repeat(tick), values[:, :3], values[:, 3:7], values[:, 7:10], values[:, 10:])
         if silent is None:
             return tuple(odometry)
-        told[silent] = np.nan
+        values[silent] = np.nan
         return tuple([None if s else each for s, each in zip(silent.tolist(), odometry, strict=True)])
 
 

@@ -60,22 +60,22 @@ class SortieDrones:
         """Return whether a robot has a simulated autopilot."""
         return robot in self.drones
 
-    def sense(self, tick: int, truth: Truth, measured: Array, told: Sequence[TickInput]) -> None:
+    def sense(self, tick: int, truth: Truth, measured: Array, inputs: Sequence[TickInput]) -> None:
         """Replace the odometry in the robots' inputs, and in `measured`, (n, 13), with what their drivers report."""
         now = tick / self._rate
         states, velocities, places = measured.tolist(), truth.velocity.tolist(), truth.position.tolist()
         for row, drone in self.drones.items():
-            state, stimulus = states[row], told[row]
-            if stimulus.odometry is None:
+            state, tick_input = states[row], inputs[row]
+            if tick_input.odometry is None:
                 state[3:7], state[10:] = truth.orientation[row].tolist(), (0.0, 0.0, 0.0)
             state[7:10] = velocities[row]
-            seen = drone.sense(now, state, places[row][2], stimulus)
+            seen = drone.sense(now, state, places[row][2], tick_input)
             if seen is None:
-                measured[row], stimulus.odometry = _NOTHING, None
+                measured[row], tick_input.odometry = _NOTHING, None
                 continue
             measured[row] = (*seen.position, *seen.orientation, *seen.velocity, *seen.rates)
-            if stimulus.odometry is None:  # otherwise it is a view of that row already
-                stimulus.odometry = Odometry(tick, *np.split(measured[row], (3, 7, 10)))
+            if tick_input.odometry is None:  # otherwise it is a view of that row already
+                tick_input.odometry = Odometry(tick, *np.split(measured[row], (3, 7, 10)))
 
     def steer(self, tick: int, responses: Sequence[TickOutput | None], commands: Array) -> Array:
         """Return the commands, (n, 4), with each autopilot's output in place of its robot's command."""

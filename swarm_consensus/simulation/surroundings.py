@@ -29,9 +29,9 @@ class Surroundings:
         read = [found for device in self.devices if (found := device.sense(position)) is not None]
         return tuple(map(tuple, np.hstack(read).tolist())) if read else self._none
 
-    def answer(self, heard: Sequence[Sequence[bytes]]) -> list[bytes | None]:
+    def answer(self, received: Sequence[Sequence[bytes]]) -> list[bytes | None]:
         """Return the reply of each device antenna to the packets that it received."""
-        said: list[bytes | None] = []
+        replies: list[bytes | None] = []
         for device in self.devices:
-            said += device.answer(heard[len(said) : len(said) + len(device.antennas)])
-        return said
+            replies += device.answer(received[len(replies) : len(replies) + len(device.antennas)])
+        return replies

@@ -1,1 +1,1 @@
-"""Drivers: what a robot needs to be moved, and to be measured."""
+"""Vehicle drivers (MAVLink, Crazyflie) and vehicle calibration."""

@@ -1,4 +1,4 @@
-"""Floor plans of Nav2 become worlds in which nobody gets where the plan does not say that it is free."""
+"""Import of Nav2 maps: robots can enter only the space that the map marks as free."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ FREE, UNKNOWN, WALL = 254, 205, 0
 
 
 def _saved(folder: Path, pixels: np.ndarray, **changes: object) -> Path:
-    """Save a plan as map savers do; the first row of pixels is the northern one."""
+    """Save a map as Nav2's map saver does; the first pixel row is the northernmost."""
     Image.fromarray(pixels.astype(np.uint8)).save(folder / "plan.pgm")
     fields = {"image": "plan.pgm", "mode": "trinary", "resolution": 0.05, "origin": [-5.0, -4.0, 0], "negate": 0}
     fields |= {"occupied_thresh": 0.65, "free_thresh": 0.25} | changes
@@ -33,7 +33,7 @@ def _saved(folder: Path, pixels: np.ndarray, **changes: object) -> Path:
 
 
 def _two_rooms() -> np.ndarray:
-    """Draw two rooms of 4 m, with a door of 1.2 m between them, in the middle of what nobody has seen."""
+    """Draw two 4 m rooms joined by a 1.2 m door, surrounded by unknown space."""
     pixels = np.full((160, 200), UNKNOWN)
     pixels[38:122, 18:182] = WALL
     pixels[40:120, 20:180] = FREE
@@ -65,21 +65,21 @@ def test_a_robot_finds_the_door(tmp_path: Path) -> None:
     assert 6.0 < ways.distance(np.array([-3.0, -1.0]), np.array([3.0, -1.0])) < 8.0
 
 
-def test_what_nobody_has_seen_is_solid_although_the_thresholds_call_it_free(tmp_path: Path) -> None:
+def test_unknown_pixels_are_solid_even_below_the_free_threshold(tmp_path: Path) -> None:
     pixels = _two_rooms()
     pixels[38:122, 18:20] = UNKNOWN  # an open side
     west = _room(_world(_saved(tmp_path, pixels))).bounds[0]
     assert west >= -4.0
 
 
-def test_a_turned_plan_is_turned(tmp_path: Path) -> None:
+def test_the_yaw_of_the_origin_rotates_the_map(tmp_path: Path) -> None:
     world = _world(_saved(tmp_path, _two_rooms(), origin=[-5.0, -4.0, 1.5708]))
     west, south, east, north = _room(world).bounds
     assert (east - west, north - south) == pytest.approx((4.0, 8.0), abs=0.2)
 
 
 @given(arrays(bool, (12, 12), elements=st.booleans()), st.sampled_from([0.05, 0.3]))
-def test_simpler_outlines_are_on_the_safe_side(pixels: np.ndarray, tolerance: float) -> None:
+def test_simplification_is_conservative(pixels: np.ndarray, tolerance: float) -> None:
     rows, columns = np.nonzero(pixels)
     area = shapely.union_all(shapely.box(columns, rows, columns + 1, rows + 1))
     more, less = grown(area, tolerance), shrunk(area, tolerance)
@@ -100,10 +100,10 @@ def test_simpler_outlines_are_on_the_safe_side(pixels: np.ndarray, tolerance: fl
         ({"image": "plan.yaml"}, "image is 'plan.yaml', which can't be read"),
         ({"origin": [1]}, "origin has 1 numbers, must have 3"),
         ({"mode": "trinry"}, "mode is 'trinry'"),
-        ({"negate": 1}, "nothing on plan.pgm is free"),
+        ({"negate": 1}, "plan.pgm has no free space"),
     ],
 )
-def test_what_is_wrong_is_said(tmp_path: Path, changes: dict[str, object], words: str) -> None:
+def test_invalid_map_is_reported(tmp_path: Path, changes: dict[str, object], words: str) -> None:
     path = _saved(tmp_path, np.full((40, 40), FREE), **changes)
     with pytest.raises(InputError) as caught:
         imported(path, 0.1)

@@ -1,4 +1,4 @@
-"""Places in degrees become worlds in metres, at the right place on earth."""
+"""Import of GeoJSON files and QGroundControl plans into a metric, georeferenced world."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ def test_the_largest_polygon_is_the_fence(tmp_path: Path, split: bool) -> None:
     wide = math.radians(EAST - WEST) * 6_378_000 * math.cos(math.radians(SOUTH))
     assert fence.area == pytest.approx(high * wide, rel=0.01)
     assert shapely.Polygon(barn.polygon_m).within(fence)
-    assert barn.height_m >= world.altitude_m[1]  # nobody flies over what may be high
+    assert barn.height_m >= world.altitude_m[1]  # obstacles of unknown height cannot be overflown
     assert world.origin is not None
     assert world.origin.latitude_deg == pytest.approx(0.5 * (SOUTH + NORTH), abs=5e-4)
 
 
-def test_the_fence_of_a_plan_with_its_home_as_zero(tmp_path: Path) -> None:
+def test_the_home_position_of_a_plan_is_the_origin(tmp_path: Path) -> None:
     tree = {"circle": {"center": [47.3980, 8.5465], "radius": 5.0}, "inclusion": False, "version": 1}
     world = _world(tmp_path, _plan(polygons=[_area(FIELD), _area(BARN, False)], circles=[tree]))
     assert world.origin == parse_origin(47.3975, 8.5455, 488.0)
@@ -67,7 +67,7 @@ def parse_origin(latitude: float, longitude: float, altitude: float) -> object:
     return type(found)(latitude_deg=latitude, longitude_deg=longitude, altitude_m=altitude)
 
 
-def test_two_maps_of_a_site_can_share_their_zero(tmp_path: Path) -> None:
+def test_two_maps_of_a_site_can_share_an_origin(tmp_path: Path) -> None:
     zero = origin_at(47.3970, 8.5450)
     world = _world(tmp_path, _feature(FIELD), origin=zero)
     assert world.origin == zero
@@ -82,19 +82,19 @@ def test_two_maps_of_a_site_can_share_their_zero(tmp_path: Path) -> None:
         (_feature([[8.5, 47.4], [8.6, 47.4]]), "has 2 corners"),
         (_feature([[8.5, 47.4], [8.6, 47.5], [8.6, 47.4], [8.5, 47.5]]), "crosses itself"),
         (_plan(), "geoFence is missing or empty"),
-        (_plan(polygons=[_area(BARN, False)]), "0 areas to stay in, must have 1"),
+        (_plan(polygons=[_area(BARN, False)]), "0 inclusion zones, must have 1"),
         (_plan(polygons=[{"polygon": "here"}]), "geoFence.polygons[0].polygon is 'here'"),
         ("{broken", "can't be read as JSON"),
         ("robots: 3", "must be the YAML file of a Nav2 map, a GeoJSON file, or a QGroundControl plan"),
         ([1, 2], "must be the YAML file"),
     ],
 )
-def test_what_is_wrong_is_said(tmp_path: Path, content: Any, words: str) -> None:
+def test_invalid_map_is_reported(tmp_path: Path, content: Any, words: str) -> None:
     with pytest.raises(InputError) as caught:
         _world(tmp_path, content)
     assert words in str(caught.value)
 
 
-def test_a_place_that_is_not_on_earth_is_none() -> None:
+def test_latitude_out_of_range_is_rejected() -> None:
     with pytest.raises(InputError, match=r"latitude_deg is 138\.5, must be at most 90"):
         origin_at(138.5, -34.9)

@@ -1,4 +1,4 @@
-"""Prints which form of the package runs, and a digest of how it flies and drives simulated bodies of all kinds."""
+"""Print whether the package is compiled, and a digest of the simulated motion of all vehicle kinds."""
 
 from __future__ import annotations
 

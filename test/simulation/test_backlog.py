@@ -1,4 +1,4 @@
-"""A backlog: observers see later what they would have seen at once."""
+"""A backlog delivers the same data to its observers, only later."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Diary:
         self.lines.append((self.name, record))
 
 
-def test_all_is_told_once_and_in_order() -> None:
+def test_calls_are_delivered_once_and_in_order() -> None:
     lines: list[Any] = []
     backlog = Backlog([Diary("first", lines), Diary("second", lines)])
     backlog.record("tick 0")  # type: ignore[arg-type]

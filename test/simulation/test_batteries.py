@@ -1,4 +1,4 @@
-"""Batteries: what goes in and out balances, and a robot without charge is a robot without power."""
+"""Simulated batteries: the energy balance, and loss of power when a battery is empty."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def batteries(battery: Battery, count: int = 3) -> Batteries:
     return Batteries(battery, place(scenario(count), np.random.default_rng(0)), PERIOD)
 
 
-def test_a_robot_that_stands_drains_by_its_idle_power_alone_and_one_without_power_not_at_all() -> None:
+def test_idle_robot_draws_idle_power_and_unpowered_robot_draws_none() -> None:
     found = batteries(Battery(capacity_j=100.0, idle_w=2.0, start={"r": 0.5, "r_2": 0.8}))
     for _ in range(20):
         found.step(np.zeros((3, 3)), np.array([True, True, False]), np.zeros(3))
@@ -72,12 +72,12 @@ def test_energy_stays_between_empty_and_full_and_never_jumps(
         assert found.empty[0] == (dry or (alive and after == 0.0))
 
 
-def test_what_is_sensed_has_32_bits() -> None:
+def test_measured_charge_is_float32() -> None:
     found = batteries(Battery(capacity_j=3.0, start={"r": 1 / 3}), 1)
     assert found.sensed() == [float(np.float32(1 / 3))]
 
 
-def test_an_empty_robot_is_dead_is_counted_and_a_restart_does_not_bring_it_back() -> None:
+def test_empty_battery_is_counted_and_prevents_a_restart() -> None:
     world = scenario(
         battery=Battery(capacity_j=10.0, idle_w=2.0, motion_j_m=0.0, start={"r": 0.995, "r_2": 0.395}),
         faults=[Fault(robot="r_2", crash_s=3.0, restart_s=4.0)],
@@ -117,7 +117,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("parts", "said"), WRONG)
-def test_what_can_not_work_is_a_sentence(parts: dict[str, object], said: str) -> None:
+def test_invalid_battery_section_is_reported(parts: dict[str, object], said: str) -> None:
     (problem,) = check(scenario(**parts))
     assert problem.startswith(said)
 

@@ -1,4 +1,4 @@
-"""Simulated bodies move alike, to the last bit, whether the package is compiled or not."""
+"""Simulated motion is bit-identical in the compiled and the interpreted package."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ FLOWN = Path(__file__).with_name("flown.py")
 
 
 def flown(**environment: str) -> list[str]:
-    """Return which form of the package ran, and the digest of all that bodies did."""
+    """Return which form of the package ran, and the digest of the motion."""
     settings = os.environ | {"PYTHONPATH": str(Path(swarm_consensus.__file__).parents[1])} | environment
     done = subprocess.run([sys.executable, str(FLOWN)], env=settings, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr

@@ -1,4 +1,4 @@
-"""The kinematic world and the sensors: exact where exactness is possible."""
+"""The kinematic world and the sensors, compared with closed-form results."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ DRONE = Robot(vehicle="multirotor", name="d", position_m=[0, 0, 2])
 
 def test_a_rover_drives_exact_arcs() -> None:
     here = world(CAR)
-    drive(here, [[0.5, 9.0, 9.0, 0.8]], 3.0)  # what a rover can't do is not done
+    drive(here, [[0.5, 9.0, 9.0, 0.8]], 3.0)  # a rover ignores lateral and vertical commands
     # the arc of radius v / w through an angle w t
     x, y = 0.5 / 0.8 * math.sin(2.4), 0.5 / 0.8 * (1 - math.cos(2.4))
     np.testing.assert_allclose(here.truth().position[0, :2], [x, y], atol=1e-12)
@@ -90,7 +90,7 @@ def test_a_wall_is_touched_at_its_side_and_passed_above() -> None:
     assert here.contacts[0].time == pytest.approx((1 - 0.18) / 0.5, abs=0.02)
 
 
-def test_a_robot_that_comes_back_inside_a_wall_touches_it() -> None:
+def test_a_robot_that_restarts_inside_a_wall_touches_it() -> None:
     wall = Obstacle(polygon_m=[[-1, -1], [1, -1], [1, 1], [-1, 1]], height_m=0.5)
     here = world(DRONE, Robot(vehicle="rover", name="far", position_m=[5, 0]), obstacles=(wall,))
     here.set_power(0, on=False)
@@ -101,7 +101,7 @@ def test_a_robot_that_comes_back_inside_a_wall_touches_it() -> None:
     assert ("d", "obstacle_0") in {(c.first, c.second) for c in here.contacts}
 
 
-def test_a_living_multirotor_on_the_ground_is_counted() -> None:
+def test_a_powered_multirotor_on_the_ground_is_a_contact() -> None:
     here = world(DRONE)
     drive(here, [[0, 0, -1.0, 0]], 3.0)
     assert [(c.first, c.second) for c in here.contacts] == [("d", "ground")]
@@ -137,7 +137,7 @@ def test_noise_has_the_deviations_of_the_file_and_is_in_the_body_frame() -> None
     assert heading.mean() == pytest.approx(math.pi / 2, abs=0.004)
 
 
-def test_without_noise_it_tells_the_truth() -> None:
+def test_odometry_without_noise_equals_ground_truth() -> None:
     exact = Sensors(position_std_m=0, velocity_std_m_s=0, heading_std_rad=0)
     given = scenario(Robot(vehicle="rover", name="r", position_m=[1, 2], sensors=exact))
     robots = place(given, np.random.default_rng(0))

@@ -1,4 +1,4 @@
-"""What sensors make of the truth, beside scipy's rotations."""
+"""The odometry arithmetic, compared with SciPy's rotations."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from scipy.spatial.transform import Rotation
 from swarm_consensus.simulation.measuring import measured
 
 
-def test_nobody_measures_nothing() -> None:
+def test_no_robots_give_an_empty_result() -> None:
     assert measured(b"").shape == (0, 13)
 
 
-def test_velocities_are_told_in_the_body_s_frame_and_its_heading_is_off_about_the_vertical() -> None:
+def test_velocities_are_in_the_body_frame_and_heading_noise_is_about_z() -> None:
     chance, count = np.random.default_rng(0), 50
     attitude = Rotation.random(count, rng=chance)
     position, velocity, spin = chance.normal(size=(3, count, 3))

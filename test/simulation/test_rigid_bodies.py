@@ -1,4 +1,4 @@
-"""Worlds of rigid bodies against physics that can be computed by hand."""
+"""The rigid-body worlds, compared with closed-form physics."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def drive(here: RigidWorld, commands: list[list[float]], seconds: float) -> np.n
 STILL = [0.0, 0.0, 0.0, 0.0]
 
 
-def test_hovering_it_stays_where_it_is(world: Build) -> None:
+def test_a_hovering_multirotor_holds_its_position(world: Build) -> None:
     here = world(drone())
     drive(here, [STILL], 3.0)
     np.testing.assert_allclose(here.truth().position[0], [0.0, 0.0, 1.0], atol=0.01)
@@ -73,7 +73,7 @@ def test_hover_thrust_is_the_weight() -> None:
     np.testing.assert_allclose(torque, 0.0, atol=1e-15)
 
 
-def test_without_power_it_falls_freely(world: Build) -> None:
+def test_an_unpowered_multirotor_falls_freely(world: Build) -> None:
     here = world(drone(z=30.0))
     here.set_power(0, on=False)
     fallen = drive(here, [STILL], 1.0)
@@ -100,7 +100,7 @@ def test_a_velocity_is_reached_soon_and_kept(world: Build) -> None:
     speed = np.diff(path, axis=0) * 240
     error = np.linalg.norm(speed - wishes, axis=2) / np.linalg.norm(wishes, axis=1)
     assert (error[round(0.6 * 240) :] < 0.25).all()
-    assert (error[-240:] < 0.03).all()  # the integral leaves no drag behind
+    assert (error[-240:] < 0.03).all()  # the integral term cancels the drag
 
 
 def test_a_yaw_rate_turns_it_on_the_spot(world: Build) -> None:
@@ -132,7 +132,7 @@ def test_wheel_speeds_are_those_of_the_differential_drive() -> None:
     assert right == pytest.approx((0.5 + rover.TRACK / 2) / rover.WHEEL_RADIUS)
     fast = rover.wheel_speeds(9.0, 30.0)
     assert max(map(abs, fast)) == pytest.approx(rover.WHEEL_SPEED)
-    # the curve stays: w / v = 2 (right - left) / (b (left + right))
+    # the curvature is preserved: w / v = 2 (right - left) / (b (left + right))
     assert 2 * (fast[1] - fast[0]) / (rover.TRACK * sum(fast)) == pytest.approx(30.0 / 9.0)
 
 
@@ -148,7 +148,7 @@ def test_a_collision_keeps_momentum(world: Build) -> None:
     assert here.truth().velocity[1, 0] > 0.1  # they did collide
 
 
-def test_bodies_fit_into_the_spheres_that_controllers_reckon_with() -> None:
+def test_bodies_fit_into_their_bounding_spheres() -> None:
     wheel = math.hypot(rover.TRACK / 2 + rover.WHEEL_WIDTH / 2, rover.WHEEL_RADIUS, rover.WHEEL_DROP)
     assert max(math.hypot(*rover.CHASSIS), wheel) <= VEHICLES["rover"].radius
     assert math.hypot(airframe.HULL[0], airframe.HULL[1] / 2) <= VEHICLES["multirotor"].radius
@@ -178,8 +178,8 @@ def test_a_rover_that_pushes_a_wall_turns_to_it_and_stays_on_its_wheels(world: B
     assert heading_of(here.truth().orientation[0]) == pytest.approx(0.0, abs=0.05)
 
 
-def test_who_pushes_one_that_stands_moves_it_at_half_its_speed_at_the_most(world: Build) -> None:
-    here = world(car("a"), car("b", x=0.8))  # their motors are equal, and the one that stands brakes
+def test_a_rover_pushes_a_stationary_one_at_no_more_than_half_speed(world: Build) -> None:
+    here = world(car("a"), car("b", x=0.8))  # their motors are equal, and the stationary one brakes
     drive(here, [[0.5, 0.0, 0.0, 0.0], STILL], 3.0)
     assert pairs(here) == {("a", "b")}
     assert (here.truth().velocity[:, 0] < 0.3).all()
@@ -196,27 +196,27 @@ def test_one_millimetre_apart_is_no_contact(world: Build) -> None:
     assert here.contacts == []
 
 
-def test_who_falls_on_somebody_alive_is_counted(world: Build) -> None:
+def test_falling_onto_a_powered_robot_is_a_contact(world: Build) -> None:
     here = world(drone("above", z=2.0), drone("below", z=1.0))
     here.set_power(0, on=False)
     drive(here, [STILL, STILL], 2.0)
     assert ("above", "below") in pairs(here)
 
 
-def test_two_that_come_from_afar_and_meet_are_counted(world: Build) -> None:
+def test_collision_of_initially_distant_robots_is_a_contact(world: Build) -> None:
     here = world(drone("a", z=5.0), drone("b", x=2.0, z=5.0))
     drive(here, [[1.0, 0.0, 0.0, 0.0], [-1.0, 0.0, 0.0, 0.0]], 1.5)
     assert pairs(here) == {("a", "b")}
 
 
-def test_what_the_dead_touch_among_themselves_is_not(world: Build) -> None:
+def test_contacts_without_a_powered_robot_are_not_counted(world: Build) -> None:
     here = world(drone(z=1.0))
     here.set_power(0, on=False)
     drive(here, [STILL], 2.0)
     assert here.contacts == []  # it lies on the ground
 
 
-def test_a_living_multirotor_on_the_ground_is_counted(world: Build) -> None:
+def test_a_powered_multirotor_on_the_ground_is_a_contact(world: Build) -> None:
     here = world(drone(z=0.5))
     drive(here, [[0.0, 0.0, -1.0, 0.0]], 1.5)
     assert ("d", "ground") in pairs(here)
@@ -235,7 +235,7 @@ def test_taking_off_from_where_it_fell_is_no_contact_but_sinking_again_is(world:
     assert ("d", "ground") in pairs(here)
 
 
-def test_who_fell_on_its_back_takes_off_too(world: Build) -> None:
+def test_an_inverted_multirotor_takes_off_after_a_restart(world: Build) -> None:
     here = world(drone(z=0.5))
     here.set_power(0, on=False)
     here._engine.put(0, [0.0, 0.0, 0.3], [1.0, 0.0, 0.0, 0.0])
@@ -247,7 +247,7 @@ def test_who_fell_on_its_back_takes_off_too(world: Build) -> None:
     assert not pairs(here)
 
 
-def test_who_rolled_against_a_wall_without_power_does_not_begin_to_touch_it_when_it_is_back(world: Build) -> None:
+def test_contact_made_without_power_is_not_counted_at_restart(world: Build) -> None:
     here = world(car(), obstacles=(BLOCK,))
     drive(here, [[0.6, 0.0, 0.0, 0.0]], 1.5)
     here.set_power(0, on=False)
@@ -259,7 +259,7 @@ def test_who_rolled_against_a_wall_without_power_does_not_begin_to_touch_it_when
     assert here.contacts == []
 
 
-def test_no_contact_is_missed_where_the_engine_is_not_asked(world: Build, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_skipping_collision_checks_misses_no_contact(world: Build, monkeypatch: pytest.MonkeyPatch) -> None:
     robots = [
         drone("a", -0.5, 0.0),
         drone("b", 0.0, 0.0),
@@ -311,7 +311,7 @@ def test_two_worlds_side_by_side_give_the_same_bits(world: Build) -> None:
     np.testing.assert_array_equal(first.truth().orientation, second.truth().orientation)
 
 
-def test_a_picture_shows_something(world: Build) -> None:
+def test_rendered_image_is_not_blank(world: Build) -> None:
     picture = world(car(), drone("d", x=3.0), obstacles=(BLOCK,)).render(160, 120)
     assert picture.shape == (120, 160, 3)
     assert len(np.unique(picture.reshape(-1, 3), axis=0)) > 5
@@ -341,7 +341,7 @@ def test_velocities_are_those_that_the_engine_has_also_while_bodies_collide() ->
 
 @pytest.mark.bullet
 def test_the_window_opens_on_the_whole_world_without_panels(monkeypatch: pytest.MonkeyPatch) -> None:
-    """There is no screen in tests, so that this is what the engine is told."""
+    """Tests have no display, so this checks the calls to the engine."""
     pytest.importorskip("pybullet")
     from swarm_consensus.simulation.physics import bullet
 

@@ -24,7 +24,7 @@ from swarm_consensus.vehicles.mavlink.newer_messages import decoded
 from swarm_consensus.vehicles.mavlink.parameters import names_of
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.requests import decode
-from swarm_consensus.vehicles.motor_orders import SURE_S
+from swarm_consensus.vehicles.motor_orders import CONFIRM_S
 
 pytest.importorskip("pymavlink")
 
@@ -101,7 +101,7 @@ def simulated(name: str, monkeypatch: pytest.MonkeyPatch) -> Log:
     scenario = site(sortie, altitude=flight.altitude, altitude_m=[flight.altitude - 0.5, 20])
     rig = Rig(scenario)
     rig.say(armed="disarmed")
-    rig.run_to(flight.arms - SURE_S - 0.35).say(armed="armed")
+    rig.run_to(flight.arms - CONFIRM_S - 0.35).say(armed="armed")
     rig.run_to(recorded(name)[-1][0] + LANDING_TOLERANCE_S)
     return log
 

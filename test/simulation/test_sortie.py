@@ -1,4 +1,4 @@
-"""The start on the ground, the sensors' errors, the checks of the section, and how a sortie is judged."""
+"""Simulated sorties: the start on the ground, sensor errors, validation of the section, and evaluation."""
 
 from __future__ import annotations
 
@@ -198,7 +198,7 @@ def fault(**fields: Any) -> dict[str, Any]:
         ({}, {"robots": [{"name": "r", "vehicle": "rover", "position_m": [0, 0]}]}, "no robot is a multirotor"),
     ],
 )
-def test_bad_input_gets_one_sentence(sortie: dict[str, Any] | None, fields: dict[str, Any], words: str) -> None:
+def test_invalid_sortie_section_is_reported(sortie: dict[str, Any] | None, fields: dict[str, Any], words: str) -> None:
     with pytest.raises(InputError) as caught:
         site(sortie, **fields)
     (problem,) = caught.value.problems

@@ -1,4 +1,4 @@
-"""The forces of a rover's wheels, against what can be computed by hand."""
+"""The tyre model of a rover, compared with closed-form results."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ UPRIGHT = [0.0, 0.0, 0.0, 1.0]
 
 
 def tyres(speeds: tuple[float, float] = (0.0, 0.0), torque: float = rover.TORQUE) -> Tyres:
-    """Return the wheels of a rover behind a multirotor in the roster."""
+    """Return the tyres of a rover that is second in the roster, after a multirotor."""
     scenario = Scenario(
         file_version=1,
         name="test",
@@ -50,16 +50,16 @@ def held(
     return np.array([*force, *torque])
 
 
-def test_who_goes_where_its_wheels_roll_needs_no_force() -> None:
+def test_rolling_without_slip_needs_no_force() -> None:
     wheels = tyres((10.0, 10.0))  # 10 rad/s on a radius of 0.05 m
     np.testing.assert_allclose(held(wheels, (0.5, 0.0)), 0.0, atol=1e-12)
 
 
-def test_it_is_where_its_wheels_lead_after_one_step_if_that_takes_little() -> None:
+def test_a_small_slip_is_removed_in_one_step() -> None:
     left, right = rover.wheel_speeds(0.3, 0.5)
     force = held(tyres((left, right)), (0.299, 0.001), turn=0.49)
     speed = np.array([0.299, 0.001]) + force[:2] * STEP / BUILD.mass
-    # after the step it heads where an arc of half a turn of it leads
+    # the velocity points along the chord of the arc: half the angle turned in the step
     np.testing.assert_allclose(speed, [0.3, 0.3 * 0.5 * STEP / 2], atol=1e-12)
     assert 0.49 + force[5] * STEP / BUILD.inertia[2] == pytest.approx(0.5)
 
@@ -70,7 +70,7 @@ def test_motors_give_no_more_than_their_torque() -> None:
     assert weak[4] == pytest.approx(-0.06 * weak[0])  # at the ground, 6 cm below: the front rises
 
 
-def test_a_tyre_slides_where_more_is_asked_than_it_grips() -> None:
+def test_a_tyre_slides_beyond_its_grip() -> None:
     force = held(tyres(), (0.0, 1.0))
     assert force[1] == pytest.approx(-GRIP * BUILD.mass * GRAVITY)
 
@@ -83,11 +83,11 @@ def test_a_caster_takes_load_off_wheels_that_push() -> None:
 
 
 @pytest.mark.parametrize("height", [0.2, 0.0625])  # the latter on one caster, both wheels just off the ground
-def test_in_the_air_no_tyre_holds(height: float) -> None:
+def test_tyres_have_no_grip_in_the_air(height: float) -> None:
     np.testing.assert_array_equal(held(tyres((10.0, 10.0)), (0.0, 1.0), height=height), 0.0)
 
 
-def test_on_its_side_it_scrapes_along_whatever_its_wheels_do() -> None:
+def test_a_tipped_rover_slides_regardless_of_its_wheels() -> None:
     side = [math.sqrt(0.5), 0.0, 0.0, math.sqrt(0.5)]
     np.testing.assert_allclose(held(tyres((10.0, 10.0)), orientation=side), 0.0, atol=1e-12)
     assert held(tyres((10.0, 10.0)), (0.5, 0.0), orientation=side)[0] < 0.0

@@ -1,8 +1,8 @@
-"""Flies ArduCopter's own program with the driver; `test_arducopter` runs it in a network of its own.
+"""Fly ArduCopter SITL with the driver. `test_arducopter` runs this script in its own network namespace.
 
     python arducopter_flight.py PROGRAM DEFAULTS FLIGHT
 
-The program listens on all addresses, hence the network. Its time runs faster than ours, and the pilot is told its.
+The namespace is needed because SITL listens on all addresses. The driver runs on SITL's accelerated time.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pil
 from swarm_consensus.vehicles.mavlink.requests import FlightOrder, Write
 from swarm_consensus.vehicles.mavlink.transport import Transport, connect
 
-SPEED = 4.0  # s of the vehicle in one of ours
+SPEED = 4.0  # simulated seconds per second
 PERIOD = 0.05  # s, of the robot's node
 GUIDED, LOITER, RTL = 4, 5, 6
 
 
 class Flight:
-    """The driver, a robot's node that says what the flight says, and the vehicle."""
+    """The driver, a scripted robot node and the vehicle."""
 
     def __init__(self, connection: str, **task: Any) -> None:
         self.link = Link(opened(connection))
@@ -60,7 +60,7 @@ class Flight:
         return np.array(seen.position)
 
     def step(self) -> None:
-        """Let a period of the robot's node pass."""
+        """Advance one control period."""
         self._due = max(self._due + PERIOD, self.now - PERIOD)
         while True:
             now = self.now
@@ -98,7 +98,7 @@ class Flight:
         self.until(lambda: self.now >= end, seconds + 5.0)
 
     def choose(self, mode: int) -> None:
-        """Do what a pilot's switch does."""
+        """Select a mode, as a pilot's switch does."""
         self.link.send(FlightOrder(176, (1.0, float(mode))))
 
     def set(self, name: str, value: float) -> None:
@@ -119,7 +119,7 @@ def opened(connection: str) -> Transport:
 
 
 def obeys(flight: Flight) -> None:
-    """Up, along, silent, in wind, and down as ordered."""
+    """Take off, fly, time out, hold position in wind, and land on order."""
     flight.says("", 120.0)
     assert flight.place[2] == np.clip(flight.place[2], 2.5, 3.5), flight.place
     flight.velocity = (1.0, 0.0, 0.0)
@@ -152,7 +152,7 @@ def fails(flight: Flight) -> None:
     """A pilot's switch, a return to launch, and a battery failsafe that lands."""
     flight.says("", 120.0)
     for mode, words in ((LOITER, "the pilot has control in LOITER"), (RTL, "the pilot has control in RTL")):
-        flight.choose(mode)  # for a moment: nobody holds the stick up
+        flight.choose(mode)  # only briefly: the throttle stick is at its minimum
         flight.says(words, 5.0)
         flight.choose(GUIDED)
         flight.says("", 5.0)

@@ -1,9 +1,9 @@
-"""A stand-in for a Crazyflie behind Crazyswarm2: a point that moves, with the habits on which the driver relies.
+"""A point-mass stand-in for a Crazyflie behind Crazyswarm2, with the firmware behaviour on which the driver relies.
 
-They are those of its firmware. A velocity goes before what it flies by itself, until it is handed back. Without a new
-one it levels out after half a second and drifts, and after two its motors stop for good. Left to itself without
-anything to do it stops its motors, too. It does not listen if asked to land while it lands, or to take off in the air.
-It ignores setpoints without CAN_FLY, which a deck fault clears (firmware 2a18fc29, `supervisor.c`, `stabilizer.c`).
+A velocity setpoint overrides the high-level commander until `HandBack`. Without a new setpoint the Crazyflie levels out
+and drifts after 0.5 s, and locks its motors after 2 s. The motors also stop if the high-level commander has no
+trajectory. It ignores a landing request while landing, and a take-off request in the air. It ignores setpoints without
+CAN_FLY, which a deck fault clears (firmware 2a18fc29, `supervisor.c`, `stabilizer.c`).
 """
 
 from __future__ import annotations
@@ -31,8 +31,8 @@ from swarm_consensus.vehicles.crazyflie.requests import (
 )
 
 STEP = 0.05  # s
-LAG = 0.2  # s, after which its velocity is most of what it was told
-HARD = 2.0  # m/s, as after a fall of 0.2 m: who meets the ground faster is taken to be broken
+LAG = 0.2  # s, time constant of the velocity
+HARD = 2.0  # m/s, as after a fall of 0.2 m: a faster impact counts as damage
 
 
 class Crazyflie:
@@ -46,11 +46,12 @@ class Crazyflie:
         self.locked = self.crashed = self.tumbled = self.deck_fault = False
         self.checks_pass = True  # the firmware's own preflight checks
         self.ignores: tuple[type, ...] = ()  # kinds of request that have no effect
-        self.heeds = False  # whether it flies by the controller that obeys velocities
+        self.heeds = False  # whether the controller that accepts velocities is selected
         self.turned = -math.inf  # when its motors turned last
-        self.told: tuple[float, WorldVelocity] | None = None  # when, and the last velocity; None: it was handed back
+        # time and value of the last velocity; None after `HandBack`
+        self.told: tuple[float, WorldVelocity] | None = None
         self.way: tuple[float, float, float, float, bool] | None = (
-            None  # from, to, begin, end of what it flies by itself
+            None  # from, to, begin and end of the high-level trajectory
         )
         self.asked: list[CrazyflieRequest] = []
 
@@ -81,7 +82,7 @@ class Crazyflie:
                 self.heeds = True
 
     def step(self) -> None:
-        """Let a twentieth of a second pass."""
+        """Advance by `STEP`."""
         self.time += STEP
         if self.way is not None and self.way[4] and self.time > self.way[3]:
             self.way = None
@@ -98,7 +99,7 @@ class Crazyflie:
             self.position[2], self.velocity = 0.02, np.zeros(3)
 
     def _wanted(self) -> Any:
-        """Return the velocity that it wants, (3,) m/s; None: its motors are off."""
+        """Return the desired velocity, (3,) m/s, or None if the motors are off."""
         if self.told is not None:
             since, velocity = self.time - self.told[0], self.told[1]
             if since > 2.0:
@@ -138,14 +139,14 @@ class Crazyflie:
 
 
 class Flight:
-    """A Crazyflie, its pilot and a robot's node that says what the test says, all in the Crazyflie's time."""
+    """A Crazyflie, its driver and a scripted robot node, all on the Crazyflie's clock."""
 
     def __init__(self, order: str = "armed", altitude: float = 1.0, arms_itself: bool = True, seed: int = 0) -> None:
         self.crazyflie, self.order = Crazyflie(arms_itself), order
         self.pilot = CrazyfliePilot(CrazyflieTask(presets()["crazyflie"], 1.0, altitude))
         self.velocity: tuple[float, float, float] | None = (0.0, 0.0, 0.0)  # None: the robot's node is silent
-        self.cut = False  # the radio's link, in both directions
-        self.loss = 0.0  # share of what is lost on it
+        self.cut = False  # the radio link is down in both directions
+        self.loss = 0.0  # packet loss rate
         self.states: list[LifeState] = []  # those reported so far, without repetitions
         self._random = random.Random(seed)
 
@@ -186,7 +187,7 @@ class Flight:
             self.step()
 
     def until(self, words: str, seconds: float = 30.0) -> None:
-        """Let time pass until the pilot says something; '': it obeys."""
+        """Step until the driver reports a text; '' means that it follows commands."""
         said: list[str] = []
         for _ in range(round(seconds / STEP)):
             self.step()

@@ -1,4 +1,4 @@
-"""The driver, a simulated autopilot with a point mass, and a robot's node that says what the test says."""
+"""The driver, a simulated autopilot with a point mass, and a scripted robot node."""
 
 from __future__ import annotations
 

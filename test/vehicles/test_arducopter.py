@@ -1,6 +1,6 @@
-"""The driver with ArduCopter's own program, where there is one.
+"""The driver against ArduCopter SITL, if it is available.
 
-``SWARM_ARDUCOPTER`` names the program, built for its simulator; ``SWARM_ARDUCOPTER_DEFAULTS`` its file of parameters.
+``SWARM_ARDUCOPTER`` names the SITL executable, and ``SWARM_ARDUCOPTER_DEFAULTS`` its parameter file.
 """
 
 from __future__ import annotations

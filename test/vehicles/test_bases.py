@@ -1,4 +1,4 @@
-"""Ground robots that a launch knows by name: their parameter files, and a stand-in for each that our node drives."""
+"""The ground robots that the launch file supports by name: their parameter files, and a stand-in for each."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from swarm_consensus.ros.robot.robot_parameters import TYPES, check_orders
 
 CONFIG = Path(__file__).parents[2] / "config"
 STEP = 0.05  # s
-PATIENCE_S = 60.0  # of wall time, for what takes some seconds
+PATIENCE_S = 60.0  # wall-clock timeout of steps that take a few seconds
 WORLD = """
 file_version: 1
 name: alone
@@ -48,10 +48,10 @@ duration_s: 60
 
 @dataclass(frozen=True)
 class Kind:
-    """What docs/bases.md says of a base, from its sources."""
+    """The properties of a base that docs/bases.md lists, taken from its source code."""
 
     vehicle: str
-    timeout: float  # s, after which it stops when no command comes
+    timeout: float  # s, command timeout
     frame: str  # of its odometry
     odom: str = "odom"
     cmd_vel: str = "cmd_vel"
@@ -69,7 +69,7 @@ KINDS = {
 
 
 class Base(Node):
-    """A differential drive that counts its odometry in a frame of its own."""
+    """A differential drive with its own odometry frame."""
 
     def __init__(self, kind: Kind) -> None:
         super().__init__("base", namespace="rover_1", start_parameter_services=False)
@@ -101,7 +101,7 @@ class Base(Node):
         self._odometry.publish(told)
 
     def until(self, holds: Callable[[], bool]) -> None:
-        """Let it drive until something holds."""
+        """Step until a condition holds."""
         end = time.monotonic() + PATIENCE_S
         while not holds():
             assert time.monotonic() < end, f"it is at {self.x:.2f}, {self.y:.2f} m, {self.speed:.2f} m/s"
@@ -116,13 +116,13 @@ def test_its_file_has_parameters_of_our_node(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [name for name, kind in KINDS.items() if kind.timeout < math.inf])
-def test_it_stops_as_soon_as_its_vehicle_promises(name: str) -> None:
+def test_its_command_timeout_is_within_that_of_its_vehicle_model(name: str) -> None:
     assert KINDS[name].timeout <= presets()[KINDS[name].vehicle].silence
 
 
 @pytest.mark.dds
 @pytest.mark.parametrize("stamped", [True, False])
-def test_the_deadman_stops_what_would_go_on(stamped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_deadman_stops_a_base_without_a_command_timeout(stamped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
     clock, sent = FakeClock(), list[Any]()
     with local_domain(), session():
@@ -137,7 +137,7 @@ def test_the_deadman_stops_what_would_go_on(stamped: bool, monkeypatch: pytest.M
         clock.pass_s(0.02)
         node._look()
         node._look()
-        assert len(sent) == 2  # until it is heard
+        assert len(sent) == 2  # until it is received
         node._on_command(sent[0])
         node._look()
         assert len(sent) == 2

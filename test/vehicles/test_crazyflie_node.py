@@ -1,4 +1,4 @@
-"""The Crazyflie's driver as a node: Crazyswarm2's topics and services, by stand-ins, and what it says of bad input."""
+"""The Crazyflie driver's node: its use of Crazyswarm2's topics and services (by stand-ins), and its input errors."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ class Client:
 
 
 class Server(FakeNode):
-    """A node at whose other end Crazyswarm2 is."""
+    """A stand-in for a node that is connected to Crazyswarm2."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -83,7 +83,7 @@ class Server(FakeNode):
 
 
 class Link:
-    """One Crazyflie's topics, and what came in."""
+    """One Crazyflie's topics, and the messages received."""
 
     def __init__(self) -> None:
         def velocity() -> Any:
@@ -111,7 +111,7 @@ class Link:
         )
 
 
-def test_velocities_go_where_they_are_east_and_north() -> None:
+def test_velocities_are_published_in_the_world_frame() -> None:
     link = Link()
     link.link.send(WorldVelocity(0.1, 0.2, 0.3))
     assert list(link.server.sent) == ["/cf231/cmd_velocity_world"]  # `cmd_vel_legacy` takes roll, pitch and thrust
@@ -132,7 +132,7 @@ def test_everything_else_is_a_service() -> None:
 
 
 @pytest.mark.parametrize("successful", [True, False])
-def test_it_is_told_to_fly_by_the_controller_that_obeys_velocities(successful: bool) -> None:
+def test_the_controller_that_accepts_velocities_is_selected(successful: bool) -> None:
     link = Link()
     client = link.server.clients[-1]
     client.successful = successful
@@ -144,7 +144,7 @@ def test_it_is_told_to_fly_by_the_controller_that_obeys_velocities(successful: b
     assert link.controllers == successful
 
 
-def test_its_status_is_read_with_bits_that_we_do_not_know() -> None:
+def test_unknown_status_bits_are_tolerated() -> None:
     link = Link()
     status = SimpleNamespace(supervisor_info=0xF700 | 2 | 16, pm_state=3, battery_voltage=3.4)
     link.server.hear("/cf231/status", status)
@@ -162,7 +162,7 @@ def test_supervisor_bits_are_those_of_the_firmware(bit: int, flag: Supervisor) -
 
 
 def odometry(frame: str, child: str) -> Odometry:
-    """One that looks north and flies east."""
+    """Return the odometry of a Crazyflie that faces north and flies east."""
     told = Odometry()
     told.header.frame_id, told.child_frame_id, told.header.stamp.sec = frame, child, 7
     told.pose.pose.position.x, told.pose.pose.position.z = 1.0, 2.0
@@ -176,7 +176,7 @@ def odometry(frame: str, child: str) -> Odometry:
     [
         ("cf231", "", "map", [0.0, -0.5, 0.0]),  # in C++: the velocity is the world's, and east is right of north
         ("world", "cf231", "world", [0.5, 0.0, 0.0]),  # in Python: the velocity is the body's
-        ("odom_cf231", "cf231", "odom_cf231", [0.5, 0.0, 0.0]),  # the robot's node says that no tf places it
+        ("odom_cf231", "cf231", "odom_cf231", [0.5, 0.0, 0.0]),  # the robot's node reports the missing transform
     ],
 )
 def test_odometry_of_both_servers_becomes_ours(frame: str, child: str, ours: str, velocity: list[float]) -> None:
@@ -202,7 +202,7 @@ def test_pitch_of_both_back_ends_is_positive_nose_down(
     assert Rotation.from_quat(link.motions[0][0].orientation).as_euler("ZYX") == pytest.approx([yaw, pitch, roll])
 
 
-def test_an_estimate_that_broke_is_none() -> None:
+def test_an_invalid_estimate_is_dropped() -> None:
     link = Link()
     told = odometry("cf231", "")
     told.pose.pose.position.y = math.nan
@@ -260,7 +260,7 @@ def world(tmp_path: Path) -> Path:
     return path
 
 
-def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
+def test_the_task_comes_from_the_world_file(world: Path) -> None:
     robot, task = load_flight({"scenario": str(world), "connection": "/cf231"}, "/drone_1")
     assert (robot, task.speed, task.model.silence) == ("drone_1", 1.0, 0.5)
     assert task.altitude == pytest.approx(0.7)  # the band's lower end and 0.2 m of tracking, not the start at 1 m
@@ -276,12 +276,12 @@ def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
         ({"robot": "drone_2"}, "no robot is named 'drone_2'"),
     ],
 )
-def test_wrong_input_is_a_sentence(world: Path, given: dict[str, Any], said: str) -> None:
+def test_invalid_input_is_reported(world: Path, given: dict[str, Any], said: str) -> None:
     with pytest.raises(SwarmError, match=said):
         load_flight({"scenario": str(world), "robot": "drone_1", "connection": "cf231"} | given, "/")
 
 
-def test_without_crazyswarm2_it_says_where_its_messages_come_from(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_crazyswarm2_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "crazyflie_interfaces", None)
     with pytest.raises(SwarmError, match="it comes with Crazyswarm2, so source the workspace"):
         interfaces()
@@ -289,7 +289,7 @@ def test_without_crazyswarm2_it_says_where_its_messages_come_from(monkeypatch: p
 
 @pytest.mark.slow
 @pytest.mark.dds
-def test_as_a_program_it_ends_with_a_sentence_and_status_2(world: Path) -> None:
+def test_the_program_reports_an_error_and_exits_with_status_2(world: Path) -> None:
     parameters = {"scenario": world, "robot": "cf5", "connection": "cf5"}
     arguments = [word for name, value in parameters.items() for word in ("-p", f"{name}:={value}")]
     ended = subprocess.run(

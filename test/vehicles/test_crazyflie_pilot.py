@@ -1,4 +1,4 @@
-"""A Crazyflie's flight from the ground to the ground, and everything that may come between."""
+"""The Crazyflie driver's state machine, from take-off to landing, with faults."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def flying(**more: object) -> Flight:
     return flight
 
 
-def test_it_rises_to_the_takeoff_altitude_and_obeys() -> None:
+def test_it_climbs_to_the_takeoff_altitude_and_follows_commands() -> None:
     flight = Flight(order="disarmed")
     flight.until("on the ground, disarmed: waits for an order")
     flight.wait(2.0)
@@ -34,11 +34,11 @@ def test_it_rises_to_the_takeoff_altitude_and_obeys() -> None:
     assert way.height == 1.0
     assert way.duration == pytest.approx(
         0.98 * 35 / 16
-    )  # so that it is as fast as the robot's limit, 1 m/s, half way up
+    )  # the peak speed, half way up, equals the robot's limit of 1 m/s
     assert not any(isinstance(request, SetMotors) for request in flight.crazyflie.asked)
 
 
-def test_a_velocity_is_forward_left_and_up_of_where_it_looks() -> None:
+def test_velocity_is_in_the_heading_frame() -> None:
     flight = flying()
     flight.crazyflie.heading = math.radians(90.0)  # north
     flight.velocity = (0.5, 0.25, 0.1)
@@ -80,7 +80,7 @@ def test_an_order_to_disarm_on_its_way_up_lands_it(after: float) -> None:
     assert not flight.crazyflie.damaged
 
 
-def test_one_that_does_not_come_to_its_start_lands() -> None:
+def test_odometry_loss_during_takeoff_lands_it() -> None:
     flight = Flight()
     flight.until("takes off")
     flight.pilot.take_motion = lambda *_: None  # type: ignore[method-assign]
@@ -89,7 +89,7 @@ def test_one_that_does_not_come_to_its_start_lands() -> None:
     assert flight.crazyflie.position[2] == pytest.approx(0.02, abs=0.001)
 
 
-def test_a_silent_robots_node_lets_it_stop_within_its_silence_then_land() -> None:
+def test_without_commands_it_stops_within_the_timeout_then_lands() -> None:
     flight = flying()
     flight.velocity = (1.0, 0.0, 0.0)
     flight.wait(2.0)
@@ -107,7 +107,7 @@ def test_a_silent_robots_node_lets_it_stop_within_its_silence_then_land() -> Non
     flight.until("on the ground, disarmed: to fly again it must be ordered to disarm, then to arm")
 
 
-def test_a_node_that_comes_back_in_time_goes_on() -> None:
+def test_commands_that_resume_in_time_are_followed() -> None:
     flight = flying()
     flight.velocity = None
     flight.until("hovers")
@@ -154,7 +154,7 @@ def test_a_low_battery_lands_it() -> None:
         ("crashed", "it says that it crashed"),
     ],
 )
-def test_one_that_fell_is_left_alone_until_it_is_ordered_anew(damage: str, words: str) -> None:
+def test_a_crashed_crazyflie_gets_no_request_until_a_new_order(damage: str, words: str) -> None:
     flight = flying()
     flight.crazyflie.position[2], flight.crazyflie.velocity = 0.02, np.zeros(3)
     setattr(flight.crazyflie, damage, True)
@@ -166,7 +166,7 @@ def test_one_that_fell_is_left_alone_until_it_is_ordered_anew(damage: str, words
     flight.until("on the ground, disarmed: to fly again")
 
 
-def test_a_short_gap_of_the_radio_is_flown_over() -> None:
+def test_a_short_radio_outage_is_survived() -> None:
     flight = flying()
     flight.wait(1.0)
     flight.cut = True
@@ -177,7 +177,7 @@ def test_a_short_gap_of_the_radio_is_flown_over() -> None:
     assert not flight.crazyflie.damaged
 
 
-def test_a_long_gap_drops_it_as_its_firmware_has_it() -> None:
+def test_a_long_radio_outage_makes_the_firmware_stop_the_motors() -> None:
     flight = flying()
     flight.wait(1.0)
     flight.cut = True
@@ -210,7 +210,7 @@ def test_somebody_elses_flight_is_left_alone() -> None:
     flight.until("on the ground, disarmed: to fly again")
 
 
-def test_what_is_missing_is_said() -> None:
+def test_unmet_preconditions_are_reported() -> None:
     flight = Flight(altitude=0.2)
     assert flight.why == "waits"
     flight.pilot.tick(0.0)
@@ -227,7 +227,7 @@ def test_it_does_not_start_with_a_controller_that_would_drop_it() -> None:
     assert len(flight.crazyflie.asked) <= 13  # once a second
 
 
-def test_old_and_broken_velocities_are_not_passed_on() -> None:
+def test_stale_or_invalid_commands_are_not_forwarded() -> None:
     flight = flying()
     now = flight.crazyflie.time
     assert flight.pilot.steer(VelocityCommand(np.ones(3), 0.0), now, age=0.3) == []
@@ -353,7 +353,7 @@ def test_a_takeoff_that_does_not_begin_times_out_and_needs_a_new_order(ignored: 
     gaps=st.lists(st.tuples(st.floats(0.1, 4.0), st.floats(0.05, 0.9)), max_size=4),
     silent=st.booleans(),
 )
-def test_no_loss_and_no_short_gap_breaks_it(
+def test_packet_loss_and_short_outages_cause_no_crash(
     loss: float, seed: int, gaps: list[tuple[float, float]], silent: bool
 ) -> None:
     flight = Flight(seed=seed)

@@ -38,7 +38,7 @@ def test_without_a_driver_there_is_none() -> None:
     assert set(launched()) == {"robot_node"}
 
 
-def test_a_driver_is_told_what_it_needs_and_meets_the_robot_on_its_topics() -> None:
+def test_a_driver_gets_its_parameters_and_shares_the_robots_topics() -> None:
     nodes = launched(driver="mavlink", connection="udpin:127.0.0.1:14550", configure="true", odom="/gps/odom")
     driver = nodes["mavlink_node"]
     assert driver.expanded_node_namespace == "/drone_north"
@@ -49,7 +49,7 @@ def test_a_driver_is_told_what_it_needs_and_meets_the_robot_on_its_topics() -> N
     assert "system: 0" in told
 
 
-def test_a_crazyflies_driver_is_told_its_name() -> None:
+def test_a_crazyflie_driver_gets_its_name() -> None:
     driver = launched(driver="crazyflie", connection="cf231")["crazyflie_node"]
     told = Path(driver._Node__expanded_parameter_arguments[-1][0]).read_text()
     assert "connection: cf231" in told
@@ -69,7 +69,7 @@ def test_a_crazyflies_driver_is_told_its_name() -> None:
     ],
 )
 def test_a_known_base_brings_its_topics_and_parameters(base: str, topics: dict[str, str]) -> None:
-    given = {"battery": "power"} if base == "clearpath" else {}  # what is given goes before
+    given = {"battery": "power"} if base == "clearpath" else {}  # explicit arguments take precedence
     nodes = launched(base=base, **given)
     node = nodes["robot_node"]
     assert ("deadman" in nodes) == (base == "turtlebot3")  # the only one without a time-out
@@ -89,6 +89,6 @@ def test_a_known_base_brings_its_topics_and_parameters(base: str, topics: dict[s
         ({"driver": "mavlink", "connection": "tcp:127.0.0.1:5760", "system": "one"}, "system:=one: not a whole number"),
     ],
 )
-def test_what_can_not_be_started_is_a_sentence(arguments: dict[str, str], said: str) -> None:
+def test_invalid_launch_arguments_are_reported(arguments: dict[str, str], said: str) -> None:
     with pytest.raises(Exception, match=said):
         launched(**arguments)

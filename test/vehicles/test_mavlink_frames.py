@@ -1,4 +1,4 @@
-"""One world for vehicles that count from different places, by different formulas."""
+"""Conversion of autopilots' local frames to one world frame, and of their timestamps to local time."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ ORIGIN = GeoPlace(52.0, 4.0, 0.0)
 
 
 def ardupilot_metres(origin: tuple[float, float], place: tuple[float, float]) -> tuple[float, float]:
-    """How ArduPilot's estimator counts."""
+    """The projection of ArduPilot's estimator."""
     scale = math.cos(math.radians(0.5 * (origin[0] + place[0])))
     return (place[0] - origin[0]) * ARDUPILOT_DEGREE, (place[1] - origin[1]) * ARDUPILOT_DEGREE * scale
 
 
 def px4_metres(origin: tuple[float, float], place: tuple[float, float]) -> tuple[float, float]:
-    """How PX4's does."""
+    """The projection of PX4's estimator."""
     phi0, phi, turn = math.radians(origin[0]), math.radians(place[0]), math.radians(place[1] - origin[1])
     angle = math.acos(math.sin(phi0) * math.sin(phi) + math.cos(phi0) * math.cos(phi) * math.cos(turn))
     stretch = 6371000.0 * (angle / math.sin(angle) if angle else 1.0)
@@ -47,7 +47,7 @@ def test_two_vehicles_at_one_place_agree_though_they_began_kilometres_apart(metr
     seen = []
     for origin in ((52.0, 4.0), (52.045, 4.0), (52.0, 4.07)):  # 5 km north, 5 km east
         seen.append(from_origin(ORIGIN, *projection(*origin, *metres(origin, place))))
-    assert np.ptp(seen, axis=0) == pytest.approx([0.0, 0.0], abs=2e-3)  # arccos near 1 has but half the digits
+    assert np.ptp(seen, axis=0) == pytest.approx([0.0, 0.0], abs=2e-3)  # arccos near 1 loses half the digits
 
 
 def test_metres_of_the_world_are_those_of_the_ground() -> None:
@@ -62,7 +62,7 @@ ANGLE = st.floats(-3.0, 3.0)
 
 @settings(deadline=None)
 @given(roll=st.floats(-1.5, 1.5), pitch=st.floats(-1.4, 1.4), yaw=ANGLE, velocity=st.tuples(ANGLE, ANGLE, ANGLE))
-def test_attitude_and_velocity_say_the_same_in_both_frames(
+def test_attitude_and_velocity_agree_in_both_frames(
     roll: float, pitch: float, yaw: float, velocity: tuple[float, float, float]
 ) -> None:
     cr, sr, cp, sp, cy, sy = (f(0.5 * a) for a in (roll, pitch, yaw) for f in (math.cos, math.sin))
@@ -85,7 +85,7 @@ def test_attitude_and_velocity_say_the_same_in_both_frames(
     assert turn @ into_body(attitude, north, east, down) == pytest.approx([east, north, -down], abs=1e-9)
 
 
-def test_a_measurement_has_its_own_time_whatever_the_way_took() -> None:
+def test_measurement_time_is_independent_of_latency() -> None:
     clock, random = Measured(), np.random.default_rng(3)
     boot = np.arange(0.0, 20.0, 0.03)
     late = random.exponential(0.02, boot.size)
@@ -98,7 +98,7 @@ def test_a_measurement_has_its_own_time_whatever_the_way_took() -> None:
 def test_a_queue_that_grows_shows_as_age_and_a_clock_that_stood_still_does_not() -> None:
     clock = Measured()
     for step in range(200):
-        now, behind = 0.05 * step, 0.0 if step < 100 else 3.0  # as a simulated autopilot that had no time to go on
+        now, behind = 0.05 * step, 0.0 if step < 100 else 3.0  # as when a simulated autopilot stalls
         delay = 0.01 if step < 50 or step > 150 else 0.5
         clock.answered(now - behind - 0.002, now - 0.004, now)
         seen = clock.at(now - behind - delay, now)
@@ -106,7 +106,7 @@ def test_a_queue_that_grows_shows_as_age_and_a_clock_that_stood_still_does_not()
             assert seen == pytest.approx(now - delay, abs=0.003)
 
 
-def test_an_autopilot_that_starts_again_has_a_new_clock() -> None:
+def test_a_reboot_resets_the_clock_offset() -> None:
     clock = Measured()
     assert clock.at(500.0, 10.0) == 10.0
     assert clock.restarted(0.1)

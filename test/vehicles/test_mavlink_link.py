@@ -1,4 +1,4 @@
-"""The link: one vehicle among others, garbage, connections that break, and sentences for what can't be opened."""
+"""The MAVLink link: vehicle selection, corrupt data, reconnection, and errors for invalid connections."""
 
 from __future__ import annotations
 
@@ -82,10 +82,10 @@ def local() -> socket.socket:
     return end
 
 
-def test_over_udp_who_listens_answers_the_vehicle_and_nobody_else() -> None:
+def test_udpin_replies_only_to_the_vehicle() -> None:
     with local() as vehicle, local() as stranger:
         transport = Datagrams(("127.0.0.1", 0), listens=True)
-        transport._socket.settimeout(5.0)  # waits for what is on its way
+        transport._socket.settimeout(5.0)  # waits for datagrams in transit
         address = transport._socket.getsockname()
         vehicle.sendto(b"from the vehicle", address)
         assert transport.read() == b"from the vehicle"
@@ -97,11 +97,11 @@ def test_over_udp_who_listens_answers_the_vehicle_and_nobody_else() -> None:
         transport.close()
 
 
-def test_over_udp_a_vehicle_is_heard_and_asked() -> None:
+def test_udp_carries_messages_and_requests() -> None:
     with local() as end:
         transport = Datagrams(end.getsockname(), listens=False)
         link = Link(transport)
-        link.poll(0.0)  # speaks first
+        link.poll(0.0)  # sends the first datagram
         _, driver = end.recvfrom(300)
         end.sendto(heartbeat(), driver)
         heard: set[str] = set()
@@ -136,24 +136,24 @@ def test_a_broken_tcp_connection_is_made_again() -> None:
 @pytest.mark.parametrize(
     ("connection", "sentence"),
     [
-        ("", "connection '' is none: must be like udpin:0.0.0.0:14550"),
+        ("", "connection '' is not valid: must be like udpin:0.0.0.0:14550"),
         ("udpn:127.0.0.1:14550", "did you mean 'udpin'"),
         ("udpin:14550", "has no host and port"),
         ("udpin:127.0.0.1:99999", "has no host and port"),
         ("tcp:127.0.0.1:1", "can't be opened: Connection refused"),
         ("udpin:127.0.0.1:x", "has no host and port"),
         ("/dev/ttyNOWHERE", "there is no /dev/ttyNOWHERE"),
-        ("/dev/null,fast", "'fast' is no baud rate"),
+        ("/dev/null,fast", "'fast' is not a baud rate"),
         ("/dev/null", "can't be opened"),
     ],
 )
-def test_what_can_not_be_opened_is_a_sentence(connection: str, sentence: str) -> None:
+def test_invalid_connection_is_reported(connection: str, sentence: str) -> None:
     with pytest.raises(InputError, match=sentence) as error:
         connect(connection)
     assert len(error.value.problems) == 1
 
 
-def test_without_pymavlink_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_pymavlink_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     real = builtins.__import__
 
     def without(name: str, *rest: Any, **more: Any) -> Any:
@@ -162,7 +162,7 @@ def test_without_pymavlink_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch
         return real(name, *rest, **more)
 
     monkeypatch.setattr(builtins, "__import__", without)
-    with pytest.raises(SwarmError, match=r"pip install 'swarm_consensus\[mavlink\]'"):
+    with pytest.raises(SwarmError, match="pip install pymavlink"):
         Link(Wire())
 
 

@@ -1,4 +1,4 @@
-"""The driver's node: its topics, and what it says of wrong input."""
+"""The MAVLink driver's node: its topics and its input errors."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def node(monkeypatch: pytest.MonkeyPatch) -> Iterator[Topics]:
         made.destroy_node()
 
 
-def test_the_vehicles_state_is_ok_exactly_while_it_obeys(node: Topics) -> None:
+def test_the_vehicles_state_is_ok_exactly_while_it_follows_commands(node: Topics) -> None:
     waiting = node.until("taking off")
     assert waiting.level == DiagnosticStatus.WARN
     flying = node.until("")
@@ -122,7 +122,7 @@ def test_odometry_and_battery(node: Topics) -> None:
     assert math.isnan(node.sent["_battery"][-1].percentage)
 
 
-def test_a_command_that_was_long_on_its_way_is_not_passed_on(node: Topics) -> None:
+def test_a_stale_command_is_not_forwarded(node: Topics) -> None:
     node.until("")
     before = len(node.vehicle.requests)
     node.command(1.0, age=0.3)
@@ -138,7 +138,7 @@ def world(tmp_path: Path) -> Path:
     return path
 
 
-def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
+def test_the_task_comes_from_the_world_file(world: Path) -> None:
     robot, task = load_task({"scenario": str(world), "connection": "tcp:127.0.0.1:5760"}, "/drone_1")
     assert (robot, task.altitude, task.origin) == ("drone_1", 0.52, HERE)  # resting height and 0.5 m
     assert task.extent == pytest.approx((9.0 * math.sqrt(2.0), 3.0))
@@ -156,14 +156,14 @@ def test_the_pilot_is_told_what_the_world_file_says(world: Path) -> None:
         ({"system": 300}, "parameter system is 300, must be from 1 to 255"),
     ],
 )
-def test_wrong_input_is_a_sentence(world: Path, given: dict[str, Any], said: str) -> None:
+def test_invalid_input_is_reported(world: Path, given: dict[str, Any], said: str) -> None:
     whole = {"scenario": str(world), "robot": "drone_1", "connection": "tcp:127.0.0.1:5760"} | given
     with pytest.raises(SwarmError, match=said.replace("?", r"\?")):
         load_task(whole, "/")
 
 
 @pytest.mark.slow
-def test_as_a_program_it_ends_with_a_sentence_and_status_2(world: Path) -> None:
+def test_the_program_reports_an_error_and_exits_with_status_2(world: Path) -> None:
     parameters = {"scenario": world, "robot": "drone_1", "connection": "udpn:127.0.0.1:14550"}
     arguments = [word for name, value in parameters.items() for word in ("-p", f"{name}:={value}")]
     ended = subprocess.run(
@@ -174,5 +174,5 @@ def test_as_a_program_it_ends_with_a_sentence_and_status_2(world: Path) -> None:
         timeout=60,
     )
     assert ended.returncode == 2
-    assert ended.stderr.startswith("connection 'udpn:127.0.0.1:14550' is none: must be like udpin:")
+    assert ended.stderr.startswith("connection 'udpn:127.0.0.1:14550' is not valid: must be like udpin:")
     assert "Traceback" not in ended.stderr

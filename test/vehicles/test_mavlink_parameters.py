@@ -88,8 +88,8 @@ def test_data_that_no_value_can_keep_are_repaired_in_the_world_file() -> None:
 
 @settings(deadline=None)
 @given(speed=st.floats(0.3, 10.0), lag=st.floats(0.3, 1.5), braking=st.floats(1.0, 8.0))
-def test_what_passes_rests_within_the_stated_way(speed: float, lag: float, braking: float) -> None:
-    """Of a body that changes its deceleration at a limited rate; the bounds are no wider than that."""
+def test_accepted_parameters_keep_the_stated_stopping_distance(speed: float, lag: float, braking: float) -> None:
+    """Checked with a jerk-limited body, for which the bounds are tight."""
     stated = Stated(speed, replace(MODEL, lag=lag, braking=braking))
     least = stated.deceleration()
     jerk = stated.jerk(least)
@@ -97,7 +97,7 @@ def test_what_passes_rests_within_the_stated_way(speed: float, lag: float, braki
         deceleration = moved = time = 0.0
         now, step = start, 1e-3
         while now > 0.0 and time < 60.0:
-            left = deceleration**2 / (2.0 * jerk)  # speed that is lost while the deceleration goes back to none
+            left = deceleration**2 / (2.0 * jerk)  # speed lost while the deceleration ramps down to zero
             rate = -jerk if now <= left else jerk
             deceleration = min(max(deceleration + rate * step, 1e-3), least)
             now -= deceleration * step

@@ -1,4 +1,4 @@
-"""What an autopilot's state estimator makes of the truth: slow errors, GNSS glitches and the loss of GNSS."""
+"""Error model of an autopilot's state estimator: slow drift, GNSS glitches and GNSS loss."""
 
 from __future__ import annotations
 

@@ -60,20 +60,9 @@ class FirmwareTraits:
 
 
 class Firmware(ABC):
-    """The flight logic of one autopilot. Each control period: `sense`, any requests, then `control`.
+    """The flight logic of one autopilot. In each control period, call `sense`, then any requests, then `control`.
 
-    Parameters
-    ----------
-    sortie
-        The conditions of the flight.
-    model
-        The vehicle.
-    zero
-        Where the world frame has its origin.
-    period
-        Control period, s.
-    rng
-        Source of the sensors' errors.
+    `zero` is the origin of the world frame, and `period` the control period, s. `rng` generates the sensor errors.
     """
 
     traits: FirmwareTraits
@@ -113,7 +102,7 @@ class Firmware(ABC):
 
     @property
     def near_ground(self) -> bool:
-        """Whether it is parked, takes off, lands, or still stands where a landing has set it down."""
+        """Whether it is parked, taking off, landing, or still on the ground after a landing."""
         lands = self.landed_state != IN_AIR or self.mode == "LAND" or self.pilot_lands
         return not self._left_ground or lands or self._set_down
 

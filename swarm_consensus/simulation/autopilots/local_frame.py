@@ -12,18 +12,10 @@ _SPAN = 100.0  # m, over which the projection is linearised
 
 
 class LocalFrame:
-    """Converts between the world frame and an autopilot's own.
+    """Converts between the world frame, with origin `zero`, and an autopilot's local frame.
 
-    The autopilot's projection is linearised at its origin, which is exact to millimetres within 200 m.
-
-    Parameters
-    ----------
-    zero
-        Where the world frame has its origin.
-    projection
-        The autopilot's.
-    position
-        Of the estimator's origin in the world frame, m.
+    `position` is the estimator's origin in the world frame, m. The autopilot's `projection` is linearised there, which
+    is accurate to millimetres within 200 m.
     """
 
     def __init__(self, zero: GeoPlace, projection: Projection, position: Vector) -> None:

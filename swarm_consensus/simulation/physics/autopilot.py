@@ -49,9 +49,9 @@ class TrailingControl(MultirotorControl):
         gx, gy, gz = gx - self._step * x, gy - self._step * y, gz - self._step * z  # displacement since the last call
         share = min(1.0, self._most_gap / max(math.sqrt(gx * gx + gy * gy + gz * gz), 1e-9))
         gx, gy, gz = share * gx, share * gy, share * gz
-        wx, wy, wz = self._response.advance(self._told)
+        wx, wy, wz = self._response.advance(self._commanded)
         self._gap = (gx + wx, gy + wy, gz + wz)
-        self._ahead.advance(self._told)
+        self._ahead.advance(self._commanded)
         rx, ry, rz = self._response.velocity
         lx, ly, lz = self._lost
         ax, ay, _ = self._ahead.acceleration

@@ -28,10 +28,10 @@ class Clearance:
         self._heights = np.array([obstacle.height_m for obstacle in obstacles])
         shapely.prepare(self._walls)
 
-    def go(self, way: float) -> None:
+    def go(self, distance: float) -> None:
         """Reduce the bounds after a step in which no robot moved farther than the given distance, m."""
-        self.apart -= 2.0 * way
-        self.from_walls -= way
+        self.apart -= 2.0 * distance
+        self.from_walls -= distance
 
     def between(self, position: Array) -> Array:
         """Measure the gaps between the robots of all `pairs`, (p,) m, at their positions, (n, 3) m."""

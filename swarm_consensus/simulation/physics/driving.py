@@ -44,8 +44,8 @@ class TrailingRovers:
         """
         found: list[tuple[float, float]] = []
         for index, row in enumerate(self.rows):
-            told = commands[row]
-            forward, turn = self._responses[index].advance(told[0], told[3])
+            command = commands[row]
+            forward, turn = self._responses[index].advance(command[0], command[3])
             aside, radius = self._halves[index] * turn, self._step * self._wheels[index]
             found.append(((forward - aside) / radius, (forward + aside) / radius))
         return found
@@ -71,27 +71,27 @@ class Tyre:
     def wrench(self, state: list[float]) -> Wrench:
         """Return the ground's force and torque on the rover for one physics step; see `BodyEngine.states`."""
         x, y, z, w = state[3], state[4], state[5], state[6]
-        lies = 1.0 - 2.0 * (x * x + y * y) < _UPRIGHT
-        if state[2] > (self._track if lies else self._off):
+        tipped = 1.0 - 2.0 * (x * x + y * y) < _UPRIGHT
+        if state[2] > (self._track if tipped else self._off):
             return (0.0, 0.0, 0.0), (0.0, 0.0, 0.0)
         c, s = 1.0 - 2.0 * (y * y + z * z), 2.0 * (x * y + z * w)  # heading; undefined if the nose is vertical
         size = math.sqrt(c * c + s * s)
         c, s = (c / size, s / size) if size > 0.0 else (1.0, 0.0)
         left, right, most = self._radius * self.left, self._radius * self.right, self.torque / self._radius
-        if lies:  # tipped over: sliding friction only
+        if tipped:  # tipped over: sliding friction only
             left, right, most = 0.0, 0.0, self._grip
         speed, turn = 0.5 * (left + right), (right - left) / self._track
         heavy = self._mass / self._step
         ahead = heavy * (speed - c * state[7] - s * state[8])
         aside = heavy * (0.5 * self._step * turn * speed + s * state[7] - c * state[8])  # on an arc, not its tangent
         twist = self._inertia / self._step * (turn - state[12]) / self._track
-        one = self._held(0.5 * ahead - twist, 0.5 * aside, most)
-        other = self._held(0.5 * ahead + twist, 0.5 * aside, most)
+        one = self._limited(0.5 * ahead - twist, 0.5 * aside, most)
+        other = self._limited(0.5 * ahead + twist, 0.5 * aside, most)
         ahead, aside = one[0] + other[0], one[1] + other[1]
         east, north = c * ahead - s * aside, s * ahead + c * aside
         return (east, north, 0.0), (self._rest * north, -self._rest * east, 0.5 * self._track * (other[0] - one[0]))
 
-    def _held(self, ahead: float, aside: float, most: float) -> tuple[float, float]:
+    def _limited(self, ahead: float, aside: float, most: float) -> tuple[float, float]:
         """Limit a wheel's longitudinal and lateral force to its motor torque and grip, N."""
         ahead = min(max(ahead, -most), most)
         asked = math.sqrt(ahead * ahead + aside * aside) + self._eased * abs(ahead)

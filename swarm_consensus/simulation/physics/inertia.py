@@ -35,13 +35,13 @@ class Response:
         self._step = step
         self._lag = lag - step * dead
         self._ease = 1.0 / braking  # s^2/m
-        self._told = [(0.0, 0.0, 0.0)] * (max(dead - round(sooner / step), 0) + 1)  # ring buffer of commands
+        self._commands = [(0.0, 0.0, 0.0)] * (max(dead - round(sooner / step), 0) + 1)  # ring buffer of commands
         self._now = 0
 
-    def advance(self, told: Vector) -> Vector:
+    def advance(self, command: Vector) -> Vector:
         """Advance one step with a commanded velocity, m/s, and return the displacement, m."""
-        ring = self._told
-        ring[self._now] = told
+        ring = self._commands
+        ring[self._now] = command
         self._now = (self._now + 1) % len(ring)
         tx, ty, tz = ring[self._now]
         vx, vy, vz = self.velocity

@@ -55,9 +55,9 @@ class KinematicWorld:
 
     def step(self, commands: Array) -> Array:
         """Advance one control period; see `World.step`."""
-        told = self._silence.heed(commands).tolist()
-        ways = move_all(self._bodies, told, self._steps * self._step, self.substeps)
-        path = np.ascontiguousarray(ways.swapaxes(0, 1))
+        executed = self._silence.heed(commands).tolist()
+        motion = move_all(self._bodies, executed, self._steps * self._step, self.substeps)
+        path = np.ascontiguousarray(motion.swapaxes(0, 1))
         self._count_contacts(path)
         self._steps += self.substeps
         if self._touchdowns.permitted:
@@ -109,15 +109,15 @@ class KinematicWorld:
 
     def _count_contacts(self, path: Array) -> None:
         """Record the new contacts along a path. Single steps are checked only if a contact is possible."""
-        way = max([body.way for body in self._bodies])
+        travelled = max([body.travelled for body in self._bodies])
         rising = self._take_off.rising(path[..., 2])
-        if not any(body.low and body.power for body in self._fliers) and self._is_clear(way):
-            self._clearance.go(way)
+        if not any(body.low and body.power for body in self._fliers) and self._is_clear(travelled):
+            self._clearance.go(travelled)
             self._touching = set()
             return
-        ways = length(path - np.concatenate((self._position[None], path[:-1]))).max(axis=1)  # (s,) m
+        motion = length(path - np.concatenate((self._position[None], path[:-1]))).max(axis=1)  # (s,) m
         grounded = self._power & self._aloft & (path[..., 2] <= self._rest) & ~rising
-        for step, (position, moved, down) in enumerate(zip(path, ways.tolist(), grounded, strict=True)):
+        for step, (position, moved, down) in enumerate(zip(path, motion.tolist(), grounded, strict=True)):
             self._clearance.go(moved)
             time = (self._steps + step + 1) * self._step
             touching = {(self._names[robot], "ground") for robot in np.flatnonzero(down)}
@@ -128,13 +128,13 @@ class KinematicWorld:
             self.contacts += [Contact(time, *pair) for pair in sorted(touching - self._touching)]
             self._touching = touching
 
-    def _is_clear(self, way: float) -> bool:
+    def _is_clear(self, travelled: float) -> bool:
         """Return whether contacts are impossible if no robot travelled farther than the given distance, m."""
-        if self._clearance.apart <= 2.0 * way:
+        if self._clearance.apart <= 2.0 * travelled:
             self._clearance.between(self._position)
-        if self._clearance.from_walls <= way:
+        if self._clearance.from_walls <= travelled:
             self._clearance.to_walls(self._position, self._power)
-        return self._clearance.apart > 2.0 * way and self._clearance.from_walls > way
+        return self._clearance.apart > 2.0 * travelled and self._clearance.from_walls > travelled
 
     def _body_contacts(self, position: Array) -> set[tuple[str, str]]:
         """Return the pairs of touching robots of which at least one has power."""

@@ -16,13 +16,13 @@ class WheelMotors:
     def __init__(self, gains: list[float], joints: list[int]) -> None:
         self._gains = gains
         self._joints = joints
-        self._told = [0.0] * len(gains)  # rad/s
-        self._more = [0.0] * len(gains)  # rad/s, the integral
+        self._commanded = [0.0] * len(gains)  # rad/s
+        self._integral = [0.0] * len(gains)  # rad/s, the integral
         self._torques = [0.0] * len(gains)  # N m, maximum
 
     def drive(self, wheel: int, speed: float, torque: float) -> bool:
         """Set a wheel's speed, rad/s, and torque limit, N m, and return whether the limit changed."""
-        self._told[wheel] = speed
+        self._commanded[wheel] = speed
         changes = torque != self._torques[wheel]
         self._torques[wheel] = torque
         return changes
@@ -30,13 +30,13 @@ class WheelMotors:
     def turn(self, speeds: list[float]) -> list[float]:
         """Return each actuator's input for one physics step, rad/s, given all joint velocities."""
         found: list[float] = []
-        for wheel, told in enumerate(self._told):
-            error = told - speeds[self._joints[wheel]]
+        for wheel, commanded in enumerate(self._commanded):
+            error = commanded - speeds[self._joints[wheel]]
             most = self._torques[wheel] / self._gains[wheel]
-            more = self._more[wheel]
+            integral = self._integral[wheel]
             if abs(error) < most:  # anti-windup: do not integrate while saturated
-                more += _SHARE * error
-            more = min(max(more, -most), most)
-            self._more[wheel] = more
-            found.append(told + more)
+                integral += _SHARE * error
+            integral = min(max(integral, -most), most)
+            self._integral[wheel] = integral
+            found.append(commanded + integral)
         return found

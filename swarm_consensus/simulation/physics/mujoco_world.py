@@ -64,7 +64,7 @@ class MujocoEngine:
         begins = np.stack((self.model.jnt_qposadr[joints], self.model.jnt_dofadr[joints]), axis=-1)
         self._joints = [(place, speed) for place, speed in begins.tolist()]
         self._places, self._speeds = self.data.qpos, self.data.qvel  # views of MuJoCo's memory
-        self._look()
+        self._update_states()
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
         """Apply forces and torques during the next step."""
@@ -83,7 +83,7 @@ class MujocoEngine:
         if self.model.nu:
             self.data.ctrl[:] = self._motors.turn(self._speeds.tolist())
         mujoco.mj_step2(self.model, self.data)
-        self._look()
+        self._update_states()
 
     def near(self) -> Iterator[tuple[int, int, float]]:
         """Yield pairs that touch or are about to; see `BodyEngine.near`."""
@@ -100,9 +100,9 @@ class MujocoEngine:
         (places, speeds), (x, y, z, w) = self._joints[robot], orientation
         self._places[places : places + 7] = [*place, w, x, y, z]
         self._speeds[speeds : speeds + 6] = 0.0
-        self._look()
+        self._update_states()
 
-    def _look(self) -> None:
+    def _update_states(self) -> None:
         """Update the states and the contacts."""
         mujoco.mj_step1(self.model, self.data)
         self.states = from_free_joints(self._places.tolist(), self._speeds.tolist(), self._joints)

@@ -38,7 +38,7 @@ class MultirotorControl:
         self._side: float = frame.arm / math.sqrt(2.0)  # m, from each rotor to the body's axes
         self._torque: float = frame.torque
         self._thrust: float = frame.thrust
-        self._most_thrust: float = frame.most_thrust
+        self._max_thrust: float = frame.most_thrust
         self._inertia: Vector = frame.inertia
         self._drag: Vector = frame.drag
         self._attitude_gain: float = frame.attitude_gain
@@ -46,14 +46,14 @@ class MultirotorControl:
         self._step = step
         self._heading = heading
         self._turn = 0.0  # rad/s
-        self._told: Vector = (0.0, 0.0, 0.0)  # m/s, world frame
+        self._commanded: Vector = (0.0, 0.0, 0.0)  # m/s, world frame
         self._drift: Vector = (0.0, 0.0, 0.0)  # m/s^2
 
     def command(self, forward: float, left: float, up: float, turn: float) -> None:
         """Set the command: velocities in the heading frame, m/s, and the yaw rate, rad/s."""
         cosine, sine = math.cos(self._heading), math.sin(self._heading)
         self._turn = turn
-        self._told = (cosine * forward - sine * left, sine * forward + cosine * left, up)
+        self._commanded = (cosine * forward - sine * left, sine * forward + cosine * left, up)
 
     def reset(self, heading: float) -> None:
         """Reset the integrator and the heading after a crash."""
@@ -112,11 +112,11 @@ class MultirotorControl:
 
     def _rotor(self, four: float) -> float:
         """Return a quarter of `four`, limited to the thrust range of a rotor, N."""
-        return min(max(0.25 * four, 0.0), self._most_thrust)
+        return min(max(0.25 * four, 0.0), self._max_thrust)
 
     def _acceleration(self, x: float, y: float, z: float) -> Vector:
         """PI velocity loop: return the desired acceleration at the given velocity, within its limits, m/s^2."""
-        tx, ty, tz = self._told
+        tx, ty, tz = self._commanded
         x, y, z = tx - x, ty - y, tz - z
         gain = _DRIFT_GAIN * self._step
         dx, dy, dz = self._drift

@@ -28,7 +28,7 @@ class PointBody:
         self.heading: float = robot.heading  # rad
         self.yaw_rate = 0.0  # rad/s
         self.power = True
-        self.way = 0.0  # m, distance travelled in the last control period
+        self.travelled = 0.0  # m, distance travelled in the last control period
         self.low = False  # whether it touched the ground in that period
         self._rest: float = robot.model.height  # m, height of its centre on the ground
         self._step = step
@@ -39,16 +39,16 @@ class PointBody:
         The position after each step is appended to `path`, m.
         """
         forward, left, up, turn = command
-        self.way = 0.0
+        self.travelled = 0.0
         self.low = False
         if not self.power:
             self.yaw_rate = 0.0
         for index in range(steps):
             if self.power:
-                wx, wy, wz = self._go(forward, left, up, turn, time + index * self._step)
+                wx, wy, wz = self._displacement(forward, left, up, turn, time + index * self._step)
             else:
                 wx, wy, wz = self._fall()
-            self.way += math.sqrt(wx * wx + wy * wy + wz * wz)
+            self.travelled += math.sqrt(wx * wx + wy * wy + wz * wz)
             x, y, z = self.place
             x, y, z = x + wx, y + wy, z + wz
             if z <= self._rest:
@@ -62,7 +62,7 @@ class PointBody:
             path.add(y)
             path.add(z)
 
-    def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
+    def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
         """Return the displacement of one physics step under a command, m."""
         raise NotImplementedError
 
@@ -79,8 +79,8 @@ class PointMultirotor(PointBody):
         super().__init__(robot, step)
         self._share = 1.0 - math.exp(-step / LAG)  # fraction of the velocity error removed per step
 
-    def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        tx, ty, tz = self._told(forward, left, up, turn)
+    def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
+        tx, ty, tz = self._world_velocity(forward, left, up, turn)
         vx, vy, vz = self.velocity
         x, y, z = self._share * (tx - vx), self._share * (ty - vy), self._share * (tz - vz)
         size = math.sqrt(x * x + y * y + z * z)
@@ -91,7 +91,7 @@ class PointMultirotor(PointBody):
         self.velocity = (vx, vy, vz)
         return self._step * vx, self._step * vy, self._step * vz
 
-    def _told(self, forward: float, left: float, up: float, turn: float) -> Vector:
+    def _world_velocity(self, forward: float, left: float, up: float, turn: float) -> Vector:
         """Advance the heading by one physics step, and return the commanded velocity in the world frame, m/s."""
         middle = self.heading + 0.5 * self._step * turn
         self.heading += self._step * turn
@@ -111,17 +111,17 @@ class TrailingMultirotor(PointMultirotor):
     def __init__(self, robot: PlacedRobot, step: float, wind: Wind) -> None:
         super().__init__(robot, step)
         self._response = Response(robot.model.lag, robot.model.braking, step)
-        self._stray = GustStray(robot.model, step)
+        self._gust = GustStray(robot.model, step)
         self._wind = wind
 
-    def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        x, y, z = self._response.advance(self._told(forward, left, up, turn))
+    def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
+        x, y, z = self._response.advance(self._world_velocity(forward, left, up, turn))
         if not self._wind.blows:
             self.velocity = self._response.velocity
             return x, y, z
-        sx, sy, sz = self._stray.advance(self._wind.push(time))
+        sx, sy, sz = self._gust.advance(self._wind.push(time))
         vx, vy, vz = self._response.velocity
-        ux, uy, uz = self._stray.velocity
+        ux, uy, uz = self._gust.velocity
         self.velocity = (vx + ux, vy + uy, vz + uz)
         return x + sx, y + sy, z + sz
 
@@ -129,18 +129,18 @@ class TrailingMultirotor(PointMultirotor):
 class PointRover(PointBody):
     """A rover that drives exact arcs."""
 
-    def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
+    def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
         self.yaw_rate = turn
         x, y, _ = self._arc(self._step * forward, self._step * turn)
         self.velocity = (x / self._step, y / self._step, 0.0)
         return x, y, 0.0
 
-    def _arc(self, way: float, turn: float) -> Vector:
+    def _arc(self, travelled: float, turn: float) -> Vector:
         """Turn by an angle, rad, over an arc length, m, and return the chord of the arc, m."""
         half = 0.5 * turn
         middle = self.heading + half
         self.heading += turn
-        chord = way * math.sin(half) / half if half else way
+        chord = travelled * math.sin(half) / half if half else travelled
         return chord * math.cos(middle), chord * math.sin(middle), 0.0
 
 
@@ -151,9 +151,9 @@ class TrailingRover(PointRover):
         super().__init__(robot, step)
         self._response = RoverResponse(robot.model, step)
 
-    def _go(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
-        way, turned = self._response.advance(forward, turn)
-        chord = self._arc(way, turned)
+    def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:
+        travelled, turned = self._response.advance(forward, turn)
+        chord = self._arc(travelled, turned)
         speed, self.yaw_rate = self._response.velocity
         self.velocity = (speed * math.cos(self.heading), speed * math.sin(self.heading), 0.0)
         return chord

@@ -25,7 +25,7 @@ from swarm_consensus.simulation.physics.wind import Wind
 from swarm_consensus.simulation.physics.world import Contact, Truth
 
 PHYSICS_HZ = 240
-_STANDING = (0.0, 0.0)  # rad/s, of a rover's wheels
+_STOPPED = (0.0, 0.0)  # rad/s, of a rover's wheels
 _LISTED = 0.05  # m, distance beyond which no engine lists a near contact
 
 
@@ -102,10 +102,10 @@ class RigidWorld:
 
     def step(self, commands: Array) -> Array:
         """Advance one control period; see `World.step`."""
-        told = self._silence.heed(commands).tolist()
-        self._autopilots.command(told)
+        executed = self._silence.heed(commands).tolist()
+        self._autopilots.command(executed)
         if self._rovers:
-            self._drive_on(told)
+            self._drive_on(executed)
         if min(self._clearance.apart, self._clearance.from_walls) <= _LISTED:
             position = np.array([state[:3] for state in self._engine.states])
             self._clearance.between(position)
@@ -119,7 +119,7 @@ class RigidWorld:
                 acting = self._autopilots.wrenches(before, turning, self._steps / PHYSICS_HZ)
                 self._engine.push(self._autopilots.rows, acting)
             if self._trailing.rows:
-                self._engine.drive(self._trailing.rows, self._trailing.wheels(told), self._trailing.torques)
+                self._engine.drive(self._trailing.rows, self._trailing.wheels(executed), self._trailing.torques)
             self._engine.advance()
             self._steps += 1
             self._clearance.go(farthest(before, self._engine.states))
@@ -132,10 +132,12 @@ class RigidWorld:
                 self.contacts.append(Contact(self._steps / PHYSICS_HZ, self._names[robot], "ground"))
         return places
 
-    def _drive_on(self, told: Sequence[Sequence[float]]) -> None:
+    def _drive_on(self, executed: Sequence[Sequence[float]]) -> None:
         """Set the wheel motors of the rovers without inertia for one control period."""
         on = [self._power[row] for row in self._rovers]
-        speeds = [wheel_speeds(told[row][0], told[row][3]) if self._power[row] else _STANDING for row in self._rovers]
+        speeds = [
+            wheel_speeds(executed[row][0], executed[row][3]) if self._power[row] else _STOPPED for row in self._rovers
+        ]
         self._engine.drive(self._rovers, speeds, [TORQUE if power else GEAR_FRICTION for power in on])
 
     def set_power(self, robot: int, on: bool) -> None:
@@ -204,7 +206,7 @@ class RigidWorld:
         touching = set()
         rising = self._take_off.rising(np.array([[state[2] for state in self._engine.states]]))[0]
         for first, second, distance in self._engine.near():
-            if not (self._lives(first) or self._lives(second)):
+            if not (self._has_power(first) or self._has_power(second)):
                 continue
             if second == self._ground and (rising[first] or first in self._touchdowns.permitted):
                 continue
@@ -222,7 +224,7 @@ class RigidWorld:
             return True
         return lowest(self._engine.states, self._autopilots.rows) <= self._widest + _LISTED
 
-    def _lives(self, body: int) -> bool:
+    def _has_power(self, body: int) -> bool:
         """Return whether a body is a robot with power."""
         return body < self._ground and self._power[body]
 

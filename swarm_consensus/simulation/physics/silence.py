@@ -47,8 +47,8 @@ class Silence:
         """
         if not any(self._outlives):
             return commands
-        mute = np.isfinite(self._left)
+        uncommanded = np.isfinite(self._left)
         share = np.clip(self._left / self._period, 0.0, 1.0)[:, None]
-        self._last = np.where(mute[:, None], self._last, commands)
+        self._last = np.where(uncommanded[:, None], self._last, commands)
         self._left = self._left - self._period
-        return np.where(mute[:, None], share * self._last, commands)
+        return np.where(uncommanded[:, None], share * self._last, commands)

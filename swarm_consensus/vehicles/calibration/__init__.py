@@ -1,1 +1,1 @@
-"""Measuring a vehicle: a short flight, or drive, and the data that the world file has of it."""
+"""Vehicle calibration: a short automatic flight or drive that measures the vehicle data for the world file."""

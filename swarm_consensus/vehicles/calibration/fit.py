@@ -1,15 +1,15 @@
-r"""From what was measured to the data of a vehicle, each on the safe side.
+"""Fit conservative vehicle data to the measurements.
 
-Told to stop at speed v, a body comes to rest after the way
+The stopping distance from speed v is modelled as
 
     d(v) = lag v + v^2 / (2 braking),        so that  d(v) / v = lag + v / (2 braking)
 
-is a straight line over v. That of a real body rises slowly at first and faster later: it is convex. The line is laid
-through the slowest stop's value at v = 0 and above every other stop, and so lies above the body's own curve all the
-way from 0 to the fastest stop. With stops from a third of the top speed V on it is at most d(V) / 12 too long.
-(A line through both stops, extended to v = 0, would promise too little there.)
+is linear in v. For a real vehicle d(v) / v is convex. The fitted line takes the slowest stop's value at v = 0 and
+passes above every other stop, so it bounds the true curve from 0 to the fastest stop. If the slowest stop is from a
+third of the top speed V, the fit overestimates by at most d(V) / 12. A line through the stops themselves would
+underestimate the distance at low speeds.
 
-Lengths in m, times in s, speeds in m/s.
+Lengths are in m, times in s, speeds in m/s.
 """
 
 from __future__ import annotations
@@ -23,150 +23,126 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 
-SURE = 2.0  # standard errors of the noise that are added to each way
-CAUTION = 1.05  # on every way: the next stop is none of those that were measured
-SHARPEST = 1000.0  # m/s^2, braking of a body whose way to rest grows no faster than its speed
-STRAYS = 1.25  # on the farthest that it strayed: a mission turns in other places than the zigzag did
-CONTRADICTION = 1.5  # ratio of two ways from one speed from which on they contradict each other
-APART = 0.5  # m, by which gusts alone may set two ways apart, and by 0.3 s at the speed
-LONGEST_SILENCE_S = 5.0  # s, for which a vehicle may go on as told last: more is none that a world file takes
-_NEAR = 5  # samples about the farthest point, whose mean is the place of rest
+STANDARD_ERRORS = 2.0  # standard errors added to each stopping distance
+CAUTION = 1.05  # safety factor on stopping distances: the next stop will differ from the measured ones
+SHARPEST = 1000.0  # m/s^2, braking of a vehicle whose stopping distance is linear in its speed
+TRACKING_FACTOR = 1.25  # safety factor on the tracking error: a mission turns differently from the zigzag
+CONTRADICTION = 1.5  # ratio above which two stopping distances from the same speed are inconsistent
+APART = 0.5  # m; gusts explain a difference of this plus 0.3 s of travel
+LONGEST_SILENCE_S = 5.0  # s, longest command timeout that a world file accepts
+_NEAR = 5  # samples averaged to find the farthest point
 
 
 class CalibrationError(SwarmError):
-    """What was measured can't be trusted, or could not be measured; says why, and what to do."""
+    """A measurement failed or is unreliable. The message gives the cause and the remedy."""
 
 
 @dataclass(frozen=True, slots=True)
 class Stop:
-    """One way to rest."""
+    """One measured stop."""
 
-    speed: float  # m/s, when it was told to stop
-    way: float  # m, from there to the farthest point that it reached
-    doubt: float  # m, by which noise may have made the way look shorter
+    speed: float  # m/s, at the stop command
+    distance: float  # m, stopping distance: from the stop command to the farthest point
+    uncertainty: float  # m, by which noise may have shortened the measured distance
 
 
 @dataclass(frozen=True, slots=True)
 class Data:
-    """What the world file has of a vehicle, apart from its radius."""
+    """The vehicle data of a world file, except the radius."""
 
-    speed: float  # m/s, up to which the rest holds
+    speed: float  # m/s, up to which the other values hold
     lag: float  # s
     braking: float  # m/s^2
-    silence: float  # s, for which it goes on as told last when no command comes
-    tracking: float  # m, by which its body strays from the segment between model body and point of rest
+    silence: float  # s, command timeout
+    tracking: float  # m, tracking error bound, from the segment between the model's position and its rest point
     lookahead: float = 0.0  # m, of a rover
     yaw_rate: float = 0.0  # rad/s, of a rover
 
     def stopping(self, speed: float) -> float:
-        """Return the way to rest from a speed, m."""
+        """Return the stopping distance from a speed, m."""
         return (self.lag + 0.5 * speed / self.braking) * speed
 
 
-def measure_stop(times: Array, along: Array, told: float, cruise: float) -> Stop:
-    """Measure one way to rest.
+def measure_stop(times: Array, along: Array, commanded_at: float, cruise: float) -> Stop:
+    """Measure one stop from positions `along` the course, (n,) m, at ascending `times`, (n,) s.
 
-    Parameters
-    ----------
-    times
-        When places were measured, s, shape (n,), ascending, from before the command to stop until the body rested.
-    along
-        How far the body was along its course, m, shape (n,).
-    told
-        When the command to stop was given, s.
-    cruise
-        For so long before it the body moved steadily, s.
-
-    Raises
-    ------
-    CalibrationError
-        If there are too few places, or the body did not move along its course.
+    The stop was commanded at `commanded_at`, s, after `cruise` s at constant speed. The samples must extend until the
+    vehicle is at rest. Raises `CalibrationError` if there are too few, or the vehicle did not move along its course.
     """
-    steady = (times > told - cruise) & (times <= told)
+    steady = (times > commanded_at - cruise) & (times <= commanded_at)
     count = int(steady.sum())
-    if count < 5 or int((times > told).sum()) < _NEAR:
-        raise CalibrationError(f"odometry came {count} times in {cruise:g} s, must be at least 5: let it come faster")
-    speed, place = np.polyfit(times[steady] - told, along[steady], 1).tolist()
+    if count < 5 or int((times > commanded_at).sum()) < _NEAR:
+        raise CalibrationError(
+            f"received {count} odometry messages in {cruise:g} s, need at least 5: increase the odometry rate"
+        )
+    speed, place = np.polyfit(times[steady] - commanded_at, along[steady], 1).tolist()
     if speed <= 0.0:
-        raise CalibrationError("it did not move along its course: its odometry or its heading is wrong")
-    off = along[steady] - place - speed * (times[steady] - told)
+        raise CalibrationError("the vehicle did not move along its course: check its odometry and heading")
+    off = along[steady] - place - speed * (times[steady] - commanded_at)
     noise = math.sqrt(float(off @ off) / (count - 2))
-    after = np.convolve(along[times > told], np.full(_NEAR, 1.0 / _NEAR), mode="valid")
-    way = max(float(after.max()) - place, 0.0)
-    # of a straight line's value at its end, and of its slope (white noise)
+    after = np.convolve(along[times > commanded_at], np.full(_NEAR, 1.0 / _NEAR), mode="valid")
+    distance = max(float(after.max()) - place, 0.0)
+    # standard errors of the fitted line's end value and slope, for white noise
     end, slope = 2.0 * noise / math.sqrt(count), noise * math.sqrt(12.0 / count) / cruise
-    return Stop(speed, way, SURE * math.hypot(end, way / speed * slope))
+    return Stop(speed, distance, STANDARD_ERRORS * math.hypot(end, distance / speed * slope))
 
 
 def fit_stops(stops: Sequence[Sequence[Stop]]) -> tuple[float, float]:
-    """Return lag, s, and braking, m/s^2, that promise no shorter way than any stop took.
+    """Return a lag, s, and a braking, m/s^2, whose stopping distance bounds every measured stop.
 
-    Parameters
-    ----------
-    stops
-        Those from one speed together, slowest speed first.
-
-    Raises
-    ------
-    CalibrationError
-        If stops from one speed contradict each other.
+    `stops` are grouped by speed, slowest first. Raises `CalibrationError` if a group is inconsistent.
     """
     gusts = _gusts(stops)
     speeds = [min(stop.speed for stop in same) for same in stops]
-    lasting = [CAUTION * max((stop.way + stop.doubt + gusts) / stop.speed for stop in same) for same in stops]  # d / v
-    lag = lasting[0]
-    slope = max((time - lag) / speed for time, speed in zip(lasting, speeds, strict=True))
+    ratios = [
+        CAUTION * max((stop.distance + stop.uncertainty + gusts) / stop.speed for stop in same) for same in stops
+    ]  # d / v
+    lag = ratios[0]
+    slope = max((time - lag) / speed for time, speed in zip(ratios, speeds, strict=True))
     return lag, min(SHARPEST, 0.5 / max(slope, 1e-9))
 
 
 def _gusts(stops: Sequence[Sequence[Stop]]) -> float:
-    """Return by how much ways from one speed differ, m, as the root of the mean square over all speeds."""
+    """Return the RMS, over all speeds, of the spread between stopping distances from the same speed, m."""
     squares = []
     for same in stops:
-        longest, shortest = max(same, key=lambda stop: stop.way), min(same, key=lambda stop: stop.way)
-        apart = longest.way - shortest.way
-        if longest.way > CONTRADICTION * shortest.way and apart > APART + 0.3 * longest.speed:
+        longest, shortest = max(same, key=lambda stop: stop.distance), min(same, key=lambda stop: stop.distance)
+        apart = longest.distance - shortest.distance
+        if longest.distance > CONTRADICTION * shortest.distance and apart > APART + 0.3 * longest.speed:
             raise CalibrationError(
-                f"two stops from {longest.speed:.1f} m/s contradict each other: it rested after {shortest.way:.2f} m "
-                f"and after {longest.way:.2f} m; calibrate again in steadier wind, or look whether something else "
-                f"commands it"
+                f"two stops from {longest.speed:.1f} m/s are inconsistent: the stopping distances were "
+                f"{shortest.distance:.2f} m and {longest.distance:.2f} m; calibrate again in steadier wind, or check "
+                "that nothing else commands the vehicle"
             )
         squares.append(apart * apart)
     return math.sqrt(sum(squares) / len(squares))
 
 
 def fit_silence(silent: Stop, stops: Sequence[Sequence[Stop]], period: float) -> float:
-    """Return for how long a body goes on as told last when no command comes, s.
+    """Return the command timeout, s, from the run `silent`, which is measured from the last command to rest.
 
-    The way from the last command to rest, less the shortest way to rest from that speed, over the speed; and a period
-    more, since an autopilot looks at its clock in periods, too.
-
-    Parameters
-    ----------
-    silent
-        From the last command to rest.
-    stops
-        Those from one speed together; the last ones are from the speed of the silent run.
-    period
-        Between two commands, s.
+    It is that run's distance minus the shortest stopping distance from the same speed (the last group of `stops`),
+    divided by the speed. One command `period`, s, is added, because an autopilot checks its timeout periodically.
     """
-    known = min(stop.way * silent.speed / stop.speed for stop in stops[-1])
-    silence = max(0.0, silent.way + silent.doubt + SURE * _gusts(stops) - known) / silent.speed + period
+    known = min(stop.distance * silent.speed / stop.speed for stop in stops[-1])
+    silence = (
+        max(0.0, silent.distance + silent.uncertainty + STANDARD_ERRORS * _gusts(stops) - known) / silent.speed + period
+    )
     if silence > LONGEST_SILENCE_S:
         raise CalibrationError(
-            f"told nothing it goes on for {silence:.1f} s, must be at most {LONGEST_SILENCE_S:g}: "
-            f"let its driver or autopilot stop it sooner (ArduPilot: GUID_TIMEOUT)"
+            f"the command timeout is {silence:.1f} s, must be at most {LONGEST_SILENCE_S:g}: shorten it in the "
+            "driver or autopilot (ArduPilot: GUID_TIMEOUT)"
         )
     return silence
 
 
-def fit_tracking(strayed: float, noise: float) -> float:
-    """Return how far a body strays that strayed so far in a zigzag, m, with so much noise of its odometry."""
-    return STRAYS * strayed + SURE * noise
+def fit_tracking(error: float, noise: float) -> float:
+    """Return the tracking error bound, m, from the largest error in the zigzag and the odometry noise, both m."""
+    return TRACKING_FACTOR * error + STANDARD_ERRORS * noise
 
 
 def rounded(data: Data) -> Data:
-    """Return the data with two digits after the point, never more optimistic than before."""
+    """Round the data conservatively to two decimals."""
     braking = math.floor(data.braking * 100.0) / 100.0
     return Data(
         speed=data.speed,

@@ -1,7 +1,7 @@
-"""The flight, or drive, that measures a vehicle: a state machine without a clock, written as a sequence.
+"""The calibration sequence: a state machine without a clock, written as a generator.
 
-It stops from a third, two thirds and all of the top speed, ahead and back; falls silent at speed; and zigzags at full
-speed. Between runs it comes back to where it began.
+The vehicle stops from 1/3, 2/3 and all of its top speed, in both directions. Then its commands are withheld at speed,
+to measure the command timeout. Finally it flies a zigzag at top speed. It returns to its start between runs.
 """
 
 from __future__ import annotations
@@ -20,74 +20,64 @@ from swarm_consensus.vehicles.calibration.fit import (
     fit_tracking,
     rounded,
 )
-from swarm_consensus.vehicles.calibration.pilot import SLOWEST, CalibrationPilot, Heard, Kind, Steps
+from swarm_consensus.vehicles.calibration.pilot import SLOWEST, CalibrationPilot, Kind, StepInput, Steps
 from swarm_consensus.vehicles.calibration.track import Reading
 from swarm_consensus.vehicles.calibration.zigzag import zigzag
 
-SHARES = (1.0 / 3.0, 2.0 / 3.0, 1.0)  # of the top speed, from which it stops
-TRACKING = 0.2  # of the way to rest from top speed: less makes robots slow, more keeps them far apart
-TURNING = 0.55  # likewise of a rover, of that way and its lookahead: it has to turn before it goes elsewhere
+SHARES = (1.0 / 3.0, 2.0 / 3.0, 1.0)  # fractions of the top speed from which the vehicle stops
+TRACKING = 0.2  # first tracking bound over the stopping distance: lower slows robots, higher spaces them out
+TURNING = 0.55  # the same for a rover, over stopping distance plus look-ahead: it must turn to change direction
 LEAST_TRACKING = 0.05  # m
-RUN_UP = 1.3  # of the run ahead: the run back may take longer to become steady, and there is little room behind
-LEAST_SILENCE = 0.3  # s, and
-HARDEST_BRAKING = 8.0  # m/s^2, written for a multirotor: its driver can guarantee no better
+RUN_UP = 1.3  # return run over outbound run: it may take longer to settle, and there is little space behind
+LEAST_SILENCE = 0.3  # s, minimum for a multirotor: its driver cannot guarantee less
+HARDEST_BRAKING = 8.0  # m/s^2, maximum for a multirotor, for the same reason
 TRIES = 3  # zigzags, each with a wider bound
 
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """It is over, and the vehicle was told to stop for long enough."""
+    """The result of a calibration, returned after the vehicle has been commanded to stop for long enough."""
 
-    data: Data | None  # None: it was given up
-    words: str = ""  # why
+    data: Data | None  # None if the calibration was aborted
+    words: str = ""  # reason for the abort
 
 
 class Flight:
-    """Measures one vehicle.
+    """Calibrates one vehicle.
 
     Parameters
     ----------
     kind
-        ``multirotor``, which hovers at the height at which it is to fly, or ``rover``.
+        ``multirotor``, which must already hover at its operating altitude, or ``rover``.
     speed
-        Top speed for which the data are to hold, m/s.
+        Top speed for which the data must hold, m/s.
     room
-        Length of the free strip, m, see `swarm_consensus.vehicles.calibration.room.Room`.
+        Length of the test area, m; see `Room`.
     radius
-        Of the ball about its centre that holds its body, m.
+        Radius of the vehicle's bounding sphere, m.
     period
-        Between two steps, s.
+        Time between steps, s.
     """
 
     def __init__(self, kind: Kind, speed: float, room: float, radius: float, period: float = 0.05) -> None:
         self._pilot = CalibrationPilot(kind, speed, room, radius)
         self._period = period
         self._ended: Ended | None = None
-        self.doing = "waits for odometry"  # for people
-        self._stops = False  # for good
+        self.doing = "waits for odometry"  # progress text for the user
+        self._stops = False  # the final stop has begun
         self._steps = self._fly()
         next(self._steps)
 
     def step(self, time: float, reading: Reading | None) -> VelocityCommand | Ended | None:
-        """Go on by one period.
+        """Advance to a monotonic `time`, s, with the newest odometry, or None if there is none since the last step.
 
-        Parameters
-        ----------
-        time
-            Of a clock that never jumps, s.
-        reading
-            The newest odometry, None if none came since the last step.
-
-        Returns
-        -------
-        Command, Ended or None
-            What to tell the vehicle; None: say nothing.
+        Returns the command to send, None to send nothing, or `Ended`.
         """
         return self._go(lambda: self._steps.send((time, reading)))
 
     def abort(self, words: str) -> None:
-        """Give up; further steps tell the vehicle to stop until it rests, and then that it is over."""
-        if self._stops:  # for another reason, or since all is measured
+        """Abort. Further steps command a stop until the vehicle is at rest, and then return `Ended`."""
+        if self._stops:  # already aborted or finished
             return
         self._go(lambda: self._steps.throw(CalibrationError(words)))
 
@@ -99,7 +89,7 @@ class Flight:
                 self._ended = end.value
         return self._ended
 
-    def _fly(self) -> Generator[VelocityCommand | None, Heard, Ended]:
+    def _fly(self) -> Generator[VelocityCommand | None, StepInput, Ended]:
         data, words = None, ""
         try:
             yield from self._pilot.stand()
@@ -120,7 +110,7 @@ class Flight:
         for share in SHARES:
             stops.append((yield from self._stop_twice(share * speed)))
         lag, braking = fit_stops(stops)
-        silence = yield from self._fall_silent(stops)
+        silence = yield from self._measure_timeout(stops)
         if pilot.kind == "multirotor":
             silence, braking = max(silence, LEAST_SILENCE), min(braking, HARDEST_BRAKING)
         measured = Data(speed, lag, braking, silence, 0.0, speed / yaw_rate if yaw_rate else 0.0, yaw_rate)
@@ -128,21 +118,21 @@ class Flight:
         return (yield from self._follow(measured))
 
     def _stop_twice(self, speed: float) -> Steps[list[Stop]]:
-        """Stop from a speed, ahead and on the way back, so that one is with the wind."""
+        """Stop from a speed in both directions, so that one stop is downwind."""
         pilot = self._pilot
         assert pilot.room is not None
         self.doing = f"stops from {speed:.1f} m/s"
         yield from self._go_home()
         ahead = yield from pilot.run(pilot.room.along * speed)
-        pilot.lasting = (1.2 * ahead.way / speed, speed)
+        pilot.stop_ratio = (1.2 * ahead.distance / speed, speed)
         far = float((pilot.track.last.position - pilot.room.start) @ pilot.room.along)
         yield from pilot.go_to(pilot.room.at(min(RUN_UP * far + 0.3, pilot.room.ahead - 0.5)), self._gentle)
         back = yield from pilot.run(-pilot.room.along * speed)
-        pilot.lasting = (max(ahead.way, back.way) / speed, speed)
+        pilot.stop_ratio = (max(ahead.distance, back.distance) / speed, speed)
         return [ahead, back]
 
-    def _fall_silent(self, stops: list[list[Stop]]) -> Steps[float]:
-        """Say nothing at a third of the speed, to see that it stops at all, and at all of it; return `fit_silence`."""
+    def _measure_timeout(self, stops: list[list[Stop]]) -> Steps[float]:
+        """Measure the command timeout, s. A first run at a third of the speed checks that the vehicle stops at all."""
         pilot = self._pilot
         assert pilot.room is not None
         for speed in (SHARES[0] * pilot.speed, pilot.speed):
@@ -152,22 +142,23 @@ class Flight:
         return fit_silence(silent, stops, self._period)
 
     def _follow(self, data: Data) -> Steps[Data]:
-        """Zigzag with what was measured until the body keeps within the bound that is to be written."""
+        """Fly the zigzag with the measured data, widening the tracking bound until the vehicle stays within it."""
         pilot = self._pilot
-        way = data.stopping(data.speed)
-        bound = TRACKING * way if pilot.kind == "multirotor" else TURNING * (way + data.lookahead)
+        distance = data.stopping(data.speed)
+        bound = TRACKING * distance if pilot.kind == "multirotor" else TURNING * (distance + data.lookahead)
         tracking = max(LEAST_TRACKING, bound)
         for _ in range(TRIES):
             data = rounded(replace(data, tracking=tracking))
             self.doing = f"zigzags at {data.speed:.1f} m/s"
-            strayed = yield from zigzag(pilot, data, self._period)
+            tracking_error = yield from zigzag(pilot, data, self._period)
             yield from self._go_home()
-            needs = fit_tracking(strayed, pilot.track.noise)
+            needs = fit_tracking(tracking_error, pilot.track.noise)
             if needs <= data.tracking:
                 return data
             tracking = 1.3 * needs
         raise CalibrationError(
-            f"it strays by {strayed:.1f} m with a bound of {data.tracking:.1f} m: too much wind, or late odometry"
+            f"the tracking error is {tracking_error:.1f} m with a bound of {data.tracking:.1f} m: the wind is too "
+            "strong, or the odometry is delayed"
         )
 
     def _go_home(self) -> Steps[None]:
@@ -176,5 +167,5 @@ class Flight:
 
     @property
     def _gentle(self) -> float:
-        """A speed from which it was seen to stop, m/s."""
-        return min(max(SHARES[0] * self._pilot.speed, 0.9 * self._pilot.lasting[1]), SHARES[1] * self._pilot.speed)
+        """A transit speed from which the vehicle is known to stop, m/s."""
+        return min(max(SHARES[0] * self._pilot.speed, 0.9 * self._pilot.stop_ratio[1]), SHARES[1] * self._pilot.speed)

@@ -1,4 +1,4 @@
-"""What `swarm calibrate` is asked for, what it says beforehand, and what it writes."""
+"""The options of `swarm calibrate`, its safety notice and its output."""
 
 from __future__ import annotations
 
@@ -14,60 +14,62 @@ from swarm_consensus.vehicles.calibration.fit import Data
 from swarm_consensus.vehicles.calibration.pilot import Kind
 from swarm_consensus.vehicles.calibration.room import BEHIND, BESIDE, least_room
 
-_SPEEDS, _RADII = (0.1, 50.0), (0.01, 10.0)  # m/s, m: as a world file takes them; slower is lost in noise
+_SPEEDS, _RADII = (0.1, 50.0), (0.01, 10.0)  # m/s, m: the ranges of a world file; lower speeds are lost in noise
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*(/[A-Za-z][A-Za-z0-9_]*)*")
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """One calibration."""
+    """The validated options of one calibration."""
 
-    robot: str  # its namespace
+    robot: str  # ROS namespace
     kind: Kind
-    speed: float  # m/s, top speed for which the data are to hold
-    room: float  # m, length of the free strip
-    radius: float  # m, of the ball about its centre that holds its body
-    stamped: bool = True  # whether its driver takes TwistStamped, not Twist
+    speed: float  # m/s, top speed for which the data must hold
+    room: float  # m, length of the test area
+    radius: float  # m, of the vehicle's bounding sphere
+    stamped: bool = True  # the driver subscribes to TwistStamped instead of Twist
     odom: str = "odom"  # topics, relative to the namespace
     cmd_vel: str = "cmd_vel"
-    sim_time: bool = False  # by /clock instead of this computer's clock
+    sim_time: bool = False  # use /clock instead of the system clock
 
     def __post_init__(self) -> None:
         problems = []
         if not _NAME.fullmatch(self.robot):
-            problems.append(f"'{self.robot}' is no robot's name: letters, digits and _, a letter first")
+            problems.append(
+                f"'{self.robot}' is not a valid robot name: use letters, digits and _, starting with a letter"
+            )
         if not _SPEEDS[0] <= self.speed <= _SPEEDS[1]:
             problems.append(f"--speed is {self.speed:g} m/s, must be from {_SPEEDS[0]:g} to {_SPEEDS[1]:g}")
         if not _RADII[0] <= self.radius <= _RADII[1]:
             problems.append(f"--radius is {self.radius:g} m, must be from {_RADII[0]:g} to {_RADII[1]:g}")
         if not (self.room > 0.0 and math.isfinite(self.room)):
-            problems.append(f"--room is {self.room:g} m, must be the length of free room in m")
+            problems.append(f"--room is {self.room:g} m, must be the length of the test area in m")
         if not problems and self.room < (least := least_room(self.speed, self.radius)):
             problems.append(
                 f"--room is {self.room:g} m, must be at least {least:g} for {self.speed:g} m/s and a radius of "
-                f"{self.radius:g} m: find more room, or give a lower --speed"
+                f"{self.radius:g} m: use a larger test area, or a lower --speed"
             )
         if problems:
             raise InputError(problems)
 
 
 def announced(plan: Plan) -> str:
-    """Say what the vehicle will do and which room it takes, before it does."""
+    """Return the safety notice: what the vehicle will do, and how much space it needs."""
     flies = plan.kind == "multirotor"
     behind, beside = BEHIND * plan.room, BESIDE * plan.room
-    first = "hovers where and as high as it is to fly, in the mode that takes velocity commands"
+    first = "must hover at its operating altitude, in the mode that accepts velocity commands"
     return (
-        f"{plan.robot} {'flies' if flies else 'drives'} by itself for about three minutes, at up to {plan.speed:g} "
-        f"m/s: it stops from three speeds, ahead and back, is told nothing for a moment, and zigzags.\n"
-        f"As seen from it there must be nobody and nothing {plan.room - behind:.1f} m ahead, {behind:.1f} m behind and "
-        f"{beside:.1f} m to either side.\n"
-        f"Before: it {first if flies else 'stands there, ready to take velocity commands'}; nothing else commands it. "
-        f"Ctrl-C stops it; keep the remote control at hand.\n"
+        f"{plan.robot} will {'fly' if flies else 'drive'} autonomously for about three minutes, at up to "
+        f"{plan.speed:g} m/s: stops from three speeds in both directions, a command timeout test, and a zigzag.\n"
+        f"Keep people and objects clear of the area {plan.room - behind:.1f} m ahead, {behind:.1f} m behind and "
+        f"{beside:.1f} m to either side of the vehicle.\n"
+        f"The vehicle {first if flies else 'must stand still, ready to accept velocity commands'}. "
+        f"Nothing else may command it. Ctrl-C stops it; keep the remote control at hand.\n"
     )
 
 
 def written(plan: Plan, data: Data) -> str:
-    """Return the section ``vehicles`` of a world file."""
+    """Return the ``vehicles`` section of a world file."""
     facts = {
         "kind": plan.kind,
         "radius_m": f"{plan.radius:g}",
@@ -84,28 +86,18 @@ def written(plan: Plan, data: Data) -> str:
 
 
 def confirm(terminal: TextIO) -> None:
-    """Wait for Enter.
-
-    Raises
-    ------
-    InputError
-        If nobody can press it.
-    """
-    sys.stderr.write("Enter to begin, Ctrl-C to leave it: ")
+    """Wait for Enter, or raise `InputError` if the input is closed."""
+    sys.stderr.write("Press Enter to start, or Ctrl-C to cancel: ")
     sys.stderr.flush()
     if not terminal.readline():
         sys.stderr.write("\n")
-        raise InputError(["nobody is there to press Enter: give --yes where nobody needs to"])
+        raise InputError(
+            ["standard input is closed, so the start cannot be confirmed: use --yes to skip the confirmation"]
+        )
 
 
 def check_file(path: Path) -> None:
-    """Look whether the result can be written there, before anything flies.
-
-    Raises
-    ------
-    InputError
-        If not.
-    """
+    """Raise `InputError` if the output file cannot be created. Call it before the vehicle moves."""
     if path.exists():
         raise InputError([f"--out {path} exists already: name a new file"])
     if not path.parent.is_dir():

@@ -1,7 +1,7 @@
-"""The free room in which a vehicle is calibrated, and how much of it a speed takes.
+"""The test area of a calibration, and the size that a given speed requires.
 
-It is a strip, seen from where the vehicle stands and along its heading: a tenth of its length is behind it, the rest
-ahead, and a sixth of its length is free on either side.
+The area is a rectangle along the vehicle's initial heading. A tenth of its length lies behind the vehicle and the rest
+ahead. It extends by a sixth of its length to either side.
 """
 
 from __future__ import annotations
@@ -11,64 +11,64 @@ from dataclasses import dataclass
 
 from swarm_consensus.arrays import Array
 
-BEHIND, BESIDE = 0.1, 1.0 / 6.0  # of the length
-SPEED_UP_S = 3.0  # s, least time for coming up to a speed
-CRUISE_S = 1.5  # s, for which the speed is steady before a stop
-_LAG, _BRAKING, _SILENCE = 0.7, 2.5, 0.5  # s, m/s^2, s: of a body that is not known yet
-_LEAST = 1.0  # m, ahead of the longest run,
-_BACK, _ASIDE = 0.4, 0.5  # m, behind the start and to either side: it stands there no more exactly
+BEHIND, BESIDE = 0.1, 1.0 / 6.0  # fractions of the length
+SPEED_UP_S = 3.0  # s, minimum acceleration time
+CRUISE_S = 1.5  # s, at constant speed before a stop
+_LAG, _BRAKING, _SILENCE = 0.7, 2.5, 0.5  # s, m/s^2, s: assumed for a vehicle that has not been measured
+_LEAST = 1.0  # m, margin beyond the longest run
+_BACK, _ASIDE = 0.4, 0.5  # m, margins behind and beside the start, for position-hold errors
 
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """The strip, with the places that the body's centre may take."""
+    """The test area, and the limits that it sets for the vehicle's centre."""
 
     length: float  # m
     radius: float  # m, of the body
     start: Array  # (3,) m, world frame
-    along: Array  # (3,), unit vector to where it extends
+    along: Array  # (3,), unit vector along its length
     left: Array  # (3,), unit vector
 
     @property
     def behind(self) -> float:
-        """How far the centre may go back from its start, m."""
+        """Maximum distance of the centre behind the start, m."""
         return BEHIND * self.length - self.radius
 
     @property
     def ahead(self) -> float:
-        """How far it may go ahead, m."""
+        """Maximum distance ahead, m."""
         return (1.0 - BEHIND) * self.length - self.radius
 
     @property
     def beside(self) -> float:
-        """How far it may go to either side, m."""
+        """Maximum distance to either side, m."""
         return BESIDE * self.length - self.radius
 
     def beyond(self, place: Array) -> float:
-        """Return how far a place is outside, m; negative inside."""
+        """Return how far a position is outside the limits, m; negative inside."""
         offset = place - self.start
         along, left = float(offset @ self.along), abs(float(offset @ self.left))
         return max(along - self.ahead, -along - self.behind, left - self.beside)
 
     def for_place(self, place: Array) -> float:
-        """Return the length of a room that has this place in it, m."""
+        """Return the length of a test area that contains a position, m."""
         offset = place - self.start
         along, left = float(offset @ self.along), abs(float(offset @ self.left))
         needs = (along / (1.0 - BEHIND), -along / BEHIND, left / BESIDE)
         return max(needs) + self.radius / BEHIND
 
     def at(self, along: float, left: float = 0.0) -> Array:
-        """Return the place so many metres ahead of and to the left of the start, (3,) m."""
+        """Return the position at an offset ahead of and to the left of the start, (3,) m."""
         return self.start + along * self.along + left * self.left
 
 
 def least_room(
     speed: float, radius: float, lag: float = _LAG, braking: float = _BRAKING, silence: float = _SILENCE
 ) -> float:
-    """Return the length of room, whole m, that a calibration up to a speed takes.
+    """Return the length of test area, in whole m, that a calibration up to a speed needs.
 
-    The longest run comes up to speed, keeps it, and goes on without a command. The way that a body lacks while it
-    speeds up is as long as its way to rest, so both together count as if it moved at full speed all the time.
+    The longest run accelerates, cruises, and continues until the command timeout. The distance lost while accelerating
+    equals the stopping distance, so the run is counted as if it were all at full speed.
     """
     run = speed * (max(SPEED_UP_S, speed / braking + 3.0 * lag) + CRUISE_S + silence)
     needs = (run + radius + _LEAST) / (1.0 - BEHIND), (radius + _BACK) / BEHIND, (radius + _ASIDE) / BESIDE

@@ -1,4 +1,4 @@
-"""What a vehicle's odometry told during a calibration, and what is wrong with it."""
+"""Records a vehicle's odometry during a calibration, and detects dropouts and jumps."""
 
 from __future__ import annotations
 
@@ -12,49 +12,43 @@ from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.state import Odometry
 from swarm_consensus.vehicles.calibration.fit import CalibrationError
 
-STALE_S = 0.5  # s without news, after which odometry has stopped
-JUMP = 0.25  # m, beyond what the vehicle can move between two readings
+STALE_S = 0.5  # s without a message, after which odometry counts as lost
+JUMP = 0.25  # m, tolerated beyond the distance that the vehicle can move between two readings
 _FASTEST = 1.5  # times its top speed
-_HELD_UP_S = 0.1  # s, by which a reading may have come later than the next one
+_HELD_UP_S = 0.1  # s, arrival jitter of readings
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """Where the vehicle is, by its odometry."""
+    """One odometry message."""
 
-    time: float  # s, when it came, by the clock of the calibration
+    time: float  # s, arrival time on the calibration's clock
     odometry: Odometry
 
     @property
     def position(self) -> Array:
-        """Its centre, (3,) m, world frame."""
+        """Centre of the vehicle, (3,) m, world frame."""
         return self.odometry.position
 
     @property
     def heading(self) -> float:
-        """Its yaw, rad, counter-clockwise from east."""
+        """Yaw, rad, counter-clockwise from east."""
         return heading_of(self.odometry.orientation)
 
     @property
     def velocity(self) -> Array:
-        """As odometry tells it, but in the world's frame, (3,) m/s."""
+        """The reported velocity, rotated into the world frame, (3,) m/s."""
         axis, scalar, body = self.odometry.orientation[:3], float(self.odometry.orientation[3]), self.odometry.velocity
         return np.asarray(body + 2.0 * np.cross(axis, np.cross(axis, body) + scalar * body))
 
 
 class OdometryTrack:
-    """All readings, in order.
-
-    Parameters
-    ----------
-    speed
-        Top speed of the vehicle, m/s.
-    """
+    """All readings in order, of a vehicle whose top speed is `speed`, m/s."""
 
     def __init__(self, speed: float) -> None:
         self._speed = speed
         self._readings: list[Reading] = []
-        self.noise = 0.0  # m, standard deviation of a place, from when the vehicle stood
+        self.noise = 0.0  # m, standard deviation of the position at standstill
 
     @property
     def last(self) -> Reading:
@@ -65,17 +59,13 @@ class OdometryTrack:
         return len(self._readings)
 
     def add(self, time: float, reading: Reading | None) -> None:
-        """Take in what came since the last step, or that nothing did.
-
-        Raises
-        ------
-        CalibrationError
-            If odometry has stopped or jumped.
-        """
+        """Add a step's reading, if any. Raises `CalibrationError` if odometry has stopped or jumped."""
         if reading is None:
             silent = time - self.last.time if self._readings else 0.0
             if silent > STALE_S:
-                raise CalibrationError(f"odometry stopped: none came for {silent:.1f} s, must come all the time")
+                raise CalibrationError(
+                    f"odometry stopped: no message for {silent:.1f} s; it must be published continuously"
+                )
             return
         if self._readings:
             passed = reading.time - self.last.time
@@ -83,12 +73,12 @@ class OdometryTrack:
             if moved > JUMP + _FASTEST * self._speed * (passed + _HELD_UP_S) + 10.0 * self.noise:
                 self._readings.append(reading)
                 raise CalibrationError(
-                    f"odometry jumped by {moved:.1f} m within {passed:.2f} s: wait until it knows its place steadily"
+                    f"odometry jumped by {moved:.1f} m within {passed:.2f} s: wait until localisation is stable"
                 )
         self._readings.append(reading)
 
     def since(self, begin: float) -> tuple[Array, Array]:
-        """Return times, s, shape (n,), and places, m, shape (n, 3), of readings from a moment on."""
+        """Return the times, (n,) s, and positions, (n, 3) m, of the readings from `begin` on."""
         first = len(self._readings)
         while first and self._readings[first - 1].time >= begin:
             first -= 1
@@ -96,7 +86,7 @@ class OdometryTrack:
         return np.array([each.time for each in late]), np.array([each.position for each in late]).reshape(-1, 3)
 
     def velocity(self, begin: float, end: float = math.inf) -> Array:
-        """Return the mean velocity between two moments by the places alone, (3,) m/s; zero if there are too few."""
+        """Return the velocity fitted to the positions in a time window, (3,) m/s; zero if there are too few."""
         times, places = self.since(begin)
         within = times <= end
         times, places = times[within], places[within]
@@ -106,7 +96,7 @@ class OdometryTrack:
         slope: Array = centred @ places / float(centred @ centred)
         return slope
 
-    def told(self, begin: float) -> Array:
-        """Return the mean of the velocities that odometry told from a moment on, (3,) m/s."""
+    def reported_velocity(self, begin: float) -> Array:
+        """Return the mean reported velocity from `begin` on, (3,) m/s."""
         velocities = [each.velocity for each in self._readings[-200:] if each.time >= begin]
         return np.asarray(np.mean(velocities, axis=0))

@@ -1,1 +1,1 @@
-"""Flies a Crazyflie by way of Crazyswarm2."""
+"""Driver for a Crazyflie behind Crazyswarm2."""

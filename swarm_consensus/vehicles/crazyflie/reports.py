@@ -1,4 +1,4 @@
-"""What a Crazyflie tells of itself."""
+"""Telemetry of a Crazyflie."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Supervisor(IntFlag):
     ARMED = 2
     ARMS_ITSELF = 4
     CAN_FLY = 8  # without it, the firmware ignores all setpoints
-    FLYING = 16  # for 2 s after its motors turned last
+    FLYING = 16  # stays set for 2 s after the motors stop
     TUMBLED = 32
     LOCKED = 64
     CRASHED = 128
@@ -26,17 +26,17 @@ class Supervisor(IntFlag):
 
 @dataclass(frozen=True, slots=True)
 class CrazyflieState:
-    """How it is."""
+    """Supervisor and power status."""
 
     info: Supervisor
-    power: int  # 0: by battery, 1: charges, 2: charged, 3: low, 4: switches off
+    power: int  # 0: on battery, 1: charging, 2: charged, 3: low, 4: shutting down
     voltage: float  # V
 
 
 @dataclass(frozen=True, slots=True)
 class CrazyflieMotion:
-    """Where it is, and how it moves."""
+    """Pose and velocity."""
 
     position: Array  # (3,) m, world frame
     orientation: Array  # (4,) unit quaternion x, y, z, w
-    velocity: Array  # (3,) m/s, in the body's frame
+    velocity: Array  # (3,) m/s, body frame

@@ -1,4 +1,4 @@
-"""What is asked of a Crazyflie."""
+"""Requests from the driver to a Crazyflie."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TypeAlias
 
 @dataclass(frozen=True, slots=True)
 class WorldVelocity:
-    """Go with a velocity until the next one comes. What it flew by itself before that is forgotten."""
+    """A velocity setpoint, valid until the next one. It cancels any take-off or landing."""
 
     east: float  # m/s
     north: float  # m/s
@@ -17,35 +17,35 @@ class WorldVelocity:
 
 @dataclass(frozen=True, slots=True)
 class HandBack:
-    """Heed `Ascend` and `Land` again: after a velocity it does not."""
+    """Return control to the high-level commander, which ignores `Ascend` and `Land` after a velocity setpoint."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ascend:
-    """Go straight up by itself, and stay there."""
+    """Climb vertically with the high-level commander, then hover."""
 
-    height: float  # m, in the world's frame
+    height: float  # m, world frame
     duration: float  # s
 
 
 @dataclass(frozen=True, slots=True)
 class Land:
-    """Go straight down by itself, and cut the motors."""
+    """Descend vertically with the high-level commander, then stop the motors."""
 
-    height: float  # m, in the world's frame
+    height: float  # m, world frame
     duration: float  # s
 
 
 @dataclass(frozen=True, slots=True)
 class SetMotors:
-    """Let the motors run, or not; for those that don't decide that themselves."""
+    """Arm or disarm a Crazyflie that does not arm automatically."""
 
     on: bool
 
 
 @dataclass(frozen=True, slots=True)
 class HeedVelocities:
-    """Fly by the controller that obeys velocities: with the others it would fall at the first one."""
+    """Select the controller that accepts velocity setpoints. With any other, the first one causes a crash."""
 
 
 CrazyflieRequest: TypeAlias = WorldVelocity | HandBack | Ascend | Land | SetMotors | HeedVelocities

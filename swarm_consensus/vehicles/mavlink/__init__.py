@@ -1,1 +1,1 @@
-"""Flies an ArduPilot or PX4 multirotor over MAVLink; a state machine without a clock, and a thin link."""
+"""MAVLink driver for ArduPilot and PX4 multirotors: a state machine without a clock, and a thin link layer."""

@@ -45,33 +45,33 @@ class Accuracy:
         self.horizontal, self.vertical = Bound(), Bound()
         self._outdoors, self._level = outdoors, level
 
-    def fix(self, heard: Telemetry) -> Fix:
+    def fix(self, telemetry: Telemetry) -> Fix:
         """Return the state of the position estimate. A receiver that never had a fix does not count."""
-        satellites = self._outdoors and heard.gnss is not None
-        if heard.unsure() or (satellites and not heard.has_fix):
+        satellites = self._outdoors and telemetry.gnss is not None
+        if telemetry.unsure() or (satellites and not telemetry.has_fix):
             return Fix.LOST
-        return Fix.GLITCH if satellites and heard.glitch else Fix.GOOD
+        return Fix.GLITCH if satellites and telemetry.glitch else Fix.GOOD
 
-    def update(self, heard: Telemetry, now: float) -> None:
+    def update(self, telemetry: Telemetry, now: float) -> None:
         """Update the bounds at a time, s.
 
         The estimator's own accuracy is only a lower limit: it treats GNSS errors as independent, and they are not.
         """
-        horizontal, vertical = (0.0, 0.0) if heard.unsure() else heard.deviation
-        if self._outdoors and heard.gnss is not None:
-            horizontal = max(horizontal, heard.gnss.horizontal)
-            vertical = vertical if self._level else max(vertical, heard.gnss.vertical)
+        horizontal, vertical = (0.0, 0.0) if telemetry.unsure() else telemetry.deviation
+        if self._outdoors and telemetry.gnss is not None:
+            horizontal = max(horizontal, telemetry.gnss.horizontal)
+            vertical = vertical if self._level else max(vertical, telemetry.gnss.vertical)
         if self._level:
             vertical *= math.sqrt(2.0)  # the altitude is the difference of two estimates
-        north, east, down = heard.resets.offset
-        shift = max(math.hypot(north, east), _disagreement(heard) if self.fix(heard) is Fix.GLITCH else 0.0)
+        north, east, down = telemetry.resets.offset
+        shift = max(math.hypot(north, east), _disagreement(telemetry) if self.fix(telemetry) is Fix.GLITCH else 0.0)
         self.horizontal.update(HORIZONTAL_95 * horizontal + shift, now)
         self.vertical.update(VERTICAL_95 * vertical + abs(down), now)
 
 
-def _disagreement(heard: Telemetry) -> float:
+def _disagreement(telemetry: Telemetry) -> float:
     """Return the horizontal distance between the receiver's position and the reported one, m."""
-    origin, gnss, position, autopilot = heard.origin, heard.gnss, heard.position, heard.autopilot
+    origin, gnss, position, autopilot = telemetry.origin, telemetry.gnss, telemetry.position, telemetry.autopilot
     if origin is None or gnss is None or position is None or autopilot is None:
         return 0.0
     estimate = autopilot.projection(origin.latitude, origin.longitude, position[0], position[1])

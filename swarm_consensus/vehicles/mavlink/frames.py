@@ -1,12 +1,11 @@
-r"""One world frame for vehicles that each count from an origin of their own.
+"""Conversions between the local frames of autopilots and the common world frame.
 
-An estimator counts metres north and east from the place where it began, by the plain formula of its autopilot: both
-take the earth for a sphere, each with another radius. Its own formula, turned round, gives the latitude and longitude
-that its sensors saw. From there the world's frame is reached through the WGS 84 ellipsoid: east and north in the plane
-that touches it at the scenario's origin.
+An estimator reports metres north and east of its own origin. ArduPilot and PX4 both model the earth as a sphere, with
+different radii. Inverting the autopilot's projection recovers the measured latitude and longitude. These are converted
+on the WGS 84 ellipsoid to the world frame: east and north in the tangent plane at the scenario's origin.
 
-Over 5 km the plane shortens distances by less than a millimetre. An autopilot's metres, taken as they are, would be off
-by 10 m (ArduPilot) or 16 m (PX4) there, at 52 degrees of latitude.
+Over 5 km the tangent plane shortens distances by less than 1 mm. Using the autopilot's coordinates directly would give
+an error of 10 m (ArduPilot) or 16 m (PX4) at that distance, at 52 degrees of latitude.
 """
 
 from __future__ import annotations
@@ -28,20 +27,20 @@ __all__ = [
     "to_world",
 ]
 
-ARDUPILOT_DEGREE = 111318.84502145034  # m for a degree of latitude
+ARDUPILOT_DEGREE = 111318.84502145034  # m per degree of latitude
 PX4_RADIUS = 6371000.0  # m
 
 Projection = Callable[[float, float, float, float], tuple[float, float]]
 
 
 def ardupilot_projection(latitude: float, longitude: float, north: float, east: float) -> tuple[float, float]:
-    """Return latitude and longitude, deg, of a point that ArduPilot has so many metres north and east of an origin."""
+    """Return latitude and longitude, deg, of ArduPilot's local position `north` and `east` of an origin, m."""
     there = latitude + north / ARDUPILOT_DEGREE
     return there, longitude + east / (ARDUPILOT_DEGREE * math.cos(math.radians(0.5 * (latitude + there))))
 
 
 def px4_projection(latitude: float, longitude: float, north: float, east: float) -> tuple[float, float]:
-    """Return latitude and longitude, deg, of a point that PX4 has so many metres north and east of an origin.
+    """Return latitude and longitude, deg, of PX4's local position `north` and `east` of an origin, m.
 
     Inverse of the azimuthal equidistant projection (Snyder, "Map projections: a working manual", 1987).
     """
@@ -56,10 +55,9 @@ def px4_projection(latitude: float, longitude: float, north: float, east: float)
 
 
 def to_world(quaternion: tuple[float, float, float, float]) -> tuple[float, float, float, float]:
-    """Turn an attitude w, x, y, z (forward, right, down in north, east, down) into x, y, z, w of ROS.
+    """Convert an attitude (w, x, y, z), FRD body in NED, to the ROS convention (x, y, z, w), FLU body in ENU.
 
-    ROS has forward, left, up in east, north, up: a half turn about the axis between north and east on the left, one
-    about the forward axis on the right.
+    This multiplies by a half turn about the north-east diagonal on the left, and about the forward axis on the right.
     """
     w, x, y, z = quaternion
     half = math.sqrt(0.5)
@@ -69,7 +67,7 @@ def to_world(quaternion: tuple[float, float, float, float]) -> tuple[float, floa
 def into_body(
     quaternion: tuple[float, float, float, float], north: float, east: float, down: float
 ) -> tuple[float, float, float]:
-    """Turn a velocity north, east, down into forward, left, up of a body whose attitude is w, x, y, z."""
+    """Rotate an NED velocity into the forward, left and up axes of a body with attitude (w, x, y, z)."""
     w, x, y, z = quaternion
     forward = (1 - 2 * (y * y + z * z)) * north + 2 * (x * y + w * z) * east + 2 * (x * z - w * y) * down
     right = 2 * (x * y - w * z) * north + (1 - 2 * (x * x + z * z)) * east + 2 * (y * z + w * x) * down
@@ -78,6 +76,6 @@ def into_body(
 
 
 def heading(quaternion: tuple[float, float, float, float]) -> float:
-    """Return where a body with attitude w, x, y, z looks, rad, clockwise from north."""
+    """Return the heading of an attitude (w, x, y, z), rad, clockwise from north."""
     w, x, y, z = quaternion
     return math.atan2(2.0 * (w * z + x * y), 1.0 - 2.0 * (y * y + z * z))

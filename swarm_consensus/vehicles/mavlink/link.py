@@ -1,4 +1,4 @@
-"""One vehicle's MAVLink: bytes to messages of its autopilot, and requests to bytes."""
+"""The MAVLink connection to one vehicle: decodes its autopilot's messages and encodes requests."""
 
 from __future__ import annotations
 
@@ -32,17 +32,11 @@ ONLY_VELOCITY, ONLY_PLACE, ALL_BUT_YAW = 0b0101_1100_0111, 0b1001_1111_1000, 0b0
 
 
 def dialect() -> ModuleType:
-    """Return the messages of pymavlink.
-
-    Raises
-    ------
-    SwarmError
-        If it is not installed.
-    """
+    """Return pymavlink's ArduPilot dialect, or raise `SwarmError` if pymavlink is not installed."""
     try:
         from pymavlink.dialects.v20 import ardupilotmega  # noqa: PLC0415 - an extra
     except ImportError:
-        words = "the MAVLink driver needs pymavlink, which is not installed: pip install 'swarm_consensus[mavlink]'"
+        words = "the MAVLink driver needs pymavlink, which is not installed: pip install pymavlink"
         raise SwarmError(words) from None
     module: ModuleType = ardupilotmega
     return module
@@ -51,12 +45,7 @@ def dialect() -> ModuleType:
 class Link:
     """Encodes requests for one vehicle and decodes its messages.
 
-    Parameters
-    ----------
-    transport
-        Carries the bytes.
-    system
-        Its MAVLink system; 0: the first autopilot that is heard.
+    `system` is the vehicle's MAVLink system ID. 0 selects the first autopilot that sends a heartbeat.
     """
 
     def __init__(self, transport: Transport, system: int = 0) -> None:
@@ -125,10 +114,10 @@ class Link:
         return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
     def _is_ours(self, message: Any) -> bool:
-        """Tell whether a message is from our autopilot, which is the first one heard unless one was chosen."""
+        """Return whether a message is from the selected autopilot."""
         if message.get_type() == "BAD_DATA" or message.get_srcComponent() != AUTOPILOT:
             return False
-        if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # an answer to somebody else
+        if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # a reply to another client
             return False
         system = message.get_srcSystem()
         if not self._chosen and message.get_type() == "HEARTBEAT" and message.autopilot != INVALID:

@@ -1,50 +1,42 @@
-"""When something was measured, from an autopilot's own clock."""
+"""Clock synchronisation: converts an autopilot's timestamps to local time."""
 
 from __future__ import annotations
 
 import math
 from collections import deque
 
-DRIFT = 2e-4  # s/s, by which the two clocks may run apart; a crystal does a tenth of that
-RESTART = 1.0  # s, by which a clock must fall back to have begun anew
-RECENT_S = 2.0  # for which an answer counts
+DRIFT = 2e-4  # s/s, maximum clock drift; ten times that of a crystal
+RESTART = 1.0  # s, backward step of the clock that indicates a reboot
+RECENT_S = 2.0  # lifetime of a TIMESYNC reply
 
 
 class Measured:
-    """Maps the time since an autopilot's start to a steady clock of this computer.
+    """Maps the autopilot's time since boot to this computer's monotonic clock.
 
-    It asks the autopilot for its time: that was read between question and answer, so the middle is off by half of what
-    both took at most, and the quickest of the last few answers counts. What a queue adds to single messages, or to all
-    of them from some moment on, then shows as their age.
+    The autopilot reads its clock between a TIMESYNC request and the reply, so the midpoint is wrong by at most half the
+    round-trip time. The recent reply with the shortest round trip sets the offset. Queueing delays, whether brief or
+    lasting, then appear as the age of messages.
 
-    An autopilot that answers no such question is believed to be quick at times: a message is never early, only late, so
-    the least difference between arrival and measurement is the nearest to the truth.
+    Without TIMESYNC replies, the offset is the smallest difference between arrival time and timestamp. This assumes
+    that some messages arrive with little delay.
     """
 
     def __init__(self) -> None:
-        self._answers: deque[tuple[float, float, float]] = deque()  # when it came, what it took, difference of clocks
+        self._answers: deque[tuple[float, float, float]] = deque()  # arrival, round-trip time, clock offset
         self._least = math.inf
-        self._last = (-math.inf, 0.0)  # the autopilot's clock, and ours
+        self._last = (-math.inf, 0.0)  # the autopilot's time and the local time
 
     def restarted(self, boot: float) -> bool:
-        """Tell whether the autopilot's clock, s, began anew since the last message."""
+        """Return whether a timestamp, s, shows a reboot since the last message."""
         return boot < self._last[0] - RESTART
 
     def answered(self, boot: float, asked: float, arrived: float) -> None:
-        """Take in what the autopilot's clock showed, s, at some time between a question and its answer."""
+        """Record a TIMESYNC reply: the autopilot's time, and the local times of request and reply, s."""
         if arrived >= asked:
             self._answers.append((arrived, arrived - asked, 0.5 * (asked + arrived) - boot))
 
     def at(self, boot: float, arrived: float) -> float:
-        """Return the moment at which something was measured, s, on the clock on which it arrived.
-
-        Parameters
-        ----------
-        boot
-            Time of the measurement since the autopilot's start, s.
-        arrived
-            When the message came, s.
-        """
+        """Return the local time, s, of a measurement stamped `boot` s after boot, whose message `arrived` locally."""
         if self.restarted(boot):
             self._least = math.inf
             self._answers.clear()

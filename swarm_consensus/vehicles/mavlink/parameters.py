@@ -21,7 +21,7 @@ TOLERANCE = 1e-4  # relative: parameters have 32 bits
 
 @dataclass(frozen=True, slots=True)
 class Stated:
-    """What the world file says of a vehicle."""
+    """The vehicle data that the world file states."""
 
     speed: float  # m/s, the robot's limit
     model: VehicleModel
@@ -29,26 +29,26 @@ class Stated:
 
     def deceleration(self) -> float:
         """Return the least deceleration, m/s^2, that keeps the stated stopping distance from full speed."""
-        return self.speed**2 / (2.0 * SHARE * self._room(self.speed))
+        return self.speed**2 / (2.0 * SHARE * self._braking_distance(self.speed))
 
     def jerk(self, deceleration: float) -> float:
-        r"""Return the least jerk, m/s^3, that keeps the stopping distance from full speed and from a third of it.
+        """Return the minimum jerk, m/s^3, that keeps the stopping distance from full speed and from a third of it.
 
-        A body that changes its deceleration by J a second, up to A, rests after v^2 / 2A + v A / 2J if it gets as far
-        as A, which takes v >= A^2 / J, and else after v sqrt(v / J).
+        With jerk J and maximum deceleration A, the stopping distance is v^2 / 2A + v A / 2J if A is reached, which
+        requires v >= A^2 / J. Otherwise it is v sqrt(v / J).
         """
-        most = max(deceleration, self.deceleration())  # a lower one is a fault of its own
+        most = max(deceleration, self.deceleration())  # a lower deceleration is reported by its own rule
         return max(self._jerk(v, most) for v in (self.speed, self.speed / 3.0))
 
     def _jerk(self, speed: float, most: float) -> float:
-        room = self._room(speed)
-        short = speed**3 / room**2
+        distance = self._braking_distance(speed)
+        short = speed**3 / distance**2
         if most**2 >= speed * short:
             return short
-        left = room - speed**2 / (2.0 * most)
+        left = distance - speed**2 / (2.0 * most)
         return speed * most / (2.0 * left) if left > 0.0 else math.inf
 
-    def _room(self, speed: float) -> float:
+    def _braking_distance(self, speed: float) -> float:
         """Return the stopping distance without the reaction, m; always positive, so that bounds are finite."""
         return max(self.model.stopping(speed) - REACTION * speed, 1e-3 * speed)
 
@@ -153,25 +153,27 @@ def untold(rules: Sequence[Rule], found: Mapping[str, ParameterValue]) -> list[s
 
 def check(rules: Sequence[Rule], found: Mapping[str, ParameterValue], stated: Stated) -> list[ParameterFault]:
     """Return the parameters that break their rules, in the order of the rules."""
-    known = [(rule, _told(rule, found)) for rule in rules]
+    known = [(rule, _reported(rule, found)) for rule in rules]
     faults = []
-    for rule, told in known:
-        if told is not None and (not rule.when or any(name in found and found[name].value > 0 for name in rule.when)):
-            name, value, unit = told
+    for rule, reported in known:
+        if reported is not None and (
+            not rule.when or any(name in found and found[name].value > 0 for name in rule.when)
+        ):
+            name, value, unit = reported
             fault = _fault(rule, name, value, unit, stated, _other(rule, known))
             faults += [fault] if fault else []
     return faults
 
 
-def _told(rule: Rule, found: Mapping[str, ParameterValue]) -> tuple[str, float, float] | None:
+def _reported(rule: Rule, found: Mapping[str, ParameterValue]) -> tuple[str, float, float] | None:
     return next(((name, found[name].value, unit) for name, unit in rule.names.items() if name in found), None)
 
 
 def _other(rule: Rule, known: Sequence[tuple[Rule, tuple[str, float, float] | None]]) -> float:
     """Return the parameter on which a least value depends, in SI; 0 if there is none."""
-    for each, told in known:
-        if rule.other in each.names and told is not None:
-            return told[1] * told[2]
+    for each, reported in known:
+        if rule.other in each.names and reported is not None:
+            return reported[1] * reported[2]
     return 0.0
 
 
@@ -183,7 +185,7 @@ def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, oth
     if rule.most is not None:
         bound, side, words = rule.most(stated), 1, "at most"
     else:
-        assert rule.least is not None  # a row without any demand
+        assert rule.least is not None  # every rule has a condition
         bound, side, words = rule.least(stated, other), -1, "at least"
     if side * value * unit <= side * bound + TOLERANCE * abs(bound):
         return None

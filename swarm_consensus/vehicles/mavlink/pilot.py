@@ -69,7 +69,7 @@ class FlightTask:
 class FlightReport:
     """The state of a vehicle."""
 
-    why: str  # for people; empty exactly in IN_SWARM
+    why: str  # explanation for operators; empty exactly in IN_SWARM
     armed: bool
     mode: str
     landed: str
@@ -79,13 +79,7 @@ class FlightReport:
 
 
 class Pilot:
-    """Flies one vehicle for its robot's node.
-
-    Parameters
-    ----------
-    task
-        What the world file and the user say of the vehicle.
-    """
+    """Flies one vehicle for its robot's node."""
 
     def __init__(self, task: FlightTask) -> None:
         self.heard = Telemetry()

@@ -29,12 +29,12 @@ class VehiclePlace:
     Parameters
     ----------
     origin
-        Geodetic position of the world's origin, at ground level; None: the estimator's frame is the world frame.
+        Geodetic position of the world's origin, at ground level. With None, the estimator's frame is the world frame.
     height
-        Of the body's centre above the ground when it rests there, m.
+        Resting height of the body's centre above the ground, m.
     level
-        Whether all vehicles start at the altitude of the origin. Altitude then counts from the ground on which the
-        vehicle stood last, because altitude above sea level from plain GNSS is wrong by metres.
+        Whether all vehicles start at the altitude of the origin. Altitude is then measured from the ground on which the
+        vehicle last stood, because GNSS altitude is wrong by metres.
     """
 
     def __init__(self, origin: GeoPlace | None, height: float, level: bool) -> None:
@@ -44,18 +44,18 @@ class VehiclePlace:
         self._since: float | None = None  # when the estimator first had a position but no global origin
         self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
-    def look(self, heard: Telemetry, now: float, standing: bool) -> None:
+    def look(self, telemetry: Telemetry, now: float, standing: bool) -> None:
         """Update the transform at a time, s; `standing` says that the vehicle is on the ground before a flight."""
-        if heard.motion is not None and standing:
-            self._ground = heard.motion.position[2]
-        elif self._ground is None and heard.home is not None:  # the driver has started in the air
-            self._ground = heard.home
-        self.missing = self._missing(heard, now)
+        if telemetry.motion is not None and standing:
+            self._ground = telemetry.motion.position[2]
+        elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
+            self._ground = telemetry.home
+        self.missing = self._missing(telemetry, now)
         if not (self.missing or self._local) and self._level and self._ground is None:  # indoors PX4 has no home
             self.missing = "waiting for the autopilot's home position"
 
-    def _missing(self, heard: Telemetry, now: float) -> str:
-        theirs = heard.origin
+    def _missing(self, telemetry: Telemetry, now: float) -> str:
+        theirs = telemetry.origin
         if self._local or (theirs is not None and self._origin is not None):
             return ""
         if theirs is not None:
@@ -66,30 +66,30 @@ class VehiclePlace:
             )
         if self._origin is not None:
             return "waiting for the estimator: no global origin"
-        if heard.unsure():
+        if telemetry.unsure():
             self._since = None
         elif self._since is None:
             self._since = now
         self._local = self._since is not None and now - self._since >= WITHOUT_S
         return "" if self._local else "waiting for the estimator: it may have a global origin"
 
-    def rise(self, heard: Telemetry, altitude: float) -> float:
+    def rise(self, telemetry: Telemetry, altitude: float) -> float:
         """Return how far an altitude of the world frame lies above the vehicle, m; nan if that is not known."""
-        position = heard.position
-        return math.nan if position is None else altitude - self._up(position[2], heard)
+        position = telemetry.position
+        return math.nan if position is None else altitude - self._up(position[2], telemetry)
 
-    def see(self, heard: Telemetry, autopilot: Autopilot) -> Seen | None:
+    def see(self, telemetry: Telemetry, autopilot: Autopilot) -> Seen | None:
         """Return the vehicle's odometry; None if it is not known."""
-        motion, position = heard.motion, heard.position
+        motion, position = telemetry.motion, telemetry.position
         if motion is None or position is None or self.missing:
             return None
         north, east, down = position
         if self._origin is not None:
-            if heard.origin is None:  # the autopilot has rebooted
+            if telemetry.origin is None:  # the autopilot has rebooted
                 return None
-            there = autopilot.projection(heard.origin.latitude, heard.origin.longitude, north, east)
+            there = autopilot.projection(telemetry.origin.latitude, telemetry.origin.longitude, north, east)
             east, north = from_origin(self._origin, *there)
-        up = self._up(down, heard)
+        up = self._up(down, telemetry)
         if not math.isfinite(east + north + up):
             return None
         roll, pitch, yaw = motion.rates
@@ -101,9 +101,9 @@ class VehiclePlace:
             time=motion.time,
         )
 
-    def _up(self, down: float, heard: Telemetry) -> float:
+    def _up(self, down: float, telemetry: Telemetry) -> float:
         if self._level and self._ground is not None:
             return self._height + self._ground - down
-        if self._origin is None or heard.origin is None:
+        if self._origin is None or telemetry.origin is None:
             return -down
-        return heard.origin.altitude - down - self._origin.altitude
+        return telemetry.origin.altitude - down - self._origin.altitude

@@ -21,16 +21,9 @@ LONGEST_STEP = 0.2  # s, integrated at once; time beyond that is dropped
 
 
 class Trajectory:
-    """The motion of the ideal vehicle. Vectors are north, east, down, without estimator resets.
+    """The motion of the ideal vehicle, starting from `position`, m, and `velocity`, m/s, at time `now`, s.
 
-    Parameters
-    ----------
-    model
-        The vehicle.
-    position, velocity
-        Its state at the start, m and m/s.
-    now
-        Time of that state, s.
+    Vectors are north, east, down, without estimator resets.
     """
 
     def __init__(self, model: VehicleModel, position: Vector, velocity: Vector, now: float) -> None:

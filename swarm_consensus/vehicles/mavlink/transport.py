@@ -1,10 +1,10 @@
-"""How bytes go to an autopilot and come back; nothing here waits for long.
+"""UDP, TCP and serial connections to an autopilot. No call blocks for long.
 
 =======================  ============================================================================
-``udpin:HOST:PORT``      listen there for an autopilot that sends by itself, and answer it
-``udpout:HOST:PORT``     speak first
-``tcp:HOST:PORT``        connect, and connect again when it breaks off
-``/dev/NAME[,BAUD]``     a serial line; 57600 baud unless said otherwise
+``udpin:HOST:PORT``      listen on this address, and reply to the autopilot that sends to it
+``udpout:HOST:PORT``     send to this address
+``tcp:HOST:PORT``        connect, and reconnect if the connection is lost
+``/dev/NAME[,BAUD]``     a serial port; 57600 baud by default
 =======================  ============================================================================
 """
 
@@ -20,29 +20,29 @@ from swarm_consensus.errors import InputError, nearest
 
 EXAMPLES = "udpin:0.0.0.0:14550, udpout:192.168.1.7:14550, tcp:127.0.0.1:5760 or /dev/ttyACM0,115200"
 BAUD = 57600
-MOST = 65536  # bytes at once
-_AGAIN_S = 1.0  # between two tries to connect
+MOST = 65536  # bytes per read
+_AGAIN_S = 1.0  # between connection attempts
 _CONNECT_S = 0.1
 
 
 class Transport(Protocol):
-    """Carries bytes."""
+    """A non-blocking byte channel to an autopilot."""
 
     def read(self) -> bytes:
-        """Return what has come, b'' if nothing has."""
+        """Return the received bytes, or b'' if there are none."""
 
     def write(self, data: bytes) -> None:
-        """Send, or drop what can't be sent now."""
+        """Send the data, or drop it if sending would block."""
 
     def keep(self) -> None:
-        """Note that what was read last came from the autopilot, so answers go there."""
+        """Record that the last data came from the autopilot, so that replies go to its sender."""
 
     def close(self) -> None:
-        """End."""
+        """Close the connection."""
 
 
 class Datagrams:
-    """UDP."""
+    """UDP transport."""
 
     def __init__(self, address: tuple[str, int], listens: bool) -> None:
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -56,7 +56,7 @@ class Datagrams:
         """Return a datagram."""
         try:
             data, self._sender = self._socket.recvfrom(MOST)
-        except OSError:  # none, or nobody listened to the last one
+        except OSError:  # no data, or the last datagram was refused
             return b""
         return data
 
@@ -65,20 +65,20 @@ class Datagrams:
         if self._peer is not None:
             try:
                 self._socket.sendto(data, self._peer)
-            except OSError:  # no way there, or a full queue
+            except OSError:  # no route, or a full queue
                 return
 
     def keep(self) -> None:
-        """Answer the last sender from here on."""
+        """Send all further data to the last sender."""
         self._peer = self._sender or self._peer
 
     def close(self) -> None:
-        """End."""
+        """Close the socket."""
         self._socket.close()
 
 
 class Stream:
-    """TCP, to one who listens."""
+    """TCP client transport."""
 
     def __init__(self, address: tuple[str, int]) -> None:
         self._address = address
@@ -92,7 +92,7 @@ class Stream:
         return connected
 
     def read(self) -> bytes:
-        """Return what has come; connect anew if the other end is gone."""
+        """Return the received bytes, and reconnect if the connection was lost."""
         if self._socket is None:
             if time.monotonic() - self._tried < _AGAIN_S:
                 return b""
@@ -112,7 +112,7 @@ class Stream:
         return data
 
     def write(self, data: bytes) -> None:
-        """Send; a connection that takes no more is given up, since half a message is none."""
+        """Send the data. A connection that blocks is closed, because a partial message would corrupt the stream."""
         if self._socket is not None:
             try:
                 if self._socket.send(data) < len(data):
@@ -123,39 +123,39 @@ class Stream:
                 self.close()
 
     def keep(self) -> None:
-        """There is one other end only."""
+        """Do nothing: there is only one peer."""
 
     def close(self) -> None:
-        """End."""
+        """Close the socket."""
         if self._socket is not None:
             self._socket.close()
         self._socket = None
 
 
 class Line:
-    """A serial line, by pyserial."""
+    """Serial transport, using pyserial."""
 
     def __init__(self, device: str, baud: int) -> None:
         try:
-            import serial  # noqa: PLC0415 - only who has such a line needs it
+            import serial  # noqa: PLC0415 - optional dependency
         except ImportError:
-            words = f"connection {device}: a serial line needs pyserial: pip install 'swarm_consensus[mavlink]'"
+            words = f"connection {device}: a serial line needs pyserial: pip install pyserial"
             raise InputError([words]) from None
         self._port: Any = serial.Serial(device, baud, timeout=0, write_timeout=0)
 
     def read(self) -> bytes:
-        """Return what has come."""
+        """Return the received bytes."""
         return bytes(self._port.read(MOST))
 
     def write(self, data: bytes) -> None:
-        """Send."""
+        """Send the data."""
         self._port.write(data)
 
     def keep(self) -> None:
-        """There is one other end only."""
+        """Do nothing: there is only one peer."""
 
     def close(self) -> None:
-        """End."""
+        """Close the port."""
         self._port.close()
 
 
@@ -178,14 +178,18 @@ def connect(connection: str) -> Transport:
         if connection.startswith("/"):
             device, _, baud = connection.partition(",")
             if baud and not (baud.isascii() and baud.isdigit() and int(baud)):
-                raise InputError([f"connection {connection}: '{baud}' is no baud rate, must be a number such as 57600"])
+                raise InputError(
+                    [f"connection {connection}: '{baud}' is not a baud rate, must be a number such as 57600"]
+                )
             if not Path(device).exists():
                 raise InputError([f"connection {connection}: there is no {device}"])
             return Line(device, int(baud or BAUD))
         kind, _, rest = connection.partition(":")
         host, _, port = rest.rpartition(":")
         if kind not in _KINDS:
-            raise InputError([f"connection '{connection}' is none: must be like {EXAMPLES}{nearest(kind, _KINDS)}"])
+            raise InputError(
+                [f"connection '{connection}' is not valid: must be like {EXAMPLES}{nearest(kind, _KINDS)}"]
+            )
         if not (host and port.isascii() and port.isdigit() and 0 < int(port) < 65536):
             raise InputError([f"connection '{connection}' has no host and port, must be like {EXAMPLES}"])
         return _KINDS[kind]((host, int(port)))

@@ -12,19 +12,10 @@ PATIENCE = 6  # attempts to read an optional parameter, or to set a value
 
 
 class Tuning:
-    """The parameters of one autopilot.
+    """Checks the parameters of one autopilot against the world file, and corrects them if `configure` is true.
 
-    Required parameters are requested until they arrive, because a booting autopilot does not answer. Only then does
-    silence about an optional parameter mean that the firmware does not have it.
-
-    Parameters
-    ----------
-    autopilot
-        Its kind.
-    stated
-        What the world file says of the vehicle.
-    configure
-        Whether to correct wrong values.
+    Required parameters are requested until they arrive, because a booting autopilot does not answer. Only after that
+    does a missing reply mean that the firmware lacks an optional parameter.
     """
 
     def __init__(self, autopilot: Autopilot, stated: Stated, configure: bool) -> None:

@@ -1,7 +1,7 @@
-"""Driver of a stand-in vehicle over DDS, many times faster than a clock: ``driver.py ROBOT SPEEDUP TRAITS RIVAL``.
+"""A DDS driver for a simulated vehicle in accelerated time: ``driver.py ROBOT SPEEDUP TRAITS RIVAL``.
 
-RIVAL is 1 if something else commands the vehicle, too. The driver says ``ready`` once it runs, and ends when its
-standard input does.
+RIVAL is 1 to add a second command publisher. The driver prints ``ready`` once it runs, and exits when its standard
+input is closed.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.sim.sim_clock import SimClock
 from swarm_consensus.ros.wire import pack_texts
 
-RATE = 50  # odometry a second
-LATE = 5  # ticks without a command, after which time passes no faster than a clock: who commands may be held up
+RATE = 50  # Hz, of odometry
+LATE = 5  # ticks without a command after which it slows to real time, in case the sender is delayed
 
 
 class Driver(Node):
@@ -34,7 +34,7 @@ class Driver(Node):
     def __init__(self, robot: str, speedup: float, traits: Traits) -> None:
         super().__init__("driver", namespace=robot, enable_rosout=False, start_parameter_services=False)
         self._body, self._tick = Body(traits), 1
-        self._told, self._stepped = 0, 0.0  # tick of the last command, and when it moved last, s
+        self._told, self._stepped = 0, 0.0  # tick of the last command, and time of the last step, s
         self._frames = pack_texts("map", f"{robot}/base_link")
         self._clock_topic = SimClock(self, RATE)
         self._odom = self.create_publisher(OdometryMessage, "odom", CLOCK.control)

@@ -1,7 +1,6 @@
-"""A stand-in for a vehicle with its autopilot: dead time, first-order lag, limited acceleration, silence, gusts, noise.
+"""A simulated vehicle with dead time, first-order lag, limited acceleration, a command timeout, gusts and noise.
 
-Fitted to ArduCopter's way to rest with dead time 0.15 s, lag 0.55 s and 2 m/s^2 it predicted flown distances within
-0.2 m.
+Fitted to ArduCopter (dead time 0.15 s, lag 0.55 s, 2 m/s^2), it predicted the flown stopping distances within 0.2 m.
 """
 
 from __future__ import annotations
@@ -24,20 +23,20 @@ PERIOD = 0.05  # s, between two commands
 
 @dataclass(frozen=True)
 class Traits:
-    """What a body is like."""
+    """The parameters of a simulated vehicle."""
 
     kind: str = "multirotor"
     dead: float = 0.15  # s, before a command takes effect
     lag: float = 0.55  # s, of first order
-    acceleration: float = 2.0  # m/s^2, most
-    silence: float = 0.5  # s, for which it goes on as told last
+    acceleration: float = 2.0  # m/s^2, maximum
+    silence: float = 0.5  # s, command timeout
     noise: float = 0.0  # m, of its odometry, standard deviation
-    gust: float = 0.0  # m/s^2, greatest push that the autopilot has not learned to lean against
-    yaw_rate: float = 3.0  # rad/s, most
+    gust: float = 0.0  # m/s^2, maximum wind acceleration that the autopilot does not compensate
+    yaw_rate: float = 3.0  # rad/s, maximum
 
 
 class Body:
-    """Moves by itself; told by `tell`, looked at by `sense`. Plain numbers, since it moves in very small steps."""
+    """A vehicle commanded with `tell` and measured with `sense`. It uses scalars, because its steps are very small."""
 
     def __init__(self, traits: Traits, seed: int = 0, heading: float = 0.3) -> None:
         self.traits = traits
@@ -87,21 +86,21 @@ class Body:
         self.time += STEP
 
     def _change(self, wished: list[float]) -> None:
-        """Come nearer to a velocity, through the lag and within what it can accelerate."""
+        """Approach a velocity with the lag and the acceleration limit."""
         share = _share(self.traits.lag)
         change = [(wish - speed) * share for wish, speed in zip(wished, self._velocity, strict=True)]
         scale = min(1.0, self.traits.acceleration * STEP / max(math.hypot(*change), 1e-12))
         self._velocity = [speed + scale * more for speed, more in zip(self._velocity, change, strict=True)]
 
     def _blow(self) -> None:
-        """Push with a force that wanders, with a second's memory, and never exceeds its most."""
+        """Apply a bounded random gust with a correlation time of 1 s."""
         new = self._random.normal(0.0, 0.5 * math.sqrt(2.0 * STEP), 3).tolist()
         self._push = [push * (1.0 - STEP) + more for push, more in zip(self._push, new, strict=True)]
         scale = STEP * self.traits.gust / max(1.0, math.hypot(*self._push))
         self._velocity = [speed + scale * push for speed, push in zip(self._velocity, self._push, strict=True)]
 
     def sense(self) -> Odometry:
-        """Return what odometry tells, with its noise."""
+        """Return noisy odometry."""
         place, speed = self._random.normal(0.0, self.traits.noise, (2, 3))
         moves, cosine, sine = self.velocity + speed, math.cos(self.heading), math.sin(self.heading)
         return Odometry(
@@ -114,12 +113,12 @@ class Body:
 
 
 def _share(lag: float) -> float:
-    """Return the share of a difference that is made up in a step through a lag of first order, s."""
+    """Return the fraction of an error that a first-order lag, s, removes in one step."""
     return 1.0 - math.exp(-STEP / lag) if lag else 1.0
 
 
 def way_to_rest(traits: Traits, speed: float) -> float:
-    """Return how far a body goes on from a steady speed once it is told to stop, m, without wind."""
+    """Return the stopping distance from a constant speed without wind, m."""
     body = Body(replace(traits, gust=0.0), heading=0.0)
     calm = speed / traits.acceleration + 10.0 * traits.lag + traits.dead + 0.5
     places = []
@@ -132,7 +131,7 @@ def way_to_rest(traits: Traits, speed: float) -> float:
 
 
 def calibrate(body: Body, flight: Flight, between: Callable[[VelocityCommand | None], None] = lambda _: None) -> Ended:
-    """Fly it to its end; `between` sees each command."""
+    """Run a calibration to its end, calling `between` with each command."""
     while True:
         command = flight.step(body.time, Reading(body.time, body.sense()))
         if isinstance(command, Ended):

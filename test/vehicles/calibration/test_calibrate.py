@@ -1,4 +1,4 @@
-"""``swarm calibrate`` as a person runs it, with a stand-in driver over real DDS in accelerated time."""
+"""The ``swarm calibrate`` command, with a simulated driver over real DDS in accelerated time."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from swarm_consensus.vehicles.calibration.plan import Plan, announced, written
 
 NEEDS_ROS = pytest.mark.skipif(importlib.util.find_spec("rclpy") is None, reason="rclpy is not installed")
 SPEEDUP = 10
-BOUND_S = 120.0  # of wall time, for what takes a tenth of it
+BOUND_S = 120.0  # wall-clock timeout, ten times the expected duration
 DRONE = ("drone_1", "--speed", "3", "--room", "30", "--radius", "0.35")
 
 
@@ -36,31 +36,31 @@ def status(*arguments: str) -> int:
     ("arguments", "words"),
     [
         ((), "the following arguments are required: ROBOT, --speed, --room, --radius"),
-        (("drone 1", *DRONE[1:]), "'drone 1' is no robot's name"),
+        (("drone 1", *DRONE[1:]), "'drone 1' is not a valid robot name"),
         ((*DRONE, "--speed", "fast"), "--speed: invalid float value: 'fast'"),
         ((*DRONE, "--speed", "nan"), "--speed is nan m/s, must be from 0.1 to 50"),
         ((*DRONE, "--speed", "-3"), "--speed is -3 m/s, must be from 0.1 to 50"),
         ((*DRONE, "--radius", "35"), "--radius is 35 m, must be from 0.01 to 10"),
-        ((*DRONE, "--room", "inf"), "--room is inf m, must be the length of free room"),
+        ((*DRONE, "--room", "inf"), "--room is inf m, must be the length of the test area"),
         ((*DRONE, "--room", "12"), "--room is 12 m, must be at least 20 for 3 m/s"),
         ((*DRONE, "--kind", "rovr"), "did you mean 'rover'?"),
         ((*DRONE, "--out", "/"), "--out / exists already: name a new file"),
         ((*DRONE, "--out", "no/such/folder.yaml"), "there is no folder no/such"),
     ],
 )
-def test_wrong_input_is_a_sentence(arguments: tuple[str, ...], words: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_invalid_option_is_reported(arguments: tuple[str, ...], words: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert status(*arguments) == 2
     said = capsys.readouterr().err
     assert words in said
     assert said.count("\n") == 1
 
 
-def test_it_says_beforehand_how_much_room_it_takes() -> None:
+def test_the_notice_states_the_test_area() -> None:
     said = announced(Plan("drone_1", "multirotor", speed=3.0, room=30.0, radius=0.35))
-    assert "nobody and nothing 27.0 m ahead, 3.0 m behind and 5.0 m to either side" in said
+    assert "clear of the area 27.0 m ahead, 3.0 m behind and 5.0 m to either side" in said
 
 
-def test_what_is_written_is_a_section_of_a_world_file() -> None:
+def test_the_output_is_a_section_of_a_world_file() -> None:
     plan = Plan("fleet/rover_1", "rover", speed=1.0, room=20.0, radius=0.3)
     section = yaml.safe_load(written(plan, Data(1.0, 0.25, 1.5, 0.55, 0.2, 0.34, 3.0)))
     assert section == {
@@ -82,7 +82,7 @@ def test_what_is_written_is_a_section_of_a_world_file() -> None:
 
 @pytest.fixture
 def start(monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[..., subprocess.Popen[str]]]:
-    """Start programs in a DDS domain where nobody else is, and end them."""
+    """Start programs in an unused DDS domain, and stop them afterwards."""
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
     monkeypatch.delenv("ROS_DOMAIN_ID", raising=False)
     running: list[subprocess.Popen[str]] = []
@@ -130,7 +130,7 @@ def test_a_driver_is_calibrated_over_its_topics(start: Callable[..., subprocess.
     assert process.returncode == 0, said
     assert out.read_text() == told
     data = yaml.safe_load(told)["vehicles"]["drone_1"]
-    # the stand-in rests after 3.05 m from 3 m/s; messages under way take longer here by as much as time is accelerated
+    # the vehicle stops in 3.05 m from 3 m/s; accelerated time multiplies the message latency
     assert 3.05 <= 3.0 * data["lag_s"] + 9.0 / (2.0 * data["braking_m_s2"]) < 4.5
     assert 0.5 <= data["silence_s"] < 1.0
 
@@ -155,19 +155,19 @@ def test_an_interrupt_stops_the_vehicle_first(start: Callable[..., subprocess.Po
 @pytest.mark.slow
 @pytest.mark.dds
 @NEEDS_ROS
-def test_a_vehicle_that_does_not_obey_is_a_sentence(start: Callable[..., subprocess.Popen[str]]) -> None:
+def test_a_vehicle_that_ignores_commands_is_reported(start: Callable[..., subprocess.Popen[str]]) -> None:
     drive(start, acceleration=1e-3)
     process = calibrate(start)
     told, said = process.communicate(timeout=BOUND_S)
     assert process.returncode == 1
     assert not told
-    assert "swarm: drone_1 was not calibrated: it does not obey: told 1.0 m/s" in said
+    assert "swarm: drone_1 was not calibrated: the vehicle ignores commands: commanded 1.0 m/s" in said
 
 
 @pytest.mark.slow
 @pytest.mark.dds
 @NEEDS_ROS
-def test_a_driver_that_takes_another_type_is_a_sentence(start: Callable[..., subprocess.Popen[str]]) -> None:
+def test_a_wrong_command_type_is_reported(start: Callable[..., subprocess.Popen[str]]) -> None:
     drive(start)
     process = calibrate(start, "--no-stamped", "--wait", "3")
     _, said = process.communicate(timeout=BOUND_S)

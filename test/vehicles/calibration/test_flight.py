@@ -1,4 +1,4 @@
-"""Whole calibrations of stand-in bodies: never more optimistic than the body, and what is wrong is said."""
+"""Complete calibrations of simulated vehicles: the data are conservative, and faults are reported."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def bodies(draw: st.DrawFn) -> tuple[Traits, float, float]:
         dead=dead,
         lag=late - dead,
         acceleration=draw(st.floats(1.0, 8.0)),
-        silence=draw(st.floats(0.1, 1.0)),  # a driver that forgets a command before the next one comes moves nothing
+        silence=draw(st.floats(0.1, 1.0)),  # with a timeout below the command period it would not move
         noise=draw(st.sampled_from([0.0, 0.003, 0.01])),
     )
     return traits, draw(st.floats(0.3, 8.0 if kind == "multirotor" else 2.0)), draw(st.floats(0.05, 0.8))
@@ -65,7 +65,7 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
-def test_in_gusts_a_stop_ends_within_the_way_and_the_tracking(seed: int) -> None:
+def test_a_stop_in_gusts_ends_within_stopping_distance_and_tracking_bound(seed: int) -> None:
     traits = replace(COPTER, gust=0.3, noise=0.01)
     ended = calibrate(Body(traits, seed), Flight("multirotor", 3.0, 40.0, 0.35))
     assert ended.data is not None, ended.words
@@ -79,7 +79,7 @@ def test_in_gusts_a_stop_ends_within_the_way_and_the_tracking(seed: int) -> None
         assert math.dist(body.position, before) <= ended.data.stopping(speed) + ended.data.tracking
 
 
-def test_it_keeps_within_its_room_and_ends_where_it_began() -> None:
+def test_the_vehicle_stays_in_the_test_area_and_returns_to_its_start() -> None:
     body, places = Body(COPTER, heading=0.0), []
     calibrate(body, Flight("multirotor", 3.0, 30.0, 0.35), lambda _: places.append(body.position))
     along, left, height = np.array(places).T
@@ -92,7 +92,7 @@ def test_it_keeps_within_its_room_and_ends_where_it_began() -> None:
 
 
 class Spoilt(Body):
-    """A body whose odometry, or whose obedience, is spoilt from a moment on."""
+    """A vehicle whose odometry is corrupted by a given function."""
 
     def __init__(self, traits: Traits, spoil: Callable[[Spoilt, Array, Array], tuple[Array, Array]]) -> None:
         super().__init__(traits)
@@ -124,15 +124,20 @@ def sound(_: Body, place: Array, velocity: Array) -> tuple[Array, Array]:
     ("traits", "spoil", "room", "words"),
     [
         (COPTER, jumps, 30.0, "odometry jumped by 3.5 m within 0.05 s"),
-        (COPTER, twists, 30.0, "odometry contradicts itself"),
-        (COPTER, sinks, 30.0, "it left its altitude by 1.5 m"),
-        (replace(COPTER, acceleration=1e-3), sound, 30.0, "it does not obey: told 1.0 m/s for 4 s it moves at 0.0 m/s"),
-        (replace(COPTER, silence=math.inf), sound, 30.0, "told nothing at 1.0 m/s it goes on for"),
-        (COPTER, sound, 12.0, "it would have left the room of 12 m; give --room"),
-        (replace(COPTER, silence=0.04), sound, 30.0, "it does not"),  # forgets each command before the next one
+        (COPTER, twists, 30.0, "odometry is inconsistent"),
+        (COPTER, sinks, 30.0, "the altitude error is 1.5 m"),
+        (replace(COPTER, acceleration=1e-3), sound, 30.0, "commanded 1.0 m/s for 4 s, measured 0.0 m/s"),
+        (replace(COPTER, silence=math.inf), sound, 30.0, "commands stopped at 1.0 m/s the vehicle kept moving"),
+        (COPTER, sound, 12.0, "would have left the test area of 12 m; use --room"),
+        (
+            replace(COPTER, silence=0.04),
+            sound,
+            30.0,
+            "the vehicle ignores commands",
+        ),  # forgets each command before the next one
     ],
 )
-def test_what_cannot_be_trusted_is_a_sentence_and_the_vehicle_stops(
+def test_a_fault_is_reported_and_stops_the_vehicle(
     traits: Traits, spoil: Callable[..., tuple[Array, Array]], room: float, words: str
 ) -> None:
     body, commands = Spoilt(traits, spoil), []
@@ -143,7 +148,7 @@ def test_what_cannot_be_trusted_is_a_sentence_and_the_vehicle_stops(
     assert np.linalg.norm(body.velocity) < 0.1
 
 
-def test_without_odometry_it_is_told_to_stop_for_long() -> None:
+def test_lost_odometry_gives_a_long_stop_command() -> None:
     body, flight = Body(COPTER), Flight("multirotor", 3.0, 30.0, 0.35)
     commands: list[VelocityCommand | Ended | None] = []
     while not commands or not isinstance(commands[-1], Ended):
@@ -152,11 +157,11 @@ def test_without_odometry_it_is_told_to_stop_for_long() -> None:
         if isinstance(commands[-1], VelocityCommand):
             body.tell(*commands[-1].linear.tolist(), commands[-1].yaw_rate)
         body.run(PERIOD)
-    assert "odometry stopped: none came for 0.5 s" in commands[-1].words
+    assert "odometry stopped: no message for 0.5 s" in commands[-1].words
     assert all(command == STOP for command in commands[-round(10.0 / PERIOD) : -1])
 
 
-def test_given_up_it_stops_and_says_why() -> None:
+def test_abort_stops_the_vehicle_and_keeps_the_reason() -> None:
     body, flight = Body(COPTER), Flight("multirotor", 3.0, 30.0, 0.35)
 
     def interrupt(_: VelocityCommand | None) -> None:
@@ -178,6 +183,6 @@ def test_given_up_it_stops_and_says_why() -> None:
         (Traits(kind="rover", dead=0.05, lag=0.2), 1.0, 0.5),
     ],
 )
-def test_the_least_room_is_enough(traits: Traits, speed: float, radius: float) -> None:
+def test_the_minimum_test_area_is_sufficient(traits: Traits, speed: float, radius: float) -> None:
     ended = calibrate(Body(traits), Flight(traits.kind, speed, least_room(speed, radius), radius))
     assert ended.data is not None, ended.words

@@ -1,4 +1,4 @@
-"""Bodies with inertia in the kinematic world: they come to rest as their data say, and outlive their nodes."""
+"""Vehicles with inertia in the kinematic world: stopping distances, command timeouts and gusts."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ STILL = [0.0, 0.0, 0.0, 0.0]
 
 @pytest.mark.parametrize("rate", [5, 20])
 @pytest.mark.parametrize("kind", [COPTER, CAR])
-def test_told_to_stop_any_vehicle_rests_where_its_data_say(kind: VehicleModel, rate: int) -> None:
+def test_stopping_distance_matches_the_vehicle_model(kind: VehicleModel, rate: int) -> None:
     rng = np.random.default_rng(rate)
     count = 100
     lags = np.where(rng.random(count) < 0.1, 0.0, rng.uniform(0.0, 0.8, count))
@@ -70,7 +70,7 @@ def test_told_to_stop_any_vehicle_rests_where_its_data_say(kind: VehicleModel, r
     path = drive(here, np.zeros((count, 4)), 15.0, rate) - start
     expected = [model.stopping(speed) for model, speed in zip(models, speeds, strict=True)]
     np.testing.assert_allclose(path[-1], np.array(expected)[:, None] * ways, rtol=1e-6, atol=1e-6)
-    assert np.diff(np.einsum("snd,nd->sn", path, ways), axis=0).min() > -1e-9  # nobody swings back
+    assert np.diff(np.einsum("snd,nd->sn", path, ways), axis=0).min() > -1e-9  # no vehicle reverses
 
 
 def test_a_copter_stops_like_arducopter() -> None:
@@ -84,7 +84,7 @@ def test_a_copter_stops_like_arducopter() -> None:
 
 
 def test_a_copter_turns_round_like_arducopter() -> None:
-    # measured: told the opposite at 1, 2 and 3 m/s, it falls behind by so much, m, and changes its direction so late, s
+    # measured after a reversed command at 1, 2 and 3 m/s: position lag, m, and time until it reverses, s
     speeds, measured, half = np.array([1.0, 2.0, 3.0]), [1.66, 4.71, 9.38], [0.74, 1.10, 1.50]
     here = world(*(robot(COPTER, y=5.0 * k, name=str(k)) for k in range(3)))
     drive(here, [[-speed, 0.0, 0.0, 0.0] for speed in speeds], 10.0)
@@ -124,7 +124,7 @@ def test_a_rover_with_inertia_drives_arcs() -> None:
 
 @pytest.mark.parametrize("model", [COPTER, CAR])
 @pytest.mark.parametrize("silence", [0.0, 0.3, 1.33])
-def test_a_vehicle_whose_node_dies_goes_on_as_told_and_stops_by_itself(model: VehicleModel, silence: float) -> None:
+def test_a_vehicle_whose_node_dies_stops_after_its_command_timeout(model: VehicleModel, silence: float) -> None:
     model = replace(model, silence=silence)
     here = world(robot(model))
     drive(here, [[1.0, 0.0, 0.0, 0.0]], 8.0)
@@ -138,11 +138,11 @@ def test_a_vehicle_whose_node_dies_goes_on_as_told_and_stops_by_itself(model: Ve
     drive(here, [STILL], 1.0)
     np.testing.assert_allclose(here.truth().position[0], rest, atol=1e-4)
     drive(here, [[-1.0, 0.0, 0.0, 0.0]], 3.0)
-    assert here.truth().position[0, 0] < rest[0] - 1.0  # it obeys again
+    assert here.truth().position[0, 0] < rest[0] - 1.0  # it follows commands again
     assert here.contacts == []
 
 
-def test_a_node_that_is_back_in_time_is_obeyed_at_once() -> None:
+def test_commands_resume_at_once_before_the_timeout() -> None:
     here = world(robot(replace(COPTER, silence=3.0)))
     drive(here, [[1.0, 0.0, 0.0, 0.0]], 8.0)
     here.set_power(0, on=False)
@@ -164,7 +164,7 @@ def test_an_autopilot_without_inertia_outlives_its_node_too() -> None:
     np.testing.assert_allclose(here.truth().position[0] - start, [0.65, 0.0, 0.0], atol=0.01)
 
 
-def test_who_touches_a_body_whose_node_died_is_counted() -> None:
+def test_contact_with_a_vehicle_whose_node_died_is_counted() -> None:
     here = world(robot(COPTER, name="dead"), robot(COPTER, x=5.0, name="late"))
     here.set_power(0, on=False)
     here.set_power(1, on=False)  # also when neither node lives: both still fly
@@ -185,7 +185,7 @@ def test_a_vehicle_that_goes_on_into_a_wall_touches_it() -> None:
     assert [(contact.first, contact.second) for contact in here.contacts] == [("a", "obstacle_0")]
 
 
-def test_in_a_gust_it_strays_and_comes_back() -> None:
+def test_a_multirotor_drifts_in_a_gust_and_returns() -> None:
     gust = Gust(from_s=1.0, until_s=2.0, push_m_s2=[0.0, 1.5])
     here = world(robot(COPTER), gusts=(gust,))
     path = drive(here, [STILL], 10.0)[:, 0]
@@ -207,14 +207,14 @@ def test_gusts_add_up_and_have_three_directions() -> None:
     np.testing.assert_allclose(single[:, 2], 0.5 * single[:, 0], atol=1e-9)
 
 
-def test_gusts_leave_rovers_and_what_has_no_inertia_alone() -> None:
+def test_gusts_do_not_affect_rovers_or_vehicles_without_inertia() -> None:
     gust = Gust(from_s=0.0, until_s=2.0, push_m_s2=[3.0, 3.0])
     here = world(robot(CAR), robot(presets()["multirotor"], x=5.0, name="b"), gusts=(gust,))
     path = drive(here, [STILL, STILL], 3.0)
     assert (path == path[0]).all()
 
 
-def test_company_with_inertia_leaves_the_others_as_they_are_to_the_bit() -> None:
+def test_a_vehicle_with_inertia_does_not_change_the_motion_of_others() -> None:
     plain = [robot(presets()["multirotor"], name="m"), robot(presets()["rover"], y=9.0, name="r")]
     heavy = [robot(COPTER, y=20.0, name="c"), robot(CAR, y=30.0, name="t")]
     alone, mixed = world(*plain), world(heavy[0], *plain, heavy[1])

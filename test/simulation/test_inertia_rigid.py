@@ -1,4 +1,4 @@
-"""Rigid bodies that have inertia: forces move them, and their data say how."""
+"""Vehicles with inertia in the rigid-body worlds match their vehicle models."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def drive(here: World, commands: Sequence[Sequence[float]], seconds: float) -> A
 
 @pytest.mark.slow
 @ENGINES
-def test_multirotors_rest_where_their_data_say(physics: Physics) -> None:
+def test_multirotor_stopping_distance_matches_the_model(physics: Physics) -> None:
     # a copter of 0.7 m takes 0.16 s to tilt: it swings out if half its lag is much less than that
     kinds = [
         replace(kind, lag=lag + 0.2 * (kind is COPTER), braking=braking)
@@ -75,7 +75,7 @@ def test_multirotors_rest_where_their_data_say(physics: Physics) -> None:
 
 
 @ENGINES
-def test_rovers_rest_where_their_data_say(physics: Physics) -> None:
+def test_rover_stopping_distance_matches_the_model(physics: Physics) -> None:
     models = [TURTLEBOT, CAR]
     here = build(physics, given(), [robot(model, y=3.0 * k, name=str(k)) for k, model in enumerate(models)])
     for speed in (0.3, 1.0):
@@ -89,7 +89,7 @@ def test_rovers_rest_where_their_data_say(physics: Physics) -> None:
 
 
 @ENGINES
-def test_a_crazyflie_is_what_its_firmware_says(physics: Physics) -> None:
+def test_a_crazyflie_has_the_parameters_of_its_firmware(physics: Physics) -> None:
     frame = airframe_of(CRAZYFLIE)
     assert (frame.mass, frame.arm, frame.torque) == pytest.approx((0.029, 0.046, 0.005964552), rel=1e-12)
     engine = build(physics, given(), [robot(CRAZYFLIE)])._engine
@@ -108,7 +108,7 @@ def test_the_default_vehicles_keep_their_bodies() -> None:
 
 
 @pytest.mark.parametrize("radius", [0.03, 0.075, 0.36, 1.5])
-def test_bodies_of_any_size_fit_into_the_ball_of_their_data(radius: float) -> None:
+def test_bodies_of_any_size_fit_into_their_bounding_spheres(radius: float) -> None:
     for height in (0.0, 0.3 * radius, radius):
         across, tall = hull_of(replace(COPTER, radius=radius, height=height))
         assert math.hypot(across, 0.5 * tall) <= radius * (1.0 + 1e-12)
@@ -135,14 +135,14 @@ def test_gusts_move_it_as_in_the_kinematic_world(physics: Physics) -> None:
     scenario = given([Gust(from_s=0.5, until_s=1.5, push_m_s2=[1.5, 0.0])])
     worlds = (build(physics, scenario, robots), KinematicWorld(scenario, robots))
     forces, formula = (drive(here, [STILL] * 3, 8.0) for here in worlds)
-    assert (formula.max(axis=0)[:2, 0] > 0.25).all()  # they stray,
-    assert (np.abs(forces[-1, :2, 0]) < 0.05).all()  # and come back
+    assert (formula.max(axis=0)[:2, 0] > 0.25).all()  # they drift,
+    assert (np.abs(forces[-1, :2, 0]) < 0.05).all()  # and return
     np.testing.assert_allclose(forces, formula, atol=0.07)
 
 
 @pytest.mark.slow
 @ENGINES
-def test_it_outlives_its_node_and_touches_as_a_living_body_does(physics: Physics) -> None:
+def test_a_vehicle_outlives_its_node_and_its_contacts_count(physics: Physics) -> None:
     model = replace(COPTER, silence=0.5)
     here = build(physics, given(), [robot(model), robot(CRAZYFLIE, x=6.5, name="b"), robot(CAR, y=9.0, name="r")])
     drive(here, [[1.0, 0.0, 0.0, 0.0], STILL, [1.0, 0.0, 0.0, 0.0]], 4.0)
