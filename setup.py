@@ -46,6 +46,7 @@ COMPILED = (
     "robot/airspace.py",
     "robot/arbiter.py",
     "robot/body.py",
+    "robot/deadlock.py",
     "robot/following.py",
     "robot/frame_builder.py",
     "robot/geofence.py",

@@ -27,6 +27,7 @@ MOVED = {
     "simulation.scenario": "scenario",
     "simulation.reading": "scenario.reading",
     "simulation.placement": "scenario.placement",
+    "run.run": "runner",
     "run.worlds": "scenario.find",
     "scenario.worlds": "scenario.find",
     "ros.stimuli": "ros.robot.inputs",

@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections import Counter
 from collections.abc import Iterator
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 import pytest
@@ -26,12 +27,11 @@ FLOORS = [
     {"member"},
     {"run", "maps", "console", "fleet", "preflight"},
     {"ros"},
+    {"runner"},
     {"cli"},
 ]
 FLOOR = {room: number for number, rooms in enumerate(FLOORS) for room in rooms}
 CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
-# the runner over DDS starts nodes, and only when it is called
-UPWARD = {("run/run.py", "ros")}
 
 
 def modules() -> list[Path]:
@@ -39,13 +39,8 @@ def modules() -> list[Path]:
 
 
 def imported(path: Path) -> Iterator[str]:
-    """Yield what a module imports, but for what only type checkers see."""
-    tree = ast.parse(path.read_text())
-    shown = [node for node in ast.walk(tree) if isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"]
-    unseen = {id(inner) for node in shown for inner in ast.walk(node)}
-    for node in ast.walk(tree):
-        if id(node) in unseen:
-            continue
+    """Yield what a module imports, including lazy and type-only imports."""
+    for node in ast.walk(ast.parse(path.read_text())):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module:
@@ -69,8 +64,6 @@ def test_no_arrow_points_up_or_sideways(path: Path) -> None:
         other = rest.partition(".")[0]
         if package != "swarm_consensus" or other in ("", "__version__", room):
             continue
-        if (str(path.relative_to(ROOT)), other) in UPWARD:
-            continue
         assert FLOOR[other] < FLOOR[room] or (FLOOR[other] == 0), f"{path} imports {name}"
 
 
@@ -80,6 +73,24 @@ def test_the_core_has_no_clock_no_socket_and_no_global_randomness(path: Path) ->
     if room_of(path) in CORE:
         names = {name.partition(".")[0] for name in imported(path)}
         assert not names & {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess"}
+
+
+def test_the_files_of_the_robot_have_no_import_cycle() -> None:
+    graph = {}
+    for path in (ROOT / "robot").glob("*.py"):
+        graph[f"swarm_consensus.robot.{path.stem}"] = set(imported(path))
+    assert len(list(TopologicalSorter(graph).static_order())) >= len(graph) > 30  # raises CycleError
+
+
+def test_the_top_level_names_load_on_first_use() -> None:
+    program = """
+import sys, swarm_consensus as sc
+assert "numpy" not in sys.modules
+from swarm_consensus import Member, Options, PreferredVelocity, Situation, System, run_world
+from swarm_consensus.run.run import run
+assert run is run_world and "rclpy" not in sys.modules and "Member" in dir(sc) and not hasattr(sc, "Simulator")
+"""
+    assert subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False).stderr == ""
 
 
 @pytest.mark.slow

@@ -8,18 +8,17 @@ vehicle beyond that bound, and noise of the odometry never enters them.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Final, TypeVar
 
 import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array, Point, Vector, dot, norm, spatial
+from swarm_consensus.arrays import Array, Point, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
-from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
-from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
-from swarm_consensus.motion.safety.limits import Kind, Limit
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.plugins import PluginError
@@ -28,6 +27,7 @@ from swarm_consensus.robot.airspace import Airspace
 from swarm_consensus.robot.arbiter import BehaviourArbiter
 from swarm_consensus.robot.body import Body
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.deadlock import DeadlockResolver
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.robot.following import VehiclePose, lead
@@ -39,11 +39,12 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
-from swarm_consensus.robot.part import RobotContext, Switch, SystemComponent
+from swarm_consensus.robot.part import Switch, SystemComponent
 from swarm_consensus.robot.parts import Components
+from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
-from swarm_consensus.robot.safety import Safety
+from swarm_consensus.robot.safety import Safety, add_constraints
 from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
@@ -104,11 +105,7 @@ class TickDecision:
         self.cause = cause
 
 
-_SOLID: frozenset[Kind] = frozenset({"obstacle", "fence", "floor", "ceiling"})  # limits that don't move
 _STRAYED: Final = Limit("strayed")
-# Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that
-# a robot which only slid along it would never get up to speed.
-_DEFLECTED: Final = 0.95
 _BLOCKED: Final = Hold(Reason.BLOCKED, "held")
 _Kind = TypeVar("_Kind", bound=SystemComponent)
 
@@ -152,14 +149,13 @@ class Agent:
         self._rate: int = config.rate
         self._room: int = config.room
         self._safety = Safety(config)
-        self._right_hand = RightHandRule(config.index, config.period)
-        longest = max(peer.silence for peer in config.roster)
-        self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
         self._parts, self._mandate = Components(), ActiveOrders(config.task)
         self._roll_call = RollCall(config)
         self._geofence = Geofence(config, self._safety.clearance)
         planner = PathPlanner(config, self._safety.clearance)
-        self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts)
+        self._deadlock = DeadlockResolver(config, planner.ahead)
+        requests = self._deadlock.requests
+        self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts, requests)
         disk = disk or MemoryDisk()
         self._sortie = SortieControl(config, self._mandate, self._geofence, planner, disk)
         self._airspace = Airspace(config)
@@ -303,7 +299,7 @@ class Agent:
         held = self._hold(odometry, neighbours, tick)
         if held is None:
             decision = self._go(context)
-        elif held.regains and self._time_slicing.until <= tick:
+        elif held.regains and not self._deadlock.must_stay(tick):
             decision = self._regain(held, neighbours)
         else:
             decision = held
@@ -318,7 +314,7 @@ class Agent:
 
     def _hear(self, neighbours: Neighbours, frames: Sequence[bytes], tick: int) -> tuple[tuple[int, Raw], ...]:
         """Take in frames; return the notes for this robot's behaviour, each with its sender."""
-        notes, parts, calls, topic = [], self._parts, self._arbiter.calls, self._arbiter.topic
+        notes, parts, calls, topic = [], self._parts, self._deadlock.requests, self._arbiter.topic
         opened, senders = self._air.open(parts.begin(tick, frames), tick // self._rate)
         for number, data in enumerate(opened):
             said = self._inbox.take(data, tick, None if senders is None else senders[number])
@@ -376,7 +372,7 @@ class Agent:
             top = 0.0 if vehicle.is_lost else sortie.top  # without a position it does not take off
             self._reference = body.occupy(away, pose, self._reference, top, column)
             if column is not LifeState.TAKING_OFF:
-                self._time_slicing.stay(self._now)
+                self._deadlock.stay(self._now)
         if vehicle.horizontal or vehicle.vertical or not self._started or neighbours.bounds.reports:
             neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started)
         if body.adrift != adrift:
@@ -460,7 +456,7 @@ class Agent:
     def _regain(self, held: TickDecision, neighbours: Neighbours) -> TickDecision:
         """Stand, and let the reference go to where the body is said to be, as far as the limits allow."""
         assert self._reference is not None
-        limits = self._safety.limits(neighbours, self._parts.closed())
+        limits = self._constraints(neighbours)
         if limits.blocked is not None:
             held.active = (limits.blocked,)
         elif not self._reserves:
@@ -488,44 +484,48 @@ class Agent:
         why = ": no robot accepts its frames; the world files or the keys may differ (swarm preflight)" * ignored
         return Hold(Reason.NOT_ACKNOWLEDGED, f"not heard by {name}{why}", name)
 
-    def _steer(self, wish: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
-        """Behaviour, then slip, then filter."""
+    def _constraints(self, neighbours: Neighbours) -> Constraints:
+        """Collect this tick's constraints. Those of systems do not keep a robot in the path of a descending drone."""
+        constraints = self._safety.limits(neighbours, self._parts.closed())
+        if self._way_out is None:
+            add_constraints(constraints, self._parts.constraints())
+        return constraints
+
+    def _steer(self, preferred: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
+        """Pass the preferred velocity through deadlock resolution and the safety filter."""
         assert self._reference is not None
-        wished = spatial(wish.velocity)
-        desired: Array = wish.velocity if self._dims == 3 else np.array(wished)
-        if self._time_slicing.until > tick:  # it said that it stays where it is
-            return TickDecision("moving", desired=desired, active=self._active, pushing=wish.pushing, note=wish.note)
-        limits = self._safety.limits(neighbours, self._parts.closed())
-        if limits.blocked is not None:
-            held = (limits.blocked,)
-            self._time_slicing.learn(tick, wished, (0.0, 0.0, 0.0), held)
-            return TickDecision("held", desired=desired, active=held, pushing=wish.pushing, note=wish.note)
+        deadlock, pushing, message = self._deadlock, preferred.pushing, preferred.note
+        original = spatial(preferred.velocity)
+        desired: Array = preferred.velocity if self._dims == 3 else np.array(original)
+        if deadlock.must_stay(tick):
+            return TickDecision("moving", desired=desired, active=self._active, pushing=pushing, note=message)
+        constraints = self._constraints(neighbours)
+        if constraints.blocked is not None:
+            blocking = (constraints.blocked,)
+            deadlock.after_fixed_course(tick, original, (0.0, 0.0, 0.0), blocking)
+            return TickDecision("held", desired=desired, active=blocking, pushing=pushing, note=message)
         if self._reserves:
-            down = limits.along(0.0, 0.0, -self._speed)
-            self._time_slicing.learn(tick, (0.0, 0.0, -self._speed), (0.0, 0.0, down.z), down.limits)
+            down = constraints.along(0.0, 0.0, -self._speed)
+            deadlock.after_fixed_course(tick, (0.0, 0.0, -self._speed), (0.0, 0.0, down.z), down.limits)
             return TickDecision("moving", desired=desired, velocity=(0.0, 0.0, down.z), active=down.limits)
-        if neighbours.uncertain and wish.pushing and self._dims == 3 and self._way_out is None:
-            wished = self._airspace.overfly(neighbours, wished, self._geofence.band)
-        asked = wished if wish.keeps_course else self._right_hand.turn(wished)
+        near_cylinder = bool(neighbours.uncertain)
+        if near_cylinder and pushing and self._dims == 3 and self._way_out is None:
+            original = self._airspace.overfly(neighbours, original, self._geofence.band)
+        requested = deadlock.before_filter(original, preferred.keeps_course)
         if self._body.strayed:
-            asked = self._body.towards(self._reference.numbers)
-        asked = self._body.eased(asked, self._velocity)
-        passed = limits.nearest(asked[0], asked[1], asked[2])
-        let, active = (passed.x, passed.y, passed.z), passed.limits
+            requested = self._body.towards(self._reference.numbers)
+        requested = self._body.eased(requested, self._velocity)
+        result = constraints.nearest(requested[0], requested[1], requested[2])
+        filtered, active = (result.x, result.y, result.z), result.limits
         if self._body.strayed:
             active = (*active, _STRAYED)
-        # who only speeds up gradually, as its body can, is not blocked
-        slowed = dot(asked, let) < (_DEFLECTED if neighbours.uncertain else BLOCKED) * dot(asked, asked)
-        aside = slowed and _can_step_aside(active, wish.guided) and not (wish.arrived or wish.keeps_course)
-        blocked = self._right_hand.learn(wished, let, aside)
-        self._time_slicing.learn(tick, asked, let, active)
         return TickDecision(
-            mode="moving" if passed.feasible else "infeasible",
+            mode="moving" if result.feasible else "infeasible",
             desired=desired,
-            velocity=let,
+            velocity=filtered,
             active=active,
-            pushing=blocked and wish.pushing,
-            note=wish.note,
+            pushing=deadlock.after_filter(tick, preferred, original, requested, filtered, active, near_cylinder),
+            note=message,
         )
 
     def _move(self, pose: VehiclePose | None, decision: TickDecision) -> VelocityCommand:
@@ -597,8 +597,8 @@ class Agent:
         beacon.sender, beacon.sequence, beacon.tick = self._own, self._sequence, tick + 1
         beacon.position, beacon.velocity = self._reference.numbers, self._velocity
         beacon.held, beacon.anchor, beacon.pushing = neighbours.beacon, neighbours.anchor, decision.pushing
-        beacon.stays = self._time_slicing.promised(tick, self._velocity)
-        here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._arbiter.calls.words)
+        beacon.stays = self._deadlock.announcement(tick, self._velocity)
+        here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
         own = (*self._body.told(beacon), *here, *come)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
@@ -620,9 +620,3 @@ def _of_system(words: str | None) -> Hold | None:
 
 def _moves(velocity: Vector) -> bool:
     return velocity[0] != 0.0 or velocity[1] != 0.0 or velocity[2] != 0.0
-
-
-def _can_step_aside(active: Iterable[Limit], guided: bool) -> bool:
-    """Tell whether stepping aside could help: not with links alone, nor with walls alone if guidance knows the way."""
-    kinds = {limit.kind for limit in active}
-    return bool(kinds) and kinds != {"link"} and not (guided and kinds <= _SOLID)

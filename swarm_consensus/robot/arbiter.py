@@ -54,6 +54,7 @@ class BehaviourArbiter:
         geofence: Geofence,
         planner: PathPlanner,
         parts: Components,
+        requests: YieldRequests,
     ) -> None:
         self._config = config
         self._mandate, self._geofence, self._planner, self._parts = mandate, geofence, planner, parts
@@ -61,7 +62,7 @@ class BehaviourArbiter:
         self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
         self.take_up()
-        self.calls = YieldRequests(config, planner.ahead)
+        self.calls = requests
         self._held_up = -config.rate  # tick at which links last kept it from an errand
 
     def take_up(self) -> None:

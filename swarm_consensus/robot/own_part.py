@@ -1,132 +1,206 @@
-"""What a user's system does on one robot, so that it can't do harm where it fails."""
+"""Runs a user's system on a robot: an exception or an invalid return value stops that robot and nothing else."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import math
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
-from typing import Any, TypeVar
+from functools import partial
+from typing import Any
 
 import msgspec
+import numpy as np
 from msgspec import Raw
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.motion.laws import checked, topic_of
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message, Note, packed
 from swarm_consensus.plugins import PluginError, where
 from swarm_consensus.robot.lazy_situation import whole
-from swarm_consensus.robot.part import Override, RobotContext, SystemComponent
-from swarm_consensus.robot.system import RobotPart, System
+from swarm_consensus.robot.part import Override, SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.safety import Closed, VelocityConstraint
 from swarm_consensus.robot.tick_context import TickContext
 
-WORDS = 200  # bytes that a part may say in a frame, as msgpack
-_Found = TypeVar("_Found")
+MESSAGE_BYTES = 200  # that a `RobotPart` may send per frame, as MessagePack
 
 
-class OwnPart(SystemComponent):
-    """A part of a user's system on one robot: if it fails the robot stands, and says which line it was.
+class PartAdapter(SystemComponent):
+    """Implements the component interface with a `RobotPart`, the short form for users."""
 
-    Parameters
-    ----------
-    name
-        Of the system.
-    part
-        What it does.
-    situation
-        What it sees of a tick.
-    """
-
-    def __init__(self, name: str, part: RobotPart, situation: Callable[[TickContext], Situation]) -> None:
-        self.own = part
-        self._name, self._situation = name, situation
+    def __init__(self, name: str, part: Any, robot: RobotContext) -> None:
+        self._name, self._part, self._situation = name, part, robot.situation
         self._topic = topic_of(f"{name}.system")
-        self._fault = ""  # the last failure
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in what the same part of another robot said."""
         if isinstance(message, Note) and message.topic == self._topic:
+            payloads = []
             with suppress(*UNREADABLE):
-                words = msgspec.msgpack.decode(message.words)
-                self._try(lambda: self.own.hear(sender, words), None)
+                payloads.append(msgspec.msgpack.decode(message.words))
+            for payload in payloads:
+                self._part.hear(sender, payload)
 
     def attend(self, context: TickContext) -> None:
-        """Let it do what is due."""
-        situation = whole(self._situation(context))
-        self._try(lambda: self.own.act(situation), None)
+        self._part.act(whole(self._situation(context)))
+
+    def reason_to_hold(self) -> Any:
+        return self._part.reason_to_hold()
+
+    def prefer(self, situation: Situation) -> Override | None:
+        preferred = self._part.prefer(situation)
+        return None if preferred is None else Override(preferred)
+
+    def say(self, room: int) -> tuple[Raw, ...]:
+        payload = self._part.say()
+        if payload is None:
+            return ()
+        data = msgspec.msgpack.encode(payload)
+        if len(data) > MESSAGE_BYTES:
+            raise PluginError(f"system {self._name} says {len(data)} bytes, must be at most {MESSAGE_BYTES}")
+        return (packed(Note(self._topic, Raw(data))),)
+
+    def status(self) -> Any:
+        return self._part.status()
+
+
+def _point(value: Any) -> Array | None:
+    if value is None:
+        return None
+    point = np.array(value, dtype=float)
+    if point.shape != (2,) or not np.isfinite(point).all():
+        raise ValueError(f"a point must be two finite numbers, got {value!r}")
+    return point
+
+
+def _messages(messages: Iterable[Raw]) -> tuple[Raw, ...]:
+    found = tuple([Raw(bytes(each)) for each in messages])
+    for each in found:
+        msgspec.msgpack.decode(each)  # one malformed message would make the whole frame unreadable
+    return found
+
+
+def _ignore(_: Any) -> None:
+    return None
+
+
+# Converts what a hook returns to exactly its declared type; the compiled tick accepts nothing else.
+_CONVERSIONS: dict[str, Callable[[Any], Any]] = {
+    "complete": _ignore,
+    "begin": _ignore,
+    "meet": _ignore,
+    "hear": _ignore,
+    "act": _ignore,
+    "close": _ignore,
+    "aim": _point,
+    "goal": _point,
+    "say": _messages,
+    "lacks": int,
+    "value": lambda value: None if value is None else np.array(value, dtype=float).reshape(-1),
+    "answer": lambda answer: None if answer is None else bytes(answer),
+    "refused": lambda counts: {str(cause): int(count) for cause, count in counts.items()},
+}
+
+
+class GuardedComponent(SystemComponent):
+    """Wraps a user's component. After a failure in any hook, the next `reason_to_hold` raises `PluginError`."""
+
+    def __init__(self, name: str, inner: SystemComponent) -> None:
+        self._name, self._inner = name, inner
+        self._fault = ""
+        self._closed: Sequence[Closed] = ()
+        self._constraints: Sequence[VelocityConstraint] = ()
+        for hook, convert in _CONVERSIONS.items():
+            if getattr(type(inner), hook) is not getattr(SystemComponent, hook):
+                setattr(self, hook, partial(self._call, hook, convert))
+
+    def takers(self) -> Any:
+        return self._call("takers", lambda found: self._guard_all(found, _ignore, None))
+
+    def switches(self) -> Any:
+        return self._call("switches", lambda found: self._guard_all(found, _reply, (False, "the system failed")))
+
+    def attend(self, context: TickContext) -> None:
+        """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""
+        self._call("attend", _ignore, context)
+        self._closed = self._call("closed", lambda discs: [self._disc(each) for each in discs])
+        self._constraints = self._call("constraints", lambda found: [self._constraint(each) for each in found])
+
+    def closed(self) -> Sequence[Closed]:
+        return self._closed
+
+    def constraints(self) -> Sequence[VelocityConstraint]:
+        return self._constraints
 
     def reason_to_hold(self) -> str | None:
-        """Return its reason.
-
-        Raises
-        ------
-        PluginError
-            If something failed since this was asked last.
-        """
-        reason = self._try(lambda: _text(self.own.reason_to_hold()), None)
+        reason: str | None = self._call("reason_to_hold", lambda reason: str(reason) if reason else None)
         self._raise()
         return reason
 
     def prefer(self, situation: Situation) -> Override | None:
-        """Return where it wishes to go.
-
-        Raises
-        ------
-        PluginError
-            If that is no wish, or it fails.
-        """
-        seen = whole(situation)
-        wish = self._try(lambda: self.own.prefer(seen), None)
+        override: Override | None = self._call("prefer", partial(self._override, situation), whole(situation))
         self._raise()
-        return None if wish is None else Override(checked(wish, situation, f"system {self._name}"))
-
-    def say(self, room: int) -> tuple[Raw, ...]:
-        """Return its words as a message."""
-        data = self._try(lambda: _packed(self.own.say()), b"")
-        if len(data) > WORDS:
-            self._fault = f"system {self._name} says {len(data)} bytes, must be at most {WORDS}"
-        return (packed(Note(self._topic, Raw(data))),) if 0 < len(data) <= WORDS else ()
+        return override
 
     def status(self) -> Mapping[str, Any]:
-        """Return what it tells, by its name."""
-        nothing: Mapping[str, float | str] = {}
-        return {"systems": {self._name: self._try(lambda: _plain(self.own.status()), nothing)}}
+        return {"systems": {self._name: self._call("status", _plain)}}
+
+    def _override(self, situation: Situation, found: Override | None) -> Override | None:
+        if found is None:
+            return None
+        preferred = checked(found.wish, situation, f"system {self._name}")
+        return Override(
+            preferred, None if found.turn is None else int(found.turn), bool(found.waits), bool(found.hurries)
+        )
+
+    def _disc(self, disc: Closed) -> Closed:
+        centre, radius = _point(disc.middle), float(disc.radius)
+        if centre is None or not 0.0 <= radius < math.inf:
+            raise ValueError(f"a disc needs a centre and a finite radius of at least 0, got {disc!r}")
+        return Closed(Limit("system", name=f"system {self._name}"), centre, radius)
+
+    def _constraint(self, constraint: VelocityConstraint) -> VelocityConstraint:
+        (x, y), bound = map(float, constraint.direction), float(constraint.bound)
+        if not (0.0 < math.hypot(x, y) < math.inf and bound >= 0.0):
+            raise ValueError(f"a constraint needs a finite, non-zero direction and a bound >= 0, got {constraint!r}")
+        return VelocityConstraint((x, y), bound, self._name)
+
+    def _guard_all(self, callbacks: Mapping[Any, Any], convert: Callable[[Any], Any], default: Any) -> dict[Any, Any]:
+        return {key: partial(self._try, each, convert, default) for key, each in callbacks.items()}
+
+    def _call(self, hook: str, convert: Callable[[Any], Any], *arguments: Any) -> Any:
+        default = getattr(SystemComponent, hook)(self, *arguments)
+        return self._try(getattr(self._inner, hook), convert, default, *arguments)
+
+    def _try(self, function: Callable[..., Any], convert: Callable[[Any], Any], default: Any, *arguments: Any) -> Any:
+        try:
+            return convert(function(*arguments))
+        except PluginError as error:
+            self._fault = str(error)
+        except Exception as error:
+            self._fault = f"system {self._name} failed: {where(error)}"
+        return default
 
     def _raise(self) -> None:
         fault, self._fault = self._fault, ""
         if fault:
             raise PluginError(fault)
 
-    def _try(self, ask: Callable[[], _Found], otherwise: _Found) -> _Found:
-        try:
-            return ask()
-        except Exception as error:
-            self._fault = f"system {self._name} failed: {where(error)}"
-            return otherwise
 
-
-def _text(reason: object) -> str | None:
-    """Convert a user's reason: the compiled tick takes nothing but text."""
-    return str(reason) if reason else None
-
-
-def _packed(words: Any) -> bytes:
-    return b"" if words is None else msgspec.msgpack.encode(words)
+def _reply(reply: tuple[Any, Any]) -> tuple[bool, str]:
+    return bool(reply[0]), str(reply[1])
 
 
 def _plain(status: Mapping[str, float | str]) -> Mapping[str, float | str]:
     return {str(key): each if isinstance(each, str) else float(each) for key, each in status.items()}
 
 
-def own_part(system: System, robot: RobotContext) -> OwnPart | None:
-    """Return what a user's system does on one robot.
-
-    Raises
-    ------
-    PluginError
-        If its part can't be made.
-    """
+def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | None:
+    """Create the component of a user's `System` on one robot, or raise `PluginError`."""
     try:
-        part = system.part(robot.config)
+        component = system.component(robot)
+        return None if component is None else GuardedComponent(system.name, component)
     except Exception as error:
         raise PluginError(f"system {system.name} can't be made: {where(error)}") from error
-    return None if part is None else OwnPart(system.name, part, robot.situation)

@@ -1,16 +1,15 @@
-"""What a system does on one robot: the only way in which the robot's tick knows of any system.
+"""The interface between a robot's tick and its systems, shipped or the user's own.
 
-A world file names systems, `AgentConfig.systems` has them as this robot knows them, and each adds a part. A part
-hears messages, acts once a tick, speaks within a budget of bytes, proposes a velocity, and gives reasons to stand
-still. Nothing of it gets past the safety filter.
+Each system of a world file adds one `SystemComponent` to each robot. A component receives messages, updates once per
+tick, sends messages within a byte budget, and may override the preferred velocity, constrain the velocity or stop the
+robot. The safety filter runs after all of this, so a component cannot break a guarantee.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
 
 import msgspec
 from msgspec import Raw
@@ -19,133 +18,114 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
-from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.safety import Closed, VelocityConstraint
 from swarm_consensus.robot.tick_context import TickContext
 
-if TYPE_CHECKING:  # these know of parts
-    from swarm_consensus.robot.config import AgentConfig
-    from swarm_consensus.robot.disk import Disk
-    from swarm_consensus.robot.geofence import Geofence
-    from swarm_consensus.robot.identity import Secrets
-    from swarm_consensus.robot.navigation import PathPlanner
-    from swarm_consensus.robot.parts import Components
-    from swarm_consensus.robot.safety import Closed
+__all__ = ["Closed", "Override", "Priority", "Switch", "SystemComponent", "VelocityConstraint"]
 
-Switch: TypeAlias = Callable[[bool], tuple[bool, str]]  # on or off: whether it is so now, and words for people
+Switch: TypeAlias = Callable[[bool], tuple[bool, str]]  # a std_srvs/SetBool service: returns success and a message
 
 
 class Priority(IntEnum):
-    """Which messages find room in a frame; of equal ones those of the first system."""
+    """Order in which messages get space in a frame. Among equals, the earlier system goes first."""
 
-    ALWAYS = 0  # with each beacon: so few bytes that they always fit
-    TURNS = 1  # instead of what the behaviour says, in every second frame, if there is no room for both
-    OFFERED = 2  # if there is room
-    TASK = 3  # in what news of other robots and their links leave
+    ALWAYS = 0  # with every beacon; so small that they always fit
+    TURNS = 1  # alternate with the behaviour's message if both do not fit
+    OFFERED = 2  # sent if they fit
+    TASK = 3  # in the space that relayed states and link advertisements leave
     REST = 4  # in whatever is left
 
 
 class Override(msgspec.Struct, frozen=True):
-    """What a system would have the robot do instead of what its behaviour says."""
+    """A preferred velocity that replaces the behaviour's."""
 
     wish: PreferredVelocity
-    turn: int | None = None  # of those whom links hold up who has less goes first; None: it calls nobody, nor comes
-    waits: bool = False  # it goes nowhere, and comes to whoever is held up
-    hurries: bool = False  # it goes as fast as the robot can, also where the swarm agreed on less
+    turn: int | None = None  # rank in yield requests, lowest first; None: neither sends nor follows them
+    waits: bool = False  # the robot has no target, and follows any yield request
+    hurries: bool = False  # ignore a lower speed that the swarm agreed on
 
 
 class SystemComponent:
-    """Does nothing so far: a part overrides what it does. A tick calls its methods in the order in which they stand."""
+    """The part of a system that runs on one robot. Override what you need; a tick calls the methods in this order."""
 
-    priority = Priority.OFFERED  # of what it says
-    binding = False  # its reasons to stand still hold also a robot that lands, or was carried off
+    priority = Priority.OFFERED  # of its messages
+    binding = False  # its reason to hold takes precedence over a tracking error; shipped systems only
 
     def complete(self) -> None:
-        """Take up what other parts of this robot offer: all are there now."""
+        """Finish the set-up. All components of the robot exist now; the first tick has not run."""
 
     def takers(self) -> Mapping[bytes, PacketHandler]:
-        """Return who takes packets that are no frames, by their first bytes (`swarm_consensus.network.kinds`)."""
+        """Return handlers for packets other than frames, by their first two bytes (`network.kinds`)."""
         return {}
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
+        """Start a tick."""
 
     def meet(self, sender: int) -> None:
-        """Take note that a frame of a neighbour, a place in the roster, was heard."""
+        """Note that a frame arrived from the neighbour with this robot index."""
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in a message of a neighbour's frame of a tick; it may be for another part."""
+        """Receive one message of a neighbour's frame. Every component gets every message."""
 
     def act(self, position: Array | None) -> None:
-        """Do what is due, wherever the robot is, (3,) m; None: not known so far."""
+        """Update, whether or not the robot is localised. `position` is the setpoint, (3,) m, or None."""
 
     def attend(self, context: TickContext) -> None:
-        """Do what is due where the robot knows its place among the others."""
+        """Update with the state of the neighbours. Called only once the robot has passed its start check."""
 
     def reason_to_hold(self) -> str | None:
-        """Return why the robot must stand still, or None."""
+        """Return why the robot must stop, or None."""
         return None
 
     def prefer(self, situation: Situation) -> Override | None:
-        """Return what to do instead of what the behaviour says, or None."""
+        """Return a preferred velocity that replaces the behaviour's, or None."""
         return None
 
     def aim(self) -> Array | None:
-        """Return where what it prefers leads, (2,) m, or None."""
+        """Return the target of that override, (2,) m, or None."""
         return None
 
     def closed(self) -> Sequence[Closed]:
-        """Return discs that the robot must not enter now."""
+        """Return discs that the robot must stay out of in this tick."""
+        return ()
+
+    def constraints(self) -> Sequence[VelocityConstraint]:
+        """Return further constraints for the safety filter in this tick."""
         return ()
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Return messages for this tick's frame, in so many bytes; they may be lost, and what matters is said again."""
+        """Return messages for this tick's frame, at most `room` bytes. They may be lost: repeat what matters."""
         return ()
 
     def lacks(self) -> int:
-        """Return how many bytes it needs that news of other robots should leave it in every second frame."""
+        """Return how many bytes relayed states should leave free for this component in every second frame."""
         return 0
 
-    # what others ask, at any time
+    # Queries, at any time
 
     def value(self, name: str) -> Array | None:
-        """Return what the robot believes of a quantity of that name, (d,), if this part knows."""
+        """Return this robot's estimate of a named quantity, (d,), or None."""
         return None
 
     def goal(self) -> Array | None:
-        """Return where the swarm is to go, (2,) m, if this part knows."""
+        """Return a goal that the swarm has decided on, (2,) m, or None."""
         return None
 
     def answer(self, question: bytes, now: float) -> bytes | None:
-        """Answer a person who asks this robot alone, at a time in s of a steady clock; None: no answer."""
+        """Answer a query that was sent to this robot alone, or return None. `now` is monotonic time in s."""
         return None
 
     def switches(self) -> Mapping[str, Switch]:
-        """Return what programs beside the robot's node may switch on and off, by name."""
+        """Return the on/off services that the robot's node offers for this component, by name."""
         return {}
 
     def status(self) -> Mapping[str, Any]:
-        """Return fields of `swarm_consensus.robot.state.Status`."""
+        """Return status values. Those of a user's system are numbers or text, and appear in ``Status.systems``."""
         return {}
 
     def refused(self) -> Mapping[str, int]:
-        """Return how many packets it refused since the start, by cause."""
+        """Return the number of packets refused since the start, by cause."""
         return {}
 
     def close(self) -> None:
-        """Let go of the disk, as the last thing."""
-
-
-@dataclass(frozen=True, slots=True)
-class RobotContext:
-    """A robot as its parts see it while they are made."""
-
-    config: AgentConfig
-    mandate: ActiveOrders
-    geofence: Geofence
-    planner: PathPlanner
-    situation: Callable[[TickContext], Situation]  # what laws see of a tick
-    clearance: float  # m, at which it passes walls
-    disk: Disk
-    storage: Any  # the disk of its log; None: one in memory
-    secrets: Secrets | None
-    parts: Components  # those that are made so far
+        """Release storage at shutdown."""

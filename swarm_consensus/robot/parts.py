@@ -12,8 +12,8 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.part import Override, Priority, RobotContext, Switch, SystemComponent
-from swarm_consensus.robot.safety import Closed
+from swarm_consensus.robot.part import Override, Priority, Switch, SystemComponent
+from swarm_consensus.robot.safety import Closed, VelocityConstraint
 from swarm_consensus.robot.tick_context import TickContext
 
 _Kind = TypeVar("_Kind")
@@ -26,7 +26,7 @@ class Components:
         self._all: list[SystemComponent] = []
         self._kinds: Demultiplexer | None = None  # None: they take no packets beside frames
 
-    def make(self, systems: Iterable[Equipment], robot: RobotContext) -> None:
+    def make(self, systems: Iterable[Equipment], robot: object) -> None:
         """Make the parts of some systems."""
         for system in systems:
             part = system.part(system.orders, robot)
@@ -100,6 +100,9 @@ class Components:
         """Return all discs that the robot must not enter now."""
         return [disc for part in self._all for disc in part.closed()]
 
+    def constraints(self) -> list[VelocityConstraint]:
+        return [each for part in self._all for each in part.constraints()]
+
     # what it says
 
     def say(self, priority: Priority, room: int, later_first: bool = False) -> list[tuple[Raw, ...]]:
@@ -131,7 +134,7 @@ class Components:
     @property
     def answers(self) -> bool:
         """Whether there is anybody who answers."""
-        return any(type(part).answer is not SystemComponent.answer for part in self._all)
+        return any(getattr(part.answer, "__func__", None) is not SystemComponent.answer for part in self._all)
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Answer a person who asks this robot alone; None: no answer."""

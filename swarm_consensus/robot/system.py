@@ -1,106 +1,128 @@
-"""A system of a user's own: what a mission switches on beside its behaviour.
+"""Systems: optional features that a world file enables beside the mission's behaviour.
 
-A world file names it, with its options::
+A world file names a user's system and its options::
 
     systems:
       - {use: "my_package.heat:Heat", options: {limit_c: 60}}
 
-`System` is made once from the options. It may check the world, and has a `RobotPart` on each robot and a judge of the
-run; whatever it does not override does nothing. A part hears what its like say, acts once a tick, speaks, asks for a
-velocity before the behaviour does, and can hold its robot still. Nothing of it gets past the safety filter. One that
-fails holds its robot still, with file and line in the status.
+The `System` is constructed from the options. It can validate the world file, and creates a component for each robot, a
+simulated device and an evaluator. All methods are optional. If a component fails, its robot stops and reports the file
+and line in its status. docs/behaviours.md has examples.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from swarm_consensus.plugins import guard, guarded
+from swarm_consensus.robot.equipment import Equipment
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # reading a world file must not load the robot
     from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
     from swarm_consensus.robot.config import AgentConfig
-    from swarm_consensus.robot.equipment import Equipment
+    from swarm_consensus.robot.part import SystemComponent
+    from swarm_consensus.robot.robot_context import RobotContext
 
 
 class RobotPart:
-    """What a system does on one robot. Each tick: `hear`, `act`, `reason_to_hold`, `prefer`, `say`, `status`."""
+    """The short form of a `SystemComponent`, for systems that need no constraints, log or mesh.
+
+    Each tick calls `hear`, `act`, `reason_to_hold`, `prefer`, `say` and `status`, in this order.
+    """
 
     def hear(self, sender: int, words: Any) -> None:
-        """Take in what the same part of a robot in reach said: plain values, from a place in the roster."""
+        """Receive what `say` returned on the neighbour with the robot index `sender`."""
 
     def act(self, situation: Situation) -> None:
-        """Do what is due in a tick."""
+        """Update the part's state."""
 
     def reason_to_hold(self) -> str | None:
-        """Return why the robot must hold still, or None."""
+        """Return why the robot must stop, or None."""
         return None
 
     def prefer(self, situation: Situation) -> PreferredVelocity | None:
-        """Return where to go instead of where the behaviour wishes, or None."""
+        """Return a preferred velocity that replaces the behaviour's, or None."""
         return None
 
     def say(self) -> Any:
-        """Return plain values for robots in reach, or None; they may be lost, so what matters is said again."""
+        """Return plain values for the neighbours, at most 200 bytes, or None. They may be lost: repeat what matters."""
         return None
 
     def status(self) -> Mapping[str, float | str]:
-        """Return what a person, and the judge, should know."""
+        """Return values for the robot's status. The evaluator finds them in ``Status.systems``."""
         return {}
 
 
 class System:
-    """What a mission switches on; made from the options of the world file, as keyword arguments."""
+    """Base class of all systems. The constructor gets the world file's options as keyword arguments.
 
-    name: str  # of its entry in the world file, by which statuses and the verdict have it
-    readings = 0  # numbers that its sensors give each robot in a tick, in `Situation.readings`
+    Attributes
+    ----------
+    name
+        The system's name in statuses and in the verdict.
+    readings
+        Number of values that its sensors add to `Situation.readings` in each tick.
+    world_keys
+        Top-level keys that the system adds to the world file, each with its type (msgspec structs, lists, numbers).
+        They are validated like the built-in keys and passed to the constructor by name.
+    """
+
+    name: str
+    readings = 0
+    world_keys: ClassVar[Mapping[str, Any]] = {}
 
     def check(self, scenario: Any) -> Iterable[str]:
-        """Say what is wrong with a `Scenario`, each a sentence that begins with the path of a field."""
+        """Return the problems of a `Scenario`, each a sentence that begins with the path of a field."""
         return ()
 
+    def notes(self, scenario: Any) -> Iterable[str]:
+        """Return warnings for ``swarm check`` and the verdict."""
+        return ()
+
+    def component(self, robot: RobotContext) -> SystemComponent | None:
+        """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
+        from swarm_consensus.robot.own_part import PartAdapter  # noqa: PLC0415 - see the imports above
+
+        part = self.part(robot.config)
+        return None if part is None else PartAdapter(self.name, part, robot)
+
     def part(self, config: AgentConfig) -> RobotPart | None:
-        """Return what it does on a robot."""
+        """Return a `RobotPart` for one robot, or None. Override this or `component`."""
         return None
 
     def device(self, site: Any) -> Any:
-        """Return a `swarm_consensus.simulation.device.Device` for a simulated world, a `Site`, or None."""
+        """Return a `swarm_consensus.simulation.device.Device` for a simulated `Site`, or None."""
         return None
 
     def judge(self, scenario: Any, names: tuple[str, ...]) -> Any:
-        """Return a `swarm_consensus.evaluation.judge.Judge` of a run, or None."""
+        """Return an evaluator, `swarm_consensus.evaluation.judge.Judge`, for a run with these robots, or None."""
         return None
 
-    # as whoever puts robots, worlds and verdicts together asks for it
-
-    def equipment(self, scenario: Any, robot: Any, robots: Sequence[Any]) -> Equipment | None:
-        """Return what a `PlacedRobot`, one of some, is told; None: the system has no part on it."""
-        from swarm_consensus.robot.equipment import Equipment  # noqa: PLC0415 - who only reads a world needs none
-        from swarm_consensus.robot.own_part import own_part  # noqa: PLC0415 - it knows of systems
-
-        return Equipment(own_part, self, self.readings)
-
-    def devices(self, site: Any) -> Iterable[Any]:
-        """Return what it has in a simulated world."""
-        who = f"the device of system {self.name}"
-        device = guarded(who, self.device)(site)
-        return () if device is None else [guard(who, device)]
-
-    def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
-        """Return who judges a run by the truth; they may tell what happened, and when, s."""
-        who = f"the judge of system {self.name}"
-        judge = guarded(who, self.judge)(scenario, tuple([robot.name for robot in robots]))
-        return () if judge is None else [guard(who, judge)]
-
-    def notes(self, scenario: Any) -> Iterable[str]:
-        """Say what a scenario does without."""
-        return ()
-
     def pictures(self, scenario: Any, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        """Return a heading for the report, and caption and drawing of each picture."""
+        """Return a heading for the report, and the caption and figure of each plot."""
         return "", ()
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
-        """Return tables for the reader of a verdict with such numbers."""
+        """Return tables to show with a verdict that has these metrics."""
         return ()
+
+    # The robot, the simulator and the verdict call the three methods below. They guard the ones above against failures.
+
+    def equipment(self, scenario: Any, robot: Any, robots: Sequence[Any]) -> Equipment | None:
+        """Return the system's entry in the configuration of a `PlacedRobot`; None: it has no component there."""
+        from swarm_consensus.robot.own_part import guarded_component  # noqa: PLC0415 - see the imports above
+
+        return Equipment(guarded_component, self, self.readings)
+
+    def devices(self, site: Any) -> Iterable[Any]:
+        """Return the system's devices in a simulated world."""
+        label = f"the device of system {self.name}"
+        device = guarded(label, self.device)(site)
+        return () if device is None else [guard(label, device)]
+
+    def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
+        """Return the system's evaluators. They may report events through ``tell(time_s, text)``."""
+        label = f"the judge of system {self.name}"
+        judge = guarded(label, self.judge)(scenario, tuple([robot.name for robot in robots]))
+        return () if judge is None else [guard(label, judge)]

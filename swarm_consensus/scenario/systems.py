@@ -7,6 +7,8 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
@@ -146,14 +148,19 @@ def brings_code(scenario: Scenario) -> bool:
 
 
 def system_of(entry: Plugin) -> System:
-    """Return the system of an entry.
+    """Construct the system of an entry of ``systems``, or raise `PluginError`."""
+    kind = system_type(entry.use)
+    try:
+        keys = kind.world_keys
+        system = kind(**{k: msgspec.convert(v, keys[k]) if k in keys else v for k, v in entry.options.items()})
+    except Exception as error:
+        raise PluginError(f"can't be made from its options: {where(error)}") from error
+    system.name = entry.name or kind.__name__.lower()
+    return system
 
-    Raises
-    ------
-    PluginError
-        If there is none of that name, or it can't be made from the options.
-    """
-    path = entry.use
+
+def system_type(path: str) -> type[System]:
+    """Return the class that ``package.module:name`` or an entry point names, or raise `PluginError`."""
     if ":" not in path:
         packages = offered(GROUP)
         if path not in packages:
@@ -162,9 +169,6 @@ def system_of(entry: Plugin) -> System:
     module, name, kind = load(path)
     if not (isinstance(kind, type) and issubclass(kind, System)):
         raise missing(module, name) if kind is None else PluginError(f"{path} is no System")
-    try:
-        system = kind(**entry.options)
-    except Exception as error:
-        raise PluginError(f"can't be made from its options: {where(error)}") from error
-    system.name = entry.name or kind.__name__.lower()
-    return system
+    if taken := sorted({*kind.world_keys} & {*Scenario.__struct_fields__}):
+        raise PluginError(f"{path} declares the world-file key {taken[0]}, which is built in: rename it")
+    return kind

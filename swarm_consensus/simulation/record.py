@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 from numpy import bool_, intp
@@ -13,11 +13,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import Odometry, Status
 from swarm_consensus.simulation.physics.world import Truth
 
-if TYPE_CHECKING:  # what optional parts add to it
+if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
-    from swarm_consensus.systems.charging.device import DockView
-    from swarm_consensus.systems.jobs.device import Effect
-    from swarm_consensus.systems.operators.device import StationReply
 
 
 class TickRecord(Struct, frozen=True):
@@ -36,10 +33,10 @@ class TickRecord(Struct, frozen=True):
     drawn: Array | None = None  # (n,) W, power from the charger to each robot in this period; None: there is none
     readings: tuple[tuple[float, ...], ...] = ()  # of each robot's sensors
     choices: tuple[tuple[tuple[float, ...], ...] | None, ...] = ()  # of each robot and choice, likewise as told
-    effects: tuple[Effect, ...] = ()  # attempts at jobs, as their executor saw them in this tick
-    told: tuple[StationReply, ...] = ()  # answers that ground stations heard in this tick
+    effects: tuple[Any, ...] = ()  # attempts at jobs, as their executor saw them in this tick
+    told: tuple[Any, ...] = ()  # answers that ground stations heard in this tick
     charge: Array | None = None  # (n,) share of its battery's capacity that each robot has left; None: no batteries
-    docks: tuple[DockView, ...] = ()  # what each dock saw in this tick
+    docks: tuple[Any, ...] = ()  # what each dock saw in this tick
     measured: Array | None = None  # (n, 13) what `odometry` says, in one piece; NaN where a sensor was silent
     passed: NDArray[intp] | None = None  # (2, k) senders and hearers of the frames that came in this tick
     may_land: frozenset[int] = frozenset()  # multirotors that are parked, take off or land in this period

@@ -169,3 +169,56 @@ def test_what_keeps_a_system_from_running_is_told_by_the_check(
         parse(WORLD.format(use.format(module), options), "")
     (problem,) = refused.value.problems
     assert says in problem
+
+
+RELAYED = """
+from swarm_consensus.evaluation.judge import Judge
+from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.system import System
+from swarm_consensus.systems.shared_log.relay import MeshChannel
+
+class Greeting(System):
+    def component(self, robot):
+        return Greeter(robot)
+    def judge(self, scenario, names):
+        return Last()
+
+class Greeter(SystemComponent):
+    def __init__(self, robot):
+        self.index, self.channel, self.got = robot.config.index, MeshChannel(robot, "greeting"), ""
+    def attend(self, context):
+        if self.index == 0 and context.tick % 20 == 0:
+            self.channel.send([2], b"hello")
+        for sender, payload in self.channel.receive():
+            self.got = f"{sender} {payload.decode()}"
+    def status(self):
+        return {"got": self.got}
+
+class Last(Judge):
+    got = None
+    def look(self, record):
+        if all(record.status):
+            self.got = [status.systems["greeting"]["got"] for status in record.status]
+    def metrics(self):
+        return {"got": self.got}
+"""
+CHAIN = """
+file_version: 1
+name: chain
+bounds_m: [[-9, -9], [9, 9]]
+radio: {range_m: 7}
+robots:
+  - {name: a, vehicle: rover, position_m: [-5, 0]}
+  - {name: b, vehicle: rover, position_m: [0, 0]}
+  - {name: c, vehicle: rover, position_m: [5, 0]}
+mission: {behaviour: go_to, goals_m: {a: [-5, 0], b: [0, 0], c: [5, 0]}}
+systems: [{use: "relayed_greeting:Greeting"}]
+duration_s: 4
+"""
+
+
+@pytest.mark.parametrize("log", ["", "agreement: {}"])
+def test_a_mesh_channel_reaches_a_robot_out_of_radio_range(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, log: str):
+    (tmp_path / "relayed_greeting.py").write_text(RELAYED)
+    monkeypatch.syspath_prepend(str(tmp_path))
+    assert judged_run(parse(CHAIN + log, ""), 0).metrics["got"] == ["", "", "0 hello"]

@@ -19,6 +19,7 @@ Kind: TypeAlias = Literal[
     "floor",
     "ceiling",
     "dock",  # a dock that the robot may not enter at present
+    "system",  # a constraint of a user's system
     "strayed",  # the tracking error exceeds the vehicle's stated bound
 ]
 

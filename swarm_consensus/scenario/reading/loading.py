@@ -12,6 +12,7 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.reading.degrees import InMetres
 from swarm_consensus.scenario.reading.form import form_problems, spell
 from swarm_consensus.scenario.reading.partly import legible, without
+from swarm_consensus.scenario.reading.system_keys import take_system_keys
 from swarm_consensus.scenario.reading.text import line_of, path_of, read, write
 
 VERSION = 1
@@ -46,8 +47,9 @@ def parse(text: str, source: str, judged: bool = True) -> Scenario:
     if _other_version(content):
         problems = [_version_problem(content)]
     else:
+        content, problems = take_system_keys(content)
         metres = InMetres(content)
-        problems = metres.problems + form_problems(metres.content)
+        problems += metres.problems + form_problems(metres.content)
         scenario = legible(metres.content) if problems else msgspec.convert(metres.content, Scenario)
         for path in metres.unread:
             scenario = without(scenario, path_of(path))

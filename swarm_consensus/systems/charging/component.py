@@ -12,7 +12,8 @@ from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.kinds import DOCK, PacketHandler
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.part import Override, Priority, RobotContext, SystemComponent
+from swarm_consensus.robot.part import Override, Priority, SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token

@@ -11,7 +11,8 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
-from swarm_consensus.robot.part import RobotContext, SystemComponent
+from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.operators.audit_log import AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk

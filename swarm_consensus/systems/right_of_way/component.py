@@ -23,7 +23,8 @@ from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.part import Override, RobotContext, SystemComponent
+from swarm_consensus.robot.part import Override, SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.right_of_way.intents import LAST, TOPIC, Intent, Other, Place, meant, read, told
 from swarm_consensus.systems.right_of_way.lanes import NOBODY, Lanes, Passage, lanes_of

@@ -6,7 +6,8 @@ from dataclasses import dataclass, replace
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.part import RobotContext, SystemComponent
+from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
 
 THERE = 0.3  # m, counts as at a place
 

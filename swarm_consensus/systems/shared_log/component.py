@@ -9,17 +9,25 @@ from typing import Any, Protocol
 
 from msgspec import Raw
 
+from swarm_consensus.agreement.machines import pack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.agreement.turns import GIVEN, told
+from swarm_consensus.agreement.turns import GIVEN, LOCKS, told
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.kinds import RULING, PacketHandler
+from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.part import Priority, RobotContext, Switch, SystemComponent
+from swarm_consensus.robot.part import Priority, Switch, SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.systems.charging.permits import PERMITS
+from swarm_consensus.systems.jobs.worker import JOBS
+from swarm_consensus.systems.shared_log.guarded_machine import GuardedMachine
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.query_server import QueryServer
 from swarm_consensus.systems.shared_log.relay import relay_of
+
+_BUILT_IN = ("reports", JOBS, LOCKS, PERMITS)  # state machines of `LogNode` itself
 
 
 class Reader(Protocol):
@@ -65,11 +73,35 @@ class LogComponent(SystemComponent):
         self.orders = orders
         self.storage: LogStorage = robot.storage or MemoryStorage(orders.config(len(config.roster)))
         self.machines: dict[str, Machine] = {}  # behind the log, in their first state: other systems add theirs
+        self._guarded: list[GuardedMachine] = []
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
         self._relay, self._robot = relay_of(robot, orders.mesh), robot
         self._devices = Devices(config.trust)
         self._tick = 0
+
+    def register(self, name: str, machine: Machine) -> None:
+        """Add a user's state machine to the log. Call this in the component's constructor, on every robot.
+
+        If the machine raises an exception, it gets no further commands and the robot stops until it is restarted.
+        """
+        if name in self.machines or name in _BUILT_IN:
+            raise ValueError(f"the log already has a state machine named {name!r}: choose another name")
+        self.machines[name] = guarded = GuardedMachine(name, machine)
+        self._guarded.append(guarded)
+
+    def submit(self, name: str, command: bytes) -> bool:
+        """Propose a command for a registered machine; it is retried until it is committed or the robot restarts.
+
+        Returns False if the command is longer than a log message, or if too many commands are pending.
+        """
+        return self.facts.ask(pack(name, bytes(command)))
+
+    def reason_to_hold(self) -> str | None:
+        for machine in self._guarded:
+            if machine.fault:
+                raise PluginError(machine.fault)
+        return None
 
     def complete(self) -> None:
         """Start the node with all machines."""

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import deque
+from collections.abc import Callable, Iterable
+from hashlib import blake2b
 from typing import TypeAlias
 
 from msgspec import Raw
@@ -12,9 +14,12 @@ from swarm_consensus.network.frame import Message, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import AROUND, FRAGMENT, WIDEST
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.robot.part import Priority, RobotContext, SystemComponent
+from swarm_consensus.robot.part import Priority, SystemComponent
+from swarm_consensus.robot.robot_context import RobotContext
 
 PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that a parcel may need
+_CHANNEL = b"\xc0"  # first byte of a `MeshChannel` message; no shipped system starts one with it
+_QUEUE = 256
 Reader: TypeAlias = Callable[[int, bytes], bool]  # takes who wrote a message, and its bytes; False: it is for another
 
 
@@ -54,6 +59,36 @@ class Relay(SystemComponent):
     def lacks(self) -> int:
         """Ask for the room of one parcel where something waits."""
         return PARCEL if self.mesh.waits else 0
+
+
+class MeshChannel:
+    """Best-effort messages between the components of one system, over any number of hops.
+
+    Create it in the component's constructor, with the same `topic` on every robot.
+    """
+
+    def __init__(self, robot: RobotContext, topic: str) -> None:
+        relay = relay_of(robot, MeshSettings())
+        self._mesh = relay.mesh
+        self._prefix = _CHANNEL + blake2b(topic.encode(), digest_size=4).digest()
+        self._received: deque[tuple[int, bytes]] = deque(maxlen=_QUEUE)
+        relay.readers.insert(0, self._take)
+
+    def send(self, to: Iterable[int], payload: bytes) -> bool:
+        """Send to these robot indices. Returns False if the payload is too long or the mesh is busy in this tick."""
+        return self._mesh.send(map(int, to), self._prefix + bytes(payload)) is not None
+
+    def receive(self) -> list[tuple[int, bytes]]:
+        """Return sender and payload of the messages since the last call, at most the newest 256."""
+        received = list(self._received)
+        self._received.clear()
+        return received
+
+    def _take(self, origin: int, payload: bytes) -> bool:
+        ours = payload.startswith(self._prefix)
+        if ours:
+            self._received.append((origin, payload[len(self._prefix) :]))
+        return ours
 
 
 def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:

@@ -8,7 +8,8 @@ from typing import Any, cast
 
 from swarm_consensus.agreement.turns import GIVEN, told
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.part import RobotContext, Switch
+from swarm_consensus.robot.part import Switch
+from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.squads.ledger import CommonMachine
 from swarm_consensus.systems.squads.logs import log_config

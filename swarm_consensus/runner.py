@@ -1,4 +1,4 @@
-"""``swarm run`` as a Python function. This module selects the transport; nothing in ``run`` or ``ros`` imports it."""
+"""``swarm run`` as a Python function. It selects the transport, and so sits above ``run`` and ``ros``."""
 
 from __future__ import annotations
 

@@ -1,0 +1,89 @@
+"""Deadlock resolution of one robot: the mechanisms, and the order in which they apply.
+
+The safety filter alone can leave robots blocking each other for good. Each mechanism below changes only the preferred
+velocity, or stops the robot, so none of them affects safety, and none waits for a reply. In the order of a tick:
+
+1. Yield requests: a robot that a link blocks asks the neighbour to follow it. The arbiter sends and answers them.
+2. Time slicing: blocked robots take turns to stop, so that the other one can count on their position.
+3. The right-hand rule turns the preferred velocity aside while the filter blocks it.
+4. Making way: a robot that stays blocked sets ``pushing`` in its beacon, and robots that have arrived step aside.
+
+Right of way in narrow passages needs the map and messages of its own, and is a system.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from swarm_consensus.arrays import Vector, dot
+from swarm_consensus.motion.behaviour import PreferredVelocity, Way
+from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
+from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
+from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.yield_requests import YieldRequests
+
+_STATIC: Final = frozenset({"obstacle", "fence", "floor", "ceiling"})
+# Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that
+# a robot which only slid along it would never get up to speed.
+_DEFLECTED: Final = 0.95
+
+
+class DeadlockResolver:
+    """The tick calls `before_filter` and `after_filter` around the safety filter."""
+
+    def __init__(self, config: AgentConfig, path: Way) -> None:
+        self.requests = YieldRequests(config, path)
+        self._right_hand = RightHandRule(config.index, config.period)
+        longest = max(peer.silence for peer in config.roster)
+        self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
+
+    def must_stay(self, tick: int) -> bool:
+        """Return whether the robot has announced that its setpoint does not move in this tick."""
+        return self._time_slicing.until > tick
+
+    def stay(self, tick: int) -> None:
+        """Start announcing a stop, for a reason other than a deadlock."""
+        self._time_slicing.stay(tick)
+
+    def announcement(self, tick: int, velocity: Vector) -> int:
+        """Return the beacon's field ``stays``, given the setpoint's velocity in m/s."""
+        return self._time_slicing.promised(tick, velocity)
+
+    def before_filter(self, velocity: Vector, keeps_course: bool) -> Vector:
+        """Return the velocity to filter instead of the preferred one, m/s."""
+        return velocity if keeps_course else self._right_hand.turn(velocity)
+
+    def after_filter(
+        self,
+        tick: int,
+        preferred: PreferredVelocity,
+        original: Vector,
+        requested: Vector,
+        filtered: Vector,
+        active: tuple[Limit, ...],
+        near_cylinder: bool,
+    ) -> bool:
+        """Update from the filter's result, and return whether to ask robots that have arrived to make way.
+
+        `original` is the argument of `before_filter`. `requested` is what the filter got, after acceleration limits:
+        a robot that only accelerates slowly is not blocked.
+        """
+        slowed = dot(requested, filtered) < (_DEFLECTED if near_cylinder else BLOCKED) * dot(requested, requested)
+        aside = (
+            slowed and _can_step_aside(active, preferred.guided) and not (preferred.arrived or preferred.keeps_course)
+        )
+        blocked = self._right_hand.learn(original, filtered, aside)
+        self._time_slicing.learn(tick, requested, filtered, active)
+        return blocked and preferred.pushing
+
+    def after_fixed_course(self, tick: int, requested: Vector, filtered: Vector, active: tuple[Limit, ...]) -> None:
+        """Update in a tick in which turning aside is impossible: only zero is allowed, or the motion is vertical."""
+        self._time_slicing.learn(tick, requested, filtered, active)
+
+
+def _can_step_aside(active: Iterable[Limit], guided: bool) -> bool:
+    """Turning aside does not help against links alone, nor against walls alone if the path planner leads."""
+    kinds = {limit.kind for limit in active}
+    return bool(kinds) and kinds != {"link"} and not (guided and kinds <= _STATIC)
