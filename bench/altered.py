@@ -120,14 +120,14 @@ class Deceived(Agent):
     def __init__(self, rng: Rng, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self._rng = rng
-        if self._air._opener is not None:
-            self._air._opener = AlteringOpener(self._air._opener, self._alter)
+        if self._link_security._opener is not None:
+            self._link_security._opener = AlteringOpener(self._link_security._opener, self._alter)
 
     def _alter(self, frame: bytes) -> bytes:
         return altered(self._rng, frame) if self._rng.random() < SHARE else frame
 
     def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
-        if self._air._opener is None:
+        if self._link_security._opener is None:
             stimulus = dataclasses.replace(stimulus, frames=tuple(map(self._alter, stimulus.frames)))
         response = super().tick(stimulus, report=report)
         assert math.isfinite(float(response.command.linear.sum()) + response.command.yaw_rate)

@@ -1,4 +1,4 @@
-"""The one name for a float64 array, and the one way to take lengths; signatures say shape and unit in words."""
+"""Array types, and vector helpers for compiled code."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def dot(one: Vector, other: Vector) -> float:
 
 @mypyc_attr(acyclic=True)
 class Point:
-    """A place in space, m: as plain numbers, and as an array once somebody asks for one. It never changes."""
+    """An immutable point, m, as a tuple and, on demand, as an array."""
 
     __slots__ = ("_array", "numbers")
 
@@ -62,7 +62,6 @@ class Point:
 
     @property
     def array(self) -> Array:
-        """Shape (3,)."""
         if self._array is None:
             self._array = np.array(self.numbers)
         return self._array
@@ -70,35 +69,30 @@ class Point:
 
 @mypyc_attr(free_list_len=1)
 class Numbers:
-    """Numbers on their way into an array, one after the other: faster than by a list, where this is compiled."""
+    """Builds a float array. When compiled, this is faster than a list."""
 
     def __init__(self) -> None:
         self._bytes = BytesWriter()
 
     def add(self, number: float) -> None:
-        """Add one."""
         write_f64_le(self._bytes, number)
 
     def array(self) -> Array:
-        """Return all, shape (n,)."""
         return np.frombuffer(bytearray(self._bytes.getvalue()))
 
     def rows(self, width: int) -> Array:
-        """Return all, shape (n, width)."""
         return self.array().reshape(-1, width)
 
 
 @mypyc_attr(free_list_len=1)
 class Truths:
-    """The same for what is true or not."""
+    """Builds a boolean array."""
 
     def __init__(self) -> None:
         self._bytes = BytesWriter()
 
     def add(self, truth: bool) -> None:
-        """Add one."""
         self._bytes.append(1 if truth else 0)
 
     def array(self) -> NDArray[np.bool_]:
-        """Return all, shape (n,)."""
         return np.frombuffer(bytearray(self._bytes.getvalue()), _TRUTH)

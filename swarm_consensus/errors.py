@@ -1,4 +1,4 @@
-"""Errors a person can act on: each is a sentence that names the field, the value and the bound."""
+"""Errors that a user can repair. Each is a sentence that names the field, the value and the bound."""
 
 from __future__ import annotations
 
@@ -7,29 +7,23 @@ from difflib import get_close_matches
 
 import msgspec
 
-# what decoding may raise, whatever the bytes are; a RecursionError from a depth on that depends on the caller's
+# What decoding arbitrary bytes may raise. The nesting that causes a RecursionError depends on the caller's stack.
 UNREADABLE = (msgspec.MsgspecError, ValueError, RecursionError, OverflowError)
 
 
 class SwarmError(Exception):
-    """Base of every error that is the user's to mend; the command line prints it and exits with 2."""
+    """Base class. The command line prints the message and exits with status 2."""
 
 
 class InputError(SwarmError):
-    """Several problems found in one reading, so that a file is mended in one go.
-
-    Parameters
-    ----------
-    problems
-        One sentence each, in the order in which they stand in the input.
-    """
+    """All problems of one input, one sentence each, in the order of the input."""
 
     def __init__(self, problems: Iterable[str]) -> None:
         self.problems = tuple(problems)
         super().__init__("\n".join(self.problems))
 
     def __reduce__(self) -> tuple[type[InputError], tuple[tuple[str, ...]]]:
-        """Pickle the problems, not the text made of them: sweeps run in other processes."""
+        """Pickle the problems rather than the joined text: sweeps run in other processes."""
         return type(self), (self.problems,)
 
 

@@ -1,6 +1,6 @@
-"""Places on the earth in the world's frame: metres east and north of an origin, in the plane that touches it there.
+"""Converts WGS 84 coordinates to the world frame: metres east and north in the tangent plane at an origin.
 
-World files, maps and vehicles all come into that frame by the one formula here, through the WGS 84 ellipsoid.
+World files, maps and vehicles all use this one conversion.
 """
 
 from __future__ import annotations
@@ -10,13 +10,11 @@ from dataclasses import dataclass
 
 SEMI_MAJOR = 6378137.0  # m, of WGS 84
 FLATTENING = 1.0 / 298.257223563
-_SQUARED = FLATTENING * (2.0 - FLATTENING)  # of the eccentricity
+_SQUARED = FLATTENING * (2.0 - FLATTENING)  # squared eccentricity
 
 
 @dataclass(frozen=True, slots=True)
 class GeoPlace:
-    """A place on the earth."""
-
     latitude: float  # deg
     longitude: float  # deg
     altitude: float  # m above mean sea level
@@ -44,7 +42,7 @@ def _geocentric(latitude: float, longitude: float, altitude: float) -> tuple[flo
 
 
 def apart(first: GeoPlace, second: GeoPlace) -> float:
-    """Return how far two places are from each other on the ground, m, on a sphere: true to half a percent."""
+    """Return the great-circle distance, m, on a sphere: accurate to 0.5 %."""
     phi, other = math.radians(first.latitude), math.radians(second.latitude)
     turn = math.radians(second.longitude - first.longitude)
     half = math.sin(0.5 * (other - phi)) ** 2 + math.cos(phi) * math.cos(other) * math.sin(0.5 * turn) ** 2

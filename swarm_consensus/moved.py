@@ -1,9 +1,7 @@
-"""Modules that stand elsewhere since version 0.2: who imports one by its old name gets the one that there is.
+"""Aliases for the released import paths of modules that have moved.
 
-A program that was written for version 0.1 goes on as it is. New ones use the new names.
-
-Both classes have the methods of `importlib.abc.Loader` and `MetaPathFinder`, without them as bases: what that module
-loads takes as long as all else that a command needs to say its usage.
+The classes implement `importlib.abc.Loader` and `MetaPathFinder` without deriving from them: importing that module
+would double the time of ``swarm --help``.
 """
 
 from __future__ import annotations
@@ -20,7 +18,7 @@ if TYPE_CHECKING:
     from importlib.abc import Loader
 
 PACKAGE = __name__.rpartition(".")[0]
-# folders, and modules that did not go along with theirs; the longest that fits counts
+# Old path: new path, for packages and modules. The longest matching prefix counts.
 MOVED = {
     "nodes": "ros",
     "nodes.orders": "ros.robot.robot_parameters",
@@ -50,7 +48,7 @@ MOVED |= {f"{old}.{name}": f"{new}.{name}" for old, new, names in _REGROUPED for
 
 
 def successor(name: str) -> str | None:
-    """Return the name that a module has now; None: it was never another one."""
+    """Return the present name of a module, or None if it has not moved."""
     old = name.removeprefix(f"{PACKAGE}.")
     for start in sorted(MOVED, key=len, reverse=True):
         if old == start or old.startswith(f"{start}."):
@@ -63,13 +61,12 @@ class Forwarding:
     """Loads a module under its old name."""
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
-        """Return the module that has taken its place."""
         module = import_module(successor(spec.name) or spec.name)
         self._spec = module.__spec__
         return module
 
     def exec_module(self, module: ModuleType) -> None:
-        """Leave the module as it is: it has run."""
+        """Restore the spec that the import system has overwritten. The module has already run."""
         module.__spec__ = self._spec
 
     def get_code(self, name: str) -> CodeType | None:
@@ -81,12 +78,11 @@ class Forwarding:
 
 
 class Finder:
-    """Asked last, so that it costs nothing where names are right."""
+    """Comes last on ``sys.meta_path``, so that imports by present names cost nothing extra."""
 
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Return how to load a module by its old name; None: it never had one."""
         now = successor(name) if name.startswith(f"{PACKAGE}.") else None
         found = None if now is None else find_spec(now)
         return (

@@ -14,25 +14,19 @@ from swarm_consensus.robot.states import Descent, Hold, Motors
 
 @dataclass(frozen=True, slots=True)
 class Area:
-    """Where a robot is to stay."""
+    """An ordered geofence."""
 
-    index: int  # grows with each order
+    index: int  # increases with each order
     corners: Sequence[tuple[float, float]]  # m
-    altitude: tuple[float, float] | None = None  # m, lowest and highest, if that changes
+    altitude: tuple[float, float] | None = None  # m, lowest and highest; None: unchanged
 
 
 class ActiveOrders:
-    """The orders in force.
-
-    Parameters
-    ----------
-    task
-        At the beginning.
-    """
+    """The orders in force; `task` is the initial one."""
 
     def __init__(self, task: Task) -> None:
         self.task = task
-        self.area: Area | None = None  # None: nobody ordered one
+        self.area: Area | None = None  # None: no geofence was ordered
         self.halted: Hold | None = None  # by an operator
         self.halt_yields = False  # a `disarm` is newer than that halt, and is carried out
         self.uncertain = False  # it has restarted, and does not know the orders yet
@@ -47,10 +41,9 @@ class ActiveOrders:
         self._is_new = False
 
     def change(self, task: Task, area: Area | None) -> None:
-        """Order something else."""
         self.task, self.area, self._is_new = task, area, True
 
     def take_up(self) -> bool:
-        """Tell whether task or area were changed since this was asked last."""
+        """Return whether the task or the geofence changed since the last call."""
         is_new, self._is_new = self._is_new, False
         return is_new

@@ -1,8 +1,8 @@
-"""One robot's tick: from what it heard and where it is to a velocity command and one frame for the radio.
+"""One robot's tick: from odometry and received frames to a velocity command and one frame for the radio.
 
-The robot steers a *reference*, a point without inertia that obeys every safety limit exactly; its vehicle follows the
-reference within a bound that the distances between references allow for. So the guarantees need no model of the
-vehicle beyond that bound, and noise of the odometry never enters them.
+The robot steers a setpoint (`reference` in the code): a point without inertia that satisfies every safety constraint
+exactly. The vehicle tracks the setpoint within a bound, and the distances between setpoints allow for that bound. The
+guarantees therefore need no other model of the vehicle, and odometry noise never enters them.
 """
 
 from __future__ import annotations
@@ -58,28 +58,26 @@ _NOWHERE: Final = np.full(3, np.nan)
 
 @mypyc_attr(free_list_len=1)
 class TickDecision:
-    """What one tick came to.
+    """The outcome of one tick.
 
     Parameters
     ----------
     mode
-        "moving", or why not.
-    desired
-        What the behaviour asked for, shape (3,), m/s.
-    velocity
-        What the filter let through, m/s.
+        "moving", or the status text that says why not.
+    desired, velocity
+        The preferred velocity and the filtered one, (3,) m/s.
     active
-        What shaped that.
+        The active constraints.
     pushing
-        Blocked, and asking those who have arrived to make way.
+        The robot is blocked, and asks robots that have arrived to make way.
     note
-        What the behaviour says to its like.
+        The behaviour's message to the same behaviour on neighbours.
     regains
-        The vehicle stands, and its reference goes to where that is.
+        The vehicle is stopped while its setpoint returns to it.
     faulty
-        The behaviour failed.
+        A user's behaviour or system failed.
     cause
-        Why the robot does not follow its mission; None: it does.
+        Why the robot does not follow its mission; None if it does.
     """
 
     def __init__(
@@ -117,18 +115,13 @@ class Agent:
     Parameters
     ----------
     config
-        Its orders. The first `tick` sets the reference to where the robot then is.
+        Its configuration. The first `tick` puts the setpoint where the robot is.
     storage
-        Its disk, for the log that the swarm shares; None: one in memory.
+        Storage of the replicated log; None: in memory.
     secrets
-        What it alone knows; it is needed where `config.trust` is given.
+        Its private keys, required if `config.trust` is set; otherwise `KeyFault` is raised.
     disk
-        Its disk, for all else; None: one in memory.
-
-    Raises
-    ------
-    KeyFault
-        If they are needed and missing.
+        Storage of all other files; None: in memory.
     """
 
     def __init__(
@@ -139,7 +132,7 @@ class Agent:
         disk: Disk | None = None,
     ) -> None:
         self.config = config
-        self._air = LinkSecurity(config.index, config.trust, secrets)
+        self._link_security = LinkSecurity(config.index, config.trust, secrets)
         self.names = tuple(peer.name for peer in config.roster)
         me = config.roster[config.index]
         self._own: int = config.index
@@ -179,34 +172,37 @@ class Agent:
             oldest_ticks=config.lost_after,
         )
         self._now = -1  # tick
-        self._misplaced: Hold | None = None  # why its odometry contradicts its start
+        self._misplaced: Hold | None = None  # set while its odometry contradicts its start pose
         self._started = False  # that check has passed
-        self._reserves = False  # the reference is below the hovering vehicle
+        self._reserves = False  # the setpoint is below the hovering vehicle, to reserve the landing column
         self._cut_off: Hold | None = None
-        self._way_out: tuple[int, Vector] | None = None  # to whom it gives way, and how
+        self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._body = Body(config)
         self._charge: float | None = None
-        self.sensed: Odometry | None = None  # where it is, by its own sensors; None: it does not know
-        self._blind = ""  # why it would stand if there is no odometry
+        self.sensed: Odometry | None = None  # the usable odometry of this tick
+        self._blind = ""  # status text for missing odometry
         self._sequence = 0
-        self._told: tuple[int, tuple[tuple[str, int], ...]] = (0, ())  # what was refused: how many, and by cause
+        self._refusals: tuple[int, tuple[tuple[str, int], ...]] = (
+            0,
+            (),
+        )  # cache for `refused`: total, and counts by cause
         self._reference: Point | None = None
-        self._began: Point | None = None  # its first reference, where others count with it until they know it
-        self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of that in this period
-        self._active: tuple[Limit, ...] = ()  # what shaped it
+        self._began: Point | None = None  # its first setpoint, where the others assume it until they receive it
+        self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of the setpoint in this tick
+        self._active: tuple[Limit, ...] = ()  # the constraints that were active
         self.neighbours: Neighbours | None = None
-        self.unready = ""  # why it must not move yet, for reasons of its computer and its vehicle; '': it may
+        self.unready = ""  # why preflight checks keep it from moving; '' if they do not
 
     def halt(self) -> None:
-        """Stop, and stay so, also after a restart: obeyed always, from the next tick on."""
+        """Stop from the next tick on, in every state, and stay stopped across restarts."""
         self.order("halt")
 
     def resume(self) -> None:
-        """Move on after a `halt`; a later order of people that lets it move does the same."""
+        """End a `halt`. A later operator's order to move does the same."""
         self.order("resume")
 
     def order(self, order: LocalOrder) -> None:
-        """Take an order that nobody has signed. Where there are operators, the caller passes on `halt` alone."""
+        """Take an unsigned local order. Where there are operators, the caller passes on only `halt`."""
         self._sortie.orders.give(order, self._now)
 
     @property
@@ -215,50 +211,50 @@ class Agent:
         return self._sortie.life.state, self._sortie.life.motors
 
     def share_reading(self) -> None:
-        """Read each frame once together with the other robots of this process; it does not pay for a robot alone."""
+        """Decode each frame once for all robots of this process. This does not pay for a single robot."""
         self._inbox.shares = True
 
     def part(self, kind: type[_Kind]) -> _Kind | None:
-        """Return what a system does on this robot, by its type; None: the mission has no such system."""
+        """Return the component of a shipped system by its type, or None if the world has no such system."""
         return self._parts.find(kind)
 
     @property
     def blind(self) -> str:
-        """Why it does not know where it is; '' if it does."""
+        """Why the robot has no position; '' if it has one."""
         return "" if self.sensed is not None else self._blind
 
     @property
     def answers(self) -> bool:
-        """Whether a person can ask it something."""
+        """Whether the robot answers queries."""
         return self._parts.answers
 
     def answer(self, question: bytes, now: float) -> bytes | None:
-        """Answer a person who asks this robot alone, between two ticks, at a time in s of a steady clock; None: not."""
+        """Answer a query to this robot between two ticks, or return None. `now` is monotonic time in s."""
         return self._parts.answer(question, now)
 
     def switches(self) -> Mapping[str, Switch]:
-        """Return what programs beside this robot's node may switch on and off, between two ticks, by name."""
+        """Return the on/off services of its systems, by name. Call them between two ticks."""
         return self._parts.switches()
 
     def close(self) -> None:
-        """Let go of the disk, as the last thing that this robot does."""
+        """Release storage at shutdown."""
         self._parts.close()
 
     def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
-        """Decide for one period.
+        """Run one control period.
 
         Parameters
         ----------
         stimulus
-            Tick, odometry and frames; frames may hold anything at all.
+            Tick, odometry and received packets, which may contain arbitrary bytes.
         report
-            Whether to tell the status, too, which nobody needs in every tick.
+            Whether to build the status, which is not needed in every tick.
 
         Returns
         -------
         TickOutput
-            A command, a frame and the status. The frame tells the reference at the end of the period, which is certain
-            already, so that it is news until then.
+            Command, frame and status. The frame carries the setpoint at the end of the period, which is already
+            certain, so the state is exact until then.
         """
         tick = self._now = stimulus.tick
         self._charge = stimulus.charge
@@ -266,7 +262,7 @@ class Agent:
         odometry = self.sensed = None if pose is None else pose.odometry
         self._blind = f"{UNUSED}: {stimulus.fault}" if stimulus.fault else "odometry stale"
         neighbours = self._wake(tick, pose)
-        notes = self._hear(neighbours, stimulus.frames, tick)
+        notes = self._receive(neighbours, stimulus.frames, tick)
         self._parts.act(self._reference.array if self._started and self._reference is not None else None)
         if self._mandate.take_up():
             self._geofence.order(self._mandate.area)
@@ -276,7 +272,7 @@ class Agent:
         if self._reference is None:
             sortie.boot(tick)
             return TickOutput(STOP, b"", self._status(neighbours, _holding(self._unlocated())) if report else None)
-        self._watch(pose, neighbours)
+        self._check_vehicle(pose, neighbours)
         here = self._reference
         self._geofence.look(here.numbers, self._body.tail)
         context = TickContext(
@@ -295,7 +291,7 @@ class Agent:
         if self._started:
             self._arbiter.attend(context)
             self._parts.attend(context)
-        self._attend(context)
+        self._update_life_cycle(context)
         held = self._hold(odometry, neighbours, tick)
         if held is None:
             decision = self._go(context)
@@ -312,45 +308,45 @@ class Agent:
         frame = self._beacon(tick, neighbours, decision)
         return TickOutput(command, frame, self._status(neighbours, decision) if report else None)
 
-    def _hear(self, neighbours: Neighbours, frames: Sequence[bytes], tick: int) -> tuple[tuple[int, Raw], ...]:
-        """Take in frames; return the notes for this robot's behaviour, each with its sender."""
+    def _receive(self, neighbours: Neighbours, frames: Sequence[bytes], tick: int) -> tuple[tuple[int, Raw], ...]:
+        """Read the received packets; return the messages for this robot's behaviour, each with its sender."""
         notes, parts, calls, topic = [], self._parts, self._deadlock.requests, self._arbiter.topic
-        opened, senders = self._air.open(parts.begin(tick, frames), tick // self._rate)
+        opened, senders = self._link_security.open(parts.begin(tick, frames), tick // self._rate)
         for number, data in enumerate(opened):
-            said = self._inbox.take(data, tick, None if senders is None else senders[number])
-            if said is None:
+            decoded = self._inbox.take(data, tick, None if senders is None else senders[number])
+            if decoded is None:
                 continue
-            neighbours.update(said)
-            sender = said.sender
+            neighbours.update(decoded)
+            sender = decoded.sender
             parts.meet(sender)
             if not self._roll_call.out:
-                self._roll_call.meet(said, tick)
-            if said.claims:
-                neighbours.learn(said.tick, said.claims)
+                self._roll_call.meet(decoded, tick)
+            if decoded.claims:
+                neighbours.learn(decoded.tick, decoded.claims)
             bounds: tuple[Raw, ...] = ()
-            for remark in said.remarks:
-                words = remark.words
+            for received in decoded.remarks:
+                words = received.words
                 if words is None:
-                    parts.hear(sender, said.tick, remark.message())
-                elif remark.topic == topic:
+                    parts.hear(sender, decoded.tick, received.message())
+                elif received.topic == topic:
                     notes.append((sender, words))
-                elif remark.topic == HERE:
-                    self._roll_call.hear(remark, tick)
-                elif remark.topic == COME:
+                elif received.topic == HERE:
+                    self._roll_call.hear(received, tick)
+                elif received.topic == COME:
                     calls.note_request(sender, words, tick)
-                elif remark.topic == BOUNDS:
+                elif received.topic == BOUNDS:
                     bounds = (*bounds, words)
                 else:
-                    parts.hear(sender, said.tick, remark.message())
+                    parts.hear(sender, decoded.tick, received.message())
             if bounds or neighbours.bounds.reports:
-                neighbours.hear_bounds(sender, said.tick, bounds)
+                neighbours.hear_bounds(sender, decoded.tick, bounds)
         return tuple(notes)
 
     def _wake(self, tick: int, pose: VehiclePose | None) -> Neighbours:
-        """Set up what depends on when and where the robot was switched on."""
+        """Initialise what depends on when and where the robot was switched on, and check the start pose."""
         if self.neighbours is None:
             self.neighbours = Neighbours(self.config, boot=tick)
-            self._sequence = tick  # one frame a tick: never below a number that was used before a restart
+            self._sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
         if not self._started and pose is not None:
             fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
             if not fault and self._misplaced is not None:
@@ -359,8 +355,8 @@ class Agent:
             self._began = None if self.config.start is None else self._reference
         return self.neighbours
 
-    def _watch(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
-        """Look whether the vehicle does what it is told, and is where it should be; the others count on it."""
+    def _check_vehicle(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
+        """Check that the vehicle is under control and within its tracking error bound: the others rely on both."""
         assert self._reference is not None
         body, sortie = self._body, self._sortie
         adrift, room, vehicle, column = body.adrift, body.room, sortie.vehicle, sortie.column
@@ -381,8 +377,8 @@ class Agent:
             neighbours.widen(body.room)
         self._safety.widen(body.berth, vehicle.horizontal)
 
-    def _attend(self, context: TickContext) -> None:
-        """Advance the life cycle, and look whether a drone needs the space that this robot is in."""
+    def _update_life_cycle(self, context: TickContext) -> None:
+        """Advance the life cycle, and check whether a drone needs the space that this robot is in."""
         assert self._reference is not None
         sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
         self._cut_off = cut_off(neighbours, self.names, context.tick)
@@ -397,14 +393,14 @@ class Agent:
         self._way_out = self._airspace.give_way(neighbours, band) if gives_way else None
 
     def _unlocated(self) -> Hold:
-        """Return why a robot without odometry stands: its driver may know more."""
+        """Return why a robot without odometry stops; its driver may know more."""
         vehicle = self._sortie.vehicle
         if vehicle.hold is not None and vehicle.state is not None:
             return vehicle.hold
         return Hold(Reason.NO_ODOMETRY, self._blind)
 
     def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
-        """Return that the robot must hold still, and why, or None."""
+        """Return the decision to stop, or None if the robot may move."""
         sortie, vehicle = self._sortie, self._sortie.vehicle.hold
         if sortie.stops or odometry is None:
             return _holding(sortie.halted if sortie.stops and sortie.halted else self._unlocated())
@@ -413,10 +409,10 @@ class Agent:
         if self._misplaced is not None or self.unready:
             return _holding(self._misplaced or Hold(Reason.PREFLIGHT, self.unready))
         descends = self._mandate.descends
-        urgent = descends or self._way_out is not None  # the mission's reasons to wait do not count
+        urgent = descends or self._way_out is not None  # overrides the mission's reasons to wait
         ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._parts.reason_to_hold(True)))
         off = None if descends and not sortie.has_goal else self._body.off
-        if off is not None and ordered is None:  # who is presumed dead has stopped: its reference, too
+        if off is not None and ordered is None:  # a robot that may be marked as lost must not move its setpoint
             cause = Hold(Reason.TRACKING_ERROR, off.words)
             return TickDecision(off.words, regains=off.regains and self._cut_off is None, cause=cause)
         waits = ordered or (None if sortie.insists else self._cut_off)
@@ -429,7 +425,7 @@ class Agent:
         return None if waits is None else _holding(waits)
 
     def _wish(self, context: TickContext) -> PreferredVelocity:
-        """Ask what the robot is to do; baselines of benchmarks ask for something else."""
+        """Return the preferred velocity. Benchmark baselines override this."""
         if self._way_out is not None:
             return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
         sortie = self._sortie
@@ -438,7 +434,7 @@ class Agent:
         return self._arbiter.wish(context)
 
     def _go(self, context: TickContext) -> TickDecision:
-        """Do what the behaviour wishes, as far as the limits allow; if it fails the robot stands."""
+        """Move as the constraints allow; stop if a user's behaviour fails."""
         try:
             wish = self._wish(context)
         except PluginError as fault:
@@ -454,23 +450,23 @@ class Agent:
         return decision
 
     def _regain(self, held: TickDecision, neighbours: Neighbours) -> TickDecision:
-        """Stand, and let the reference go to where the body is said to be, as far as the limits allow."""
+        """Keep the vehicle stopped and move the setpoint towards its measured position, within the constraints."""
         assert self._reference is not None
         limits = self._constraints(neighbours)
         if limits.blocked is not None:
             held.active = (limits.blocked,)
         elif not self._reserves:
             x, y, z = self._body.towards(self._reference.numbers)
-            passed = limits.nearest(x, y, z)
-            held.velocity, held.active = (passed.x, passed.y, passed.z), passed.limits
+            result = limits.nearest(x, y, z)
+            held.velocity, held.active = (result.x, result.y, result.z), result.limits
         return held
 
     def _stay_near(self, decision: TickDecision) -> TickDecision:
-        """Go no farther than a few steps from the start before all know of this robot, and don't take off."""
+        """Until all robots know of this one, keep it within a few steps of its start and do not let it take off."""
         config = self.config
         if self._began is None or self._reference is None or not _moves(decision.velocity):
             return decision
-        ahead = config.period + config.vehicle.silence  # s, for which it may go on by itself
+        ahead = config.period + config.vehicle.silence  # s for which the vehicle may continue on one command
         aloft = self._dims == 2 or self._reference.numbers[2] >= self._geofence.band[0]
         (x, y, z), (u, v, w), began = self._reference.numbers, decision.velocity, self._began.numbers
         x, y, z = x + ahead * u - began[0], y + ahead * v - began[1], z + ahead * w - began[2]
@@ -529,7 +525,7 @@ class Agent:
         )
 
     def _move(self, pose: VehiclePose | None, decision: TickDecision) -> VelocityCommand:
-        """Advance the reference as the vehicle can follow, and return the command."""
+        """Advance the setpoint as far as the vehicle can follow, and return the command."""
         self._velocity = (0.0, 0.0, 0.0)
         if pose is None or self._sortie.stops or self._mandate.uncertain or self._sortie.unpowered or not self._started:
             return STOP
@@ -538,13 +534,13 @@ class Agent:
             return STOP
         assert self._reference is not None
         here, rests, moves = self._reference.numbers, body.rests, decision.velocity
-        if self._reserves and body.tail is not None:  # the reference alone goes down, and the vehicle hovers
+        if self._reserves and body.tail is not None:  # only the setpoint descends; the vehicle hovers
             z = max(here[2] + self._period * moves[2], min(self._sortie.ground, here[2]))
             self._reference = Point(here[0], here[1], z)
             return lead(
                 body.traits, spatial(body.tail), rests, (0.0, 0.0, 0.0), pose.heading, self._speed, self._period
             )[1]
-        if body.off is not None and not regains:  # it lands, or is to be disarmed: straight down where it is
+        if body.off is not None and not regains:  # it lands or is to be disarmed: descend vertically
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
         share, command = lead(body.traits, here, rests, moves, pose.heading, self._speed, self._period)
         if _moves(moves):
@@ -554,16 +550,16 @@ class Agent:
         return STOP if regains else command
 
     def refused(self) -> tuple[tuple[str, int], ...]:
-        """Return what was refused since the start, by cause."""
+        """Return the number of packets refused since the start, by cause."""
         orders = self._parts.refused()
-        total = self._inbox.dropped + self._air.refused + sum(orders.values())
-        if total != self._told[0]:
-            self._told = total, refusals(self._inbox.counts, self._air.counts, orders)
-        return self._told[1]
+        total = self._inbox.dropped + self._link_security.refused + sum(orders.values())
+        if total != self._refusals[0]:
+            self._refusals = total, refusals(self._inbox.counts, self._link_security.counts, orders)
+        return self._refusals[1]
 
     def _status(self, neighbours: Neighbours, decision: TickDecision) -> Status:
         refused = self.refused()
-        status = Status(  # by place, and the rest afterwards: it takes half as long
+        status = Status(  # positional arguments, and the rest afterwards: twice as fast
             decision.mode,
             _NOWHERE if self._reference is None else self._reference.array,
             decision.desired,
@@ -576,8 +572,8 @@ class Agent:
         status.lambda2 = neighbours.link_state.lambda2
         status.refused, status.charge = refused, self._charge
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
-        for name, told in self._parts.status().items():
-            setattr(status, name, told)
+        for name, reported in self._parts.status().items():
+            setattr(status, name, reported)
         life, cause = self._sortie.life, decision.cause
         status.state, status.armed = life.state, life.motors
         if cause is not None:
@@ -591,7 +587,7 @@ class Agent:
     def _beacon(self, tick: int, neighbours: Neighbours, decision: TickDecision) -> bytes:
         """Build this tick's frame."""
         assert self._reference is not None
-        # by one each time, since things take turns by it; but the clock may have been set since the start
+        # Steps of one, because messages alternate by sequence number; but the clock may have been set since the start.
         self._sequence = (tick if tick - self._sequence > self._rate else self._sequence) + 1
         beacon = DecodedFrame()
         beacon.sender, beacon.sequence, beacon.tick = self._own, self._sequence, tick + 1
@@ -599,11 +595,11 @@ class Agent:
         beacon.held, beacon.anchor, beacon.pushing = neighbours.beacon, neighbours.anchor, decision.pushing
         beacon.stays = self._deadlock.announcement(tick, self._velocity)
         here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
-        own = (*self._body.told(beacon), *here, *come)
+        own = (*self._body.reported(beacon), *here, *come)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)
-        return self._air.seal(build(beacon, own, behaviour, neighbours, self._parts, self._room))
+        return self._link_security.seal(build(beacon, own, behaviour, neighbours, self._parts, self._room))
 
 
 def _holding(cause: Hold) -> TickDecision:

@@ -1,4 +1,4 @@
-"""One robot's vehicle, as its odometry and its data have it: where it trails, where it would rest, whether it obeys."""
+"""One robot's vehicle as seen through its odometry: its tail, its stopping point, and whether it is under control."""
 
 from __future__ import annotations
 
@@ -21,55 +21,47 @@ from swarm_consensus.robot.stray import Stray
 from swarm_consensus.robot.vehicle import LIFT
 
 _STILL: Final = np.zeros(3)
-_KEPT: Final = 0.5  # of the tracking bound: a column follows a body that is farther from it
+_KEPT: Final = 0.5  # share of the tracking error bound beyond which a column moves with the body
 
 
 class Body:
-    """One robot's body.
-
-    Parameters
-    ----------
-    config
-        Its orders.
-    """
-
     def __init__(self, config: AgentConfig) -> None:
         self._config, self.traits = config, Traits(config.vehicle)
         self._stray = Stray(config)
         self._rate: int = config.rate
         self._period: float = config.period
-        self._farthest = farthest(config.vehicle.reach)  # m, from where it should be: so far it goes back by itself
-        self._obeyed = 0  # ticks in which the vehicle did what it was told
-        self.away = ""  # why it does not
-        self._drift = _STILL  # (3,) m, by which it then goes on in a period
+        self._farthest = farthest(config.vehicle.reach)  # m, largest tracking error that the vehicle corrects by itself
+        self._obeyed = 0  # ticks for which the vehicle has been under control
+        self.away = ""  # why it is not
+        self._drift = _STILL  # (3,) m, its drift per tick meanwhile
         self.uncontrolled = False  # it has moved without the safety filter, or is misplaced
         self._column: tuple[float, float] | None = None  # m, the vertical line in which it takes off or lands
-        self.off: Off | None = None  # that it is far from its reference
-        self.rests: Vector = (math.nan, math.nan, math.nan)  # m, where its followed point would come to rest
-        self.tail: Array | None = None  # (3,) m, where it trails; None: it has no inertia, or is nowhere so far
+        self.off: Off | None = None  # set while it is far from its setpoint
+        self.rests: Vector = (math.nan, math.nan, math.nan)  # m, where its tracked point would come to rest
+        self.tail: Array | None = None  # (3,) m, where it trails its setpoint; None without inertia or position
 
     @property
     def adrift(self) -> bool:
-        """Whether it had joined the swarm, and does no more what it is told."""
+        """Whether the vehicle had joined the swarm and has stopped following commands."""
         return self.uncontrolled or (bool(self.away) and self._obeyed >= self._rate and self._column is None)
 
     @property
     def strayed(self) -> bool:
-        """Whether it is carried off by more than its data say, now, and the reference is to give way to it."""
+        """Whether its tracking error exceeds the bound now, so that the setpoint must move towards it."""
         return self._stray.beyond > 0.0 and self.off is None
 
     @property
     def room(self) -> float:
-        """How much more room than its data say others have to leave it, m."""
+        """Extra tracking error that the other robots must allow for, m."""
         return self._stray.told
 
     @property
     def berth(self) -> float:
-        """How much more room it keeps from what stands still, m: what a jump feigns does not count there."""
+        """Extra clearance from static obstacles, m. Odometry jumps do not count here."""
         return self._stray.room
 
     def begin(self, pose: VehiclePose) -> Point:
-        """Put the tail where the body is, and return where that comes to rest: the first reference."""
+        """Put the tail at the body, and return the body's stopping point as the first setpoint."""
         config, vehicle = self._config, self._config.vehicle
         if not vehicle.trails:
             return _point(first_reference(pose.odometry.position, config))
@@ -77,16 +69,10 @@ class Body:
         return _point(first_reference(np.array(rests_at(self.traits, pose)), config))
 
     def occupy(self, away: str, pose: VehiclePose | None, reference: Point, top: float, state: LifeState) -> Point:
-        """Let the segment be the column in which the autopilot takes off or lands, and return the reference.
+        """Make the segment the column in which the autopilot takes off or lands, and return the setpoint.
 
-        Parameters
-        ----------
-        away, pose, reference
-            As for `look`.
-        top
-            Lowest altitude of the column's upper end, m.
-        state
-            READY, TAKING_OFF or LANDING. The reference is the end at which the vehicle comes to rest.
+        `top` is the lowest altitude of the column's upper end, m. `state` is READY, TAKING_OFF or LANDING; the setpoint
+        is the end at which the vehicle will stop. The other arguments are those of `look`.
         """
         model = self._config.vehicle
         self.away, self.off, self._drift = away, None, _STILL
@@ -105,29 +91,20 @@ class Body:
         return Point(x, y, top if rises else ground)
 
     def retract(self, reference: Point) -> Point:
-        """Give up a column that was reserved for a landing, and return the reference."""
+        """Give up a column that was reserved for a landing, and return the setpoint."""
         return reference if self.tail is None else _point(self.tail)
 
     def look(self, away: str, pose: VehiclePose | None, reference: Point, floor: float, carried: bool) -> Point:
-        """Look whether the vehicle does what it is told, and is where it should be.
+        """Check the tracking error, and return the setpoint. It moves with a vehicle that is not under control.
 
         Parameters
         ----------
         away
-            Why it does not do what it is told, or ''.
-        pose
-            Of the vehicle; None: not known.
-        reference
-            Where it was to go.
+            Why the vehicle does not follow commands, or ''.
         floor
-            Lowest altitude of a multirotor, m: one that is lower was set down.
+            Lowest altitude of a multirotor, m; below it the vehicle counts as landed.
         carried
-            Whether people may carry it, since it is disarmed.
-
-        Returns
-        -------
-        Point
-            The reference, which goes with a vehicle that goes by itself.
+            The vehicle is disarmed, so a person may carry it.
         """
         self.away, self._obeyed, self._drift = away, self._obeyed + (not away), _STILL
         if pose is None:
@@ -141,7 +118,7 @@ class Body:
         if away:
             self.off, self._drift = None, followed_velocity(self.traits, pose) * self._period
             return self.begin(pose)
-        # a multirotor that was set down takes off as at its start
+        # a multirotor on the ground takes off as at its start
         z, head = pose.position[2], reference.numbers
         low = z < floor
         off = self._off_segment(pose.position, head, low)
@@ -157,9 +134,9 @@ class Body:
         return reference
 
     def _off_segment(self, body: Vector, head: Vector, low: bool) -> float:
-        """Return how far the body is from where it should be, between its tail and its reference, m.
+        """Return the distance from the body to the segment between tail and setpoint, m.
 
-        Its altitude does not count where it is low, nor that of a rover.
+        The altitude is ignored for a rover, and for a multirotor that is `low`.
         """
         tail = head if self.tail is None else spatial(self.tail)
         if low or not self.traits.flies:
@@ -167,10 +144,7 @@ class Body:
         return off_by(body, tail, head)
 
     def follow(self, reference: Point) -> Point:
-        """Let the tail come after the reference for a period, and return where that is at its end.
-
-        One that goes by itself goes on as it does, and takes its reference along.
-        """
+        """Advance the tail by one tick, and return the setpoint. It drifts with a vehicle that is not under control."""
         if self._column is not None:
             return reference
         if self.away:
@@ -183,18 +157,18 @@ class Body:
         return reference
 
     def towards(self, head: Vector) -> Vector:
-        """Return the velocity that brings a reference to the body, m/s."""
+        """Return the velocity that brings the setpoint `head` to the body, m/s."""
         config, (x, y, z) = self._config, self.rests
         period = self._period
         up = (z - head[2]) / period if self.traits.flies else 0.0
         return shortened((x - head[0]) / period, (y - head[1]) / period, up, config.roster[config.index].speed)
 
     def eased(self, asked: Vector, before: Vector) -> Vector:
-        """Return a wish, m/s, to which the reference comes no faster than its body can, from the one before."""
+        """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow."""
         return eased(self.traits, asked, before, self._period)
 
     def told(self, beacon: DecodedFrame) -> tuple[Raw, ...]:
-        """Say where the body trails; who has no inertia need not."""
+        """Return the frame message with the tail; none for a vehicle without inertia."""
         if self.tail is None:
             return ()
         message = FrameWriter()

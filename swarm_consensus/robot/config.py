@@ -1,4 +1,4 @@
-"""Everything one robot is told before the mission; nothing in it changes afterwards."""
+"""One robot's configuration. It does not change during a mission."""
 
 from __future__ import annotations
 
@@ -16,79 +16,74 @@ from swarm_consensus.robot.vehicle import VehicleModel
 
 @dataclass(frozen=True, slots=True)
 class Peer:
-    """What every robot knows of each robot of the swarm, itself included."""
+    """One entry of the roster."""
 
     name: str
-    radius: float  # m, of the sphere that holds its body
-    reach: float  # m, greatest distance from its reference to its body's centre
-    speed: float  # m/s, bound on its reference's speed
-    trails: bool = False  # its body has inertia, and comes after its reference
-    silence: float = 0.0  # s, for which it goes on as told last when its node is dead
-    home: tuple[float, float, float] | None = None  # m, where the centre of its body starts; None: anywhere
-    flies: bool = False  # as long as it is off it may lie on the ground below that
+    radius: float  # m, of a sphere that contains the body
+    reach: float  # m, tracking error bound: from the setpoint to the body's centre
+    speed: float  # m/s, speed limit of the setpoint
+    trails: bool = False  # the body has inertia, and trails its setpoint
+    silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
+    home: tuple[float, float, float] | None = None  # m, start position of the body's centre; None: anywhere
+    flies: bool = False  # while it is switched off, it may be on the ground below that position
     height: float = 0.0  # m, of its centre when it rests on the ground
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
 
 
 @dataclass(frozen=True, slots=True)
 class BatteryModel:
-    """What a robot knows of its battery."""
-
     capacity: float  # J
-    idle: float  # W, drains while the robot has power
-    motion: float  # J/m, drains beside that, for each metre moved
-    charge: float  # W, the most that it takes
+    idle: float  # W, drawn while the robot is on
+    motion: float  # J/m, drawn in addition per metre travelled
+    charge: float  # W, maximum charging power
 
 
 @dataclass(frozen=True, slots=True)
 class AgentConfig:
-    """One robot's orders."""
-
-    index: int  # own place in the roster, which is also the robot's number on the air
-    roster: tuple[Peer, ...]  # the whole swarm, in the same order for all
+    index: int  # robot index: its position in the roster, and its sender number on the radio
+    roster: tuple[Peer, ...]  # the whole swarm, in the same order on every robot
     vehicle: VehicleModel
-    rate: int  # ticks a second
+    rate: int  # ticks per second
     radio_range: float  # m
-    margin: float  # m, kept free of a held link beside what tracking needs
-    gain: float  # 1/s, share of a constraint's slack that may be used up per second
-    max_age: int  # ticks, oldest news of a held neighbour that it still moves on
-    lost_after: int  # ticks of silence after which a robot is presumed dead
-    redundancy: int  # witnesses without whom no link is let go: 1, or 2 so that any one robot may die; 0: none is kept
-    start_links: frozenset[int]  # links held from the first tick; empty for a robot that comes back after a crash
+    margin: float  # m, radio range kept in reserve, beyond the tracking errors
+    gain: float  # 1/s, share of a constraint's slack that may be used per second
+    max_age: int  # ticks; the robot stops if a linked neighbour's state is older
+    lost_after: int  # ticks of silence after which a robot is marked as lost
+    redundancy: int  # detours needed to drop a link: 1; 2 tolerates one failure; 0 maintains no links
+    start_links: frozenset[int]  # links maintained from the first tick; empty after a restart
     obstacles: tuple[Prism, ...]
     fence: Array  # (m, 2) m, polygon that no robot leaves; (0, 2) for none
-    altitude: tuple[float, float]  # m, band for the body's centre of a multirotor
+    altitude: tuple[float, float]  # m, altitude band for the centre of a multirotor
     task: Task
-    trust: Trust | None = None  # whom it trusts; None: frames are not sealed, and nobody commands
-    blocking: tuple[Prism, ...] = ()  # walls that block the radio: held links are kept in sight past them
-    battery: BatteryModel | None = None  # None: it does not end
-    start: Array | None = None  # (3,) m, where it is switched on; None: anywhere, as for one that comes back
-    heading: float | None = None  # rad, in which it faces there, counter-clockwise from east; None: not said
-    systems: tuple[Equipment, ...] = ()  # that the mission switches on; some rest on those before them
-    room: int = ROOM  # bytes of a frame that it says
-    absent_after: int = 2**62  # ticks after which it sets out without those that were never heard of
+    trust: Trust | None = None  # None: no authentication and no operators
+    blocking: tuple[Prism, ...] = ()  # walls that block the radio; maintained links keep line of sight past them
+    battery: BatteryModel | None = None  # None: unlimited energy
+    start: Array | None = None  # (3,) m, start position; None: anywhere, as after a restart
+    heading: float | None = None  # rad, start heading, counter-clockwise from east; None: any
+    systems: tuple[Equipment, ...] = ()  # in order: a system may depend on earlier ones
+    room: int = ROOM  # byte budget of a frame
+    absent_after: int = 2**62  # ticks after which it starts without robots that never sent a frame
     armed: bool = True  # False: it does not move before it is ordered to arm
-    battery_reserve: float | None = None  # charge with which a drone is to land; None: a system sees to its battery
+    battery_reserve: float | None = None  # charge with which a drone must land; None: a system manages its battery
     land_after: int = 2**62  # ticks for which a drone is cut off before it lands
     drift: float = 5.0  # m/s, fastest drift of a drone without a position
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Names of all robots."""
         return tuple([peer.name for peer in self.roster])
 
     @property
     def readings(self) -> int:
-        """Numbers that sensors put into each stimulus."""
+        """Number of sensor values in each tick input."""
         return sum([system.readings for system in self.systems])
 
     @property
     def founders(self) -> Any:
-        """With whom a log begins for which the robot needs a disk; None: it needs none."""
+        """Initial membership of the replicated log; None if the robot stores no log."""
         return next((system.founders for system in self.systems if system.founders is not None), None)
 
     def orders_of(self, part: Any) -> Any:
-        """Return what the robot is told of a system, by the type of its part; None: the mission has no such system."""
+        """Return a system's settings by the type of its component; None if the world has no such system."""
         return next((system.orders for system in self.systems if system.part is part), None)
 
     @property

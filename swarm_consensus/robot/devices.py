@@ -1,8 +1,8 @@
-"""What stands by itself and answers robots: where jobs take effect, and docks that arbitrate alone.
+"""Authentication of fixed devices that answer robots: job executors, and docks that arbitrate on their own.
 
-A device is no member of the swarm: it seals no frames, keeps no epoch and hears no beacon. It has a key like a robot,
-and where frames are sealed each of its answers ends with its signature. An answer needs no counter against replays: it
-names what it answers, so that a copy of it says again what was true.
+A device is not a member of the swarm: it sends no frames, keeps no epoch and reads no beacons. It has a key like a
+robot, and if frames are authenticated, each answer ends with its signature. An answer needs no replay counter, because
+it names the request that it answers: a copy only repeats what was true.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import TypeAlias
 from swarm_consensus.network.keys import SIGNATURE, PrivateKey
 from swarm_consensus.robot.identity import Trust
 
-EXECUTOR = "executor"  # name of the key of where jobs take effect
+EXECUTOR = "executor"  # key name of the job executor
 PURPOSE = b"swarm device"
-Voice: TypeAlias = Callable[[bytes], bytes]  # from what a device answers to what goes over the air
+Voice: TypeAlias = Callable[[bytes], bytes]  # turns a device's answer into a radio packet
 
 
 def dock_device(dock: str) -> str:
@@ -25,32 +25,18 @@ def dock_device(dock: str) -> str:
 
 
 def plain(answer: bytes) -> bytes:
-    """Return an answer as it is, where frames are not sealed."""
+    """Return an answer unsigned, for worlds without authentication."""
     return answer
 
 
 def voice(key: PrivateKey, swarm: bytes) -> Voice:
-    """Return what signs a device's answers.
-
-    Parameters
-    ----------
-    key
-        The device's.
-    swarm
-        For which swarm.
-    """
+    """Return a function that signs a device's answers for the named swarm."""
     purpose = PURPOSE + swarm
     return lambda answer: answer + key.sign(purpose, answer)
 
 
 class Devices:
-    """One robot's ears for devices: where frames are sealed, only what is signed by their keys comes in.
-
-    Parameters
-    ----------
-    trust
-        Whom it trusts; None: anybody.
-    """
+    """Verifies the answers of devices on one robot. Without authentication, every answer is accepted."""
 
     def __init__(self, trust: Trust | None = None) -> None:
         self._sealed = trust is not None and trust.seal != "none"
@@ -59,16 +45,9 @@ class Devices:
         self.refused: Counter[str] = Counter()  # answers, by cause
 
     def heard(self, who: str, packet: bytes, now: int) -> bytes | None:
-        """Return what a device answered, or None if it is not proven that it did.
+        """Return the answer in a packet, or None if the device named `who` has not signed it.
 
-        Parameters
-        ----------
-        who
-            Name of the device.
-        packet
-            As it came from the radio: anything at all.
-        now
-            Of this robot's clock, s since 1970; only the expiry of keys looks at it.
+        `now` is the robot's clock in s since 1970, used only for key expiry.
         """
         if not self._sealed:
             return packet

@@ -1,4 +1,4 @@
-"""The disk of a robot with a process of its own: a folder, beside the file of its log."""
+"""The storage of a robot that runs in its own process: a folder, beside the file of its log."""
 
 from __future__ import annotations
 
@@ -13,29 +13,16 @@ if TYPE_CHECKING:
     from swarm_consensus.agreement.storage import Storage
     from swarm_consensus.network.bundle_file import BundleFile
 
-FOLDER = "facts"  # of a run folder: one file for each robot
+FOLDER = "facts"  # in a run folder; it has one log file per robot
 
 
 class FolderDisk:
-    """One robot's disk as a folder, made when something is saved.
-
-    Parameters
-    ----------
-    folder
-        Of this robot alone.
-    """
+    """A `Disk` in a folder of its own, created on the first write. Failures raise `StorageError`."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
 
     def load(self, name: str) -> bytes | None:
-        """Return what was saved under a name; None: nothing.
-
-        Raises
-        ------
-        StorageError
-            If it is there and can't be read.
-        """
         try:
             return (self._folder / name).read_bytes()
         except FileNotFoundError:
@@ -44,13 +31,7 @@ class FolderDisk:
             raise StorageError(f"{self._folder / name} can't be read: {_reason(error)}") from error
 
     def save(self, name: str, data: bytes) -> None:
-        """Save something in the place of what was there, whole or not at all: a crash leaves the one or the other.
-
-        Raises
-        ------
-        StorageError
-            If the disk refuses.
-        """
+        """Replace a file atomically: a crash leaves the old content or the new."""
         path, fresh = self._folder / name, self._folder / f"{name}.new"
         try:
             self._folder.mkdir(parents=True, exist_ok=True)
@@ -68,18 +49,11 @@ class FolderDisk:
             raise StorageError(f"{path} can't be written: {_reason(error)}") from error
 
     def shelf(self, name: str) -> BundleFile:
-        """Return where the chunks of a bundle are kept.
-
-        Raises
-        ------
-        StorageError
-            If the folder can't be made.
-        """
         try:
             self._folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise StorageError(f"{self._folder} can't be made: {_reason(error)}") from error
-        from swarm_consensus.network.bundle_file import BundleFile  # noqa: PLC0415 - few robots spread files
+        from swarm_consensus.network.bundle_file import BundleFile  # noqa: PLC0415 - few robots distribute files
 
         return BundleFile(self._folder / name)
 
@@ -89,17 +63,11 @@ def _reason(error: OSError) -> str:
 
 
 def open_disk(folder: Path, name: str, config: Config, disk: int | None = None) -> Storage:
-    """Open a robot's file in a folder, both made if need be.
-
-    Raises
-    ------
-    StorageError
-        If it can't be made, or is not what this robot wrote.
-    """
+    """Open or create a robot's log file. Raises `StorageError` if that fails, or if another robot wrote it."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise StorageError(f"{folder} can't be made: {_reason(error)}") from error
-    from swarm_consensus.agreement.storage import Storage  # noqa: PLC0415 - not all robots share a log
+    from swarm_consensus.agreement.storage import Storage  # noqa: PLC0415 - not every robot has a log
 
     return Storage(folder / f"{name}.sqlite", name, config, disk)

@@ -1,4 +1,4 @@
-"""How a vehicle follows its reference with a velocity command."""
+"""The tracking controller: the velocity command that keeps a vehicle at its setpoint."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from swarm_consensus.robot.vehicle import LEASH, RESERVE, VehicleModel
 Turn: TypeAlias = tuple[float, float, float, float]
 """A quaternion x, y, z, w."""
 _RESERVE: Final[float] = RESERVE
-_EASE: Final = 0.7  # of the braking: so fast a wish may change the velocity of a reference
+_EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
 
 
 class Traits:
-    """What a vehicle's data say, in plain numbers, as in `VehicleModel`."""
+    """The values of a `VehicleModel` as plain attributes, for compiled code."""
 
     def __init__(self, model: VehicleModel) -> None:
         self.flies: bool = model.dims == 3
@@ -35,7 +35,7 @@ class Traits:
 
 @mypyc_attr(free_list_len=1)
 class VehiclePose:
-    """Where a vehicle is, and how it is turned, in plain numbers: its odometry, read once in a tick."""
+    """A vehicle's odometry as plain numbers, converted once per tick."""
 
     def __init__(self, odometry: Odometry) -> None:
         self.odometry = odometry
@@ -45,7 +45,7 @@ class VehiclePose:
 
     @property
     def is_known(self) -> bool:
-        """Whether all of these are numbers."""
+        """Whether position and orientation are finite."""
         x, y, z = self.position
         a, b, c, d = self.turn
         total = x + y + z + a + b + c + d
@@ -53,10 +53,10 @@ class VehiclePose:
 
 
 def eased(traits: Traits, asked: Vector, before: Vector, period: float) -> Vector:
-    """Return a wish for a reference's velocity, m/s, to which it comes no faster than its body can.
+    """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow.
 
-    A reference may turn and stop at once, and does where a limit says so. A body that was just speeding up then swings
-    out, so that wishes alone don't ask for it.
+    A setpoint can turn and stop instantly, and does so when a constraint requires it. An accelerating body then
+    overshoots, so preferred velocities alone do not ask for it.
     """
     if not traits.trails:
         return asked
@@ -77,9 +77,9 @@ def _heading(turn: Turn) -> float:
 
 
 def followed_point(model: VehicleModel, position: Array, heading: float) -> Array:
-    """Return the point of a vehicle at a position, (3,) m, that follows the reference, shape (3,), m.
+    """Return the point of a vehicle that tracks the setpoint, (3,) m.
 
-    A multirotor's is its centre. A rover's lies ahead of its axle, since that point, unlike the axle, can move in any
+    For a multirotor this is its centre. For a rover it is a look-ahead point, which unlike the axle can move in any
     direction at once.
     """
     return np.array(_followed(Traits(model), spatial(position), heading)) if model.lookahead else position
@@ -92,15 +92,15 @@ def _followed(traits: Traits, position: Vector, heading: float) -> Vector:
 
 
 def rest_point(model: VehicleModel, odometry: Odometry) -> Array:
-    """Return where the followed point of a vehicle comes to rest if it is told to stop now, shape (3,), m.
+    """Return where the tracked point would come to rest after a stop command, (3,) m.
 
-    Unlike the body that point moves as it is told, without inertia.
+    Unlike the body, this point responds to commands without inertia.
     """
     return np.array(rests_at(Traits(model), VehiclePose(odometry)))
 
 
 def rests_at(traits: Traits, pose: VehiclePose) -> Vector:
-    """Return the same of what was read already."""
+    """Return `rest_point` for a converted pose."""
     x, y, z = _followed(traits, pose.position, pose.heading) if traits.lookahead else pose.position
     if not traits.trails:
         return x, y, z
@@ -110,7 +110,7 @@ def rests_at(traits: Traits, pose: VehiclePose) -> Vector:
 
 
 def followed_velocity(traits: Traits, pose: VehiclePose) -> Array:
-    """Return how the point of a vehicle moves that follows the reference, shape (3,), m/s, world frame."""
+    """Return the velocity of the tracked point, (3,) m/s, world frame."""
     return np.array(_followed_velocity(traits, pose))
 
 
@@ -123,7 +123,7 @@ def _followed_velocity(traits: Traits, pose: VehiclePose) -> Vector:
 
 
 def in_world(orientation: Array, vector: Array) -> Array:
-    """Return a vector of the body's frame in the world's, (3,)."""
+    """Rotate a vector from the body frame into the world frame, (3,)."""
     return np.array(_turned(_quaternion(orientation), spatial(vector)))
 
 
@@ -140,22 +140,13 @@ def _quaternion(orientation: Array) -> Turn:
 
 
 def admit(gap: Array, velocity: Array, period: float, tracking: float) -> float:
-    r"""Share of a reference's step that leaves it within the tracking bound of the vehicle.
+    """Return the share of a setpoint's step that keeps it within the tracking error bound of the vehicle.
 
-    The largest s in [0, 1] with ``|g + s v T| <= max(tracking, |g|)``: a vehicle that falls behind (a wheel
-    slips, a gust) holds its reference back. Every safety row holds for s v if it holds for v, since all
-    bounds are at least zero.
+    This is the largest s in [0, 1] with ``|g + s v T| <= max(tracking, |g|)``, so a vehicle that falls behind (wheel
+    slip, a gust) holds its setpoint back. Every constraint that holds for v also holds for s v, since no bound is
+    negative.
 
-    Parameters
-    ----------
-    gap
-        g, from the followed point to the reference, shape (d,), m.
-    velocity
-        v, shape (d,), m/s.
-    period
-        T, s.
-    tracking
-        Bound, m.
+    g is `gap`, from the tracked point to the setpoint, (d,) m; v is `velocity`, (d,) m/s; T is `period`, s.
     """
     return _admitted(spatial(gap), spatial(velocity), period, tracking)
 
@@ -168,39 +159,31 @@ def _admitted(gap: Vector, velocity: Vector, period: float, tracking: float) -> 
     if length2 + 2.0 * away <= slack or length2 == 0.0:
         return 1.0
     share = (-away + math.sqrt(away * away + length2 * slack)) / length2
-    return min(max(share, 0.0), 1.0)  # steps near the smallest numbers there are lose the digits of their squares
+    return min(max(share, 0.0), 1.0)  # the squares of tiny steps underflow
 
 
 def follow(
     model: VehicleModel, heading: float, gap: Array, velocity: Array, speed: float, ahead: float = 0.0
 ) -> VelocityCommand:
-    r"""Velocity command that keeps the followed point at the moving reference, u = v + k g.
+    """Return the command u = v + k g, in the heading frame, that keeps the tracked point at the moving setpoint.
 
-    With k at most 1 / (T + q) a vehicle that goes on as told for that long, since its node died, does not pass the
-    reference that would have come to be there.
+    The gain k is at most 1 / (T + q). If the node dies, a vehicle that keeps its last command for that long therefore
+    does not overshoot where the setpoint would have been.
 
-    For a rover u is turned into v = u.e, w = u.e' / l with e its heading and e' the normal to the left of it (Novel,
-    Campion, Bastin, "Control of nonholonomic wheeled mobile robots by state feedback linearization", 1995), both
-    scaled down together where one exceeds its limit.
+    For a rover, u becomes v = u.e and w = u.e' / l, with e its heading and e' the normal to the left (Novel, Campion,
+    Bastin, "Control of nonholonomic wheeled mobile robots by state feedback linearization", 1995). Both are scaled down
+    together if one exceeds its limit.
 
     Parameters
     ----------
-    model
-        The vehicle.
     heading
-        Its yaw, rad.
+        Yaw of the vehicle, rad.
     gap, velocity
-        g, from the followed point to the reference, shape (3,), m, and v, how fast that moves during the coming period,
-        shape (3,), m/s, world frame.
+        g, from the tracked point to the setpoint, (3,) m, and v, the setpoint's velocity, (3,) m/s, world frame.
     speed
-        The robot's speed limit, m/s.
+        Speed limit, m/s.
     ahead
-        T + q, for which the vehicle may go on with this command, s.
-
-    Returns
-    -------
-    Command
-        In the heading frame.
+        T + q, the time for which the vehicle may keep this command, s.
     """
     return _command(Traits(model), heading, spatial(gap), spatial(velocity), speed, ahead)
 
@@ -230,27 +213,9 @@ def lead(
     speed: float,
     period: float,
 ) -> tuple[float, VelocityCommand]:
-    """Tell how far a reference can go on in a period so that the vehicle can follow, and tell that to follow.
+    """Return the share of the setpoint's `velocity` that the vehicle can follow in this tick, and the command.
 
-    Parameters
-    ----------
-    traits
-        Of the vehicle.
-    reference, rests
-        Where the reference is, and where the followed point comes to rest, m.
-    velocity
-        How the reference may move, m/s.
-    heading
-        Of the vehicle, rad.
-    speed
-        The robot's speed limit, m/s.
-    period
-        s.
-
-    Returns
-    -------
-    float, VelocityCommand
-        The share of that velocity with which it goes on, and what the vehicle is told.
+    `reference` is the setpoint and `rests` the stopping point of the tracked point, m. `speed` is the speed limit, m/s.
     """
     x, y, z = reference[0] - rests[0], reference[1] - rests[1], reference[2] - rests[2]
     u, v, w = velocity

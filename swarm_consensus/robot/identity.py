@@ -1,4 +1,4 @@
-"""Who a robot is, and whom it trusts: what it is told with its orders, and what it alone knows."""
+"""A robot's keys, and the public keys that it trusts."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ Sealing: TypeAlias = Literal["identity", "group", "none"]
 
 @dataclass(frozen=True, slots=True)
 class Trust:
-    """What every robot knows of all; nothing here is secret."""
+    """The public information that all robots share."""
 
-    swarm: bytes  # the name that signatures are for, which no other swarm with the same keys has
-    seal: Sealing  # of frames
-    roster: tuple[Identity, ...]  # of all robots, in the order of the roster: the key ring
-    people: tuple[tuple[bytes, Person], ...] = ()  # who had which role at the beginning, by public key; (): no orders
-    freshness: Freshness = Freshness()  # for how long a view of the roles counts
-    devices: tuple[tuple[str, Identity], ...] = ()  # by name: what is no robot and answers robots
+    swarm: bytes  # name that signatures are bound to, unique among swarms with the same keys
+    seal: Sealing  # authentication of frames
+    roster: tuple[Identity, ...]  # public keys of all robots, by robot index
+    people: tuple[tuple[bytes, Person], ...] = ()  # initial operators by public key; empty: no orders
+    freshness: Freshness = Freshness()  # how long a view of the roles stays valid
+    devices: tuple[tuple[str, Identity], ...] = ()  # docks and job executors, by name
 
 
 @dataclass(frozen=True, slots=True)
 class Secrets:
-    """What one robot alone knows, and what must outlive its crashes. Never recorded, never sent."""
+    """One robot's private state, which must survive its crashes. It is never recorded or sent."""
 
     key: PrivateKey
-    epoch: int  # of this start: larger than that of any earlier one, and stored already
-    shelf: MarkShelf  # of its replay marks
-    group: bytes = field(default=b"", repr=False)  # key of the group, where frames are sealed for it
+    epoch: int  # number of this start: larger than any earlier one, and already stored
+    shelf: MarkShelf  # store of its replay marks
+    group: bytes = field(default=b"", repr=False)  # group key, if frames are authenticated with one

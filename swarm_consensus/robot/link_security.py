@@ -1,4 +1,4 @@
-"""The last thing before the radio and the first behind it: frames are sealed, and only what is proven comes in."""
+"""Authenticates the frames that a robot sends, and verifies those that it receives."""
 
 from __future__ import annotations
 
@@ -12,25 +12,13 @@ from swarm_consensus.network.replay import Marks, MarkShelf
 from swarm_consensus.network.seal import REASONS, Opener, Sealer, SealError
 from swarm_consensus.robot.identity import Secrets, Trust
 
-NOBODY: Final = -1  # place in the roster of who is no robot
+NOBODY: Final = -1  # robot index of a receiver that is not a robot
 
 
 class LinkSecurity:
-    """One robot's seals.
+    """Frame authentication of the robot with index `own`.
 
-    Parameters
-    ----------
-    own
-        Its place in the roster.
-    trust
-        Whom it trusts; None: anybody.
-    secrets
-        What it alone knows.
-
-    Raises
-    ------
-    KeyFault
-        If frames are to be sealed and there is nothing to seal them with.
+    Without `trust`, every frame is accepted. Raises `KeyFault` if authentication is required and `secrets` is missing.
     """
 
     def __init__(self, own: int, trust: Trust | None, secrets: Secrets | None) -> None:
@@ -59,23 +47,13 @@ class LinkSecurity:
         return 0 if self._opener is None else sum(self._opener.counts.values())
 
     def seal(self, frame: bytes) -> bytes:
-        """Return what goes over the air for a frame."""
+        """Return the radio packet for a frame."""
         return frame if self._sealer is None else self._sealer.seal(frame)
 
     def open(self, packets: Sequence[bytes], now: int) -> tuple[Sequence[bytes], Sequence[int] | None]:
-        """Return the frames in what was heard, without those that are not proven, and who each is from.
+        """Return the authentic frames among the packets, and their senders' indices (None without authentication).
 
-        Parameters
-        ----------
-        packets
-            As they came from the radio: anything at all.
-        now
-            Of this robot's clock, s since 1970; only the expiry of keys looks at it.
-
-        Returns
-        -------
-        frames, senders
-            Senders are places in the roster; None: nothing is proven.
+        `now` is the robot's clock in s since 1970, used only for key expiry.
         """
         if self._opener is None:
             return packets, None
@@ -84,14 +62,14 @@ class LinkSecurity:
             try:
                 opened = self._opener.open(bytes(packet), now)
             except SealError:
-                continue  # it is counted
+                continue  # the opener counts it
             frames.append(opened.data)
             senders.append(opened.sender)
         return frames, senders
 
 
 def refusals(*counts: Mapping[str, int]) -> tuple[tuple[str, int], ...]:
-    """Return what was refused by cause, over several counts, in the order of the causes' names."""
+    """Sum several counts of refused packets, sorted by cause."""
     total: dict[str, int] = {}
     for each in counts:
         for cause, count in each.items():
@@ -101,24 +79,14 @@ def refusals(*counts: Mapping[str, int]) -> tuple[tuple[str, int], ...]:
 
 
 class FrameVerifier:
-    """What opens frames on the ground, for who is no robot and says nothing.
-
-    Parameters
-    ----------
-    trust
-        Whom it trusts; None: anybody.
-    group
-        Key of the group, where frames are sealed for it.
-    shelf
-        Of its replay marks.
-    """
+    """Verifies frames for a passive receiver, such as a ground station. `group` is the group key, if one is used."""
 
     def __init__(self, trust: Trust | None, group: bytes, shelf: MarkShelf) -> None:
         sealed = trust is not None and trust.seal != "none"
         self._opener = opener(NOBODY, trust, group, shelf) if trust is not None and sealed else None
 
     def frame(self, packet: bytes, now: int = 0) -> Frame | None:
-        """Return the frame in a packet, or None if there is none that is proven."""
+        """Return the frame in a packet, or None if it is not authentic."""
         try:
             return decode(packet) if self._opener is None else self._opener.frame(packet, now)
         except (SealError, FrameError):
@@ -126,7 +94,7 @@ class FrameVerifier:
 
 
 def opener(own: int, trust: Trust, group: bytes, shelf: MarkShelf) -> Opener:
-    """Return what opens the frames of a swarm."""
+    """Return the verifier for a swarm's frames."""
     assert trust.seal != "none"
     roster, marks = dict(enumerate(trust.roster)), Marks(shelf)
     if trust.seal == "identity":

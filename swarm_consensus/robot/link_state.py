@@ -1,20 +1,19 @@
-r"""What one robot knows of the whole swarm's links, and the algebraic connectivity of the network that they make.
+"""Link-state flooding: each robot's view of all maintained links, and the algebraic connectivity of that graph.
 
-Every robot says in each frame whose links it holds, and that changes only where an epoch ends (`motion.holding`). So a
-claim "in epoch e robot j holds these" is true for all of the epoch, whoever repeats it. Robots pass on the claims they
-learnt, newest knowledge first, each a few times; a claim of a later epoch replaces an earlier one. In an epoch of 20
-ticks a wave of new claims so crosses the swarm in about a tick a hop, and what is lost on the way comes with a
-repetition or with the next epoch's wave.
+Each frame lists the sender's maintained links, which change only at the end of an epoch (`motion.topology`). The
+advertisement "robot j maintains these links in epoch e" therefore holds for the whole epoch, whichever robot relays it.
+Robots relay new advertisements first, each a few times, and a later epoch replaces an earlier one. A wave of
+advertisements crosses the swarm at about one hop per tick. A lost one is repaired by a repetition or by the next epoch.
 
-From the table each robot computes lambda_2 of the graph of links that *both* ends hold, among those it does not presume
-dead: exact for what it knows. The estimate is None, not a guess, until the claims of all of them are known, and again
-when one is older than `lost_after`. No safety rests on it.
+Each robot computes lambda_2 of the graph of links that *both* ends maintain, without the lost robots. The result is
+exact for what it knows. It is None until all advertisements are known, and while one is older than `lost_after`. No
+safety guarantee depends on it.
 
-The usual way, power iteration on the robots' values with averages in between (P. Yang et al., "Decentralized estimation
-and control of graph connectivity for mobile sensor networks", Automatica 46, 2010), sends fewer bytes, but it turns
-towards the second eigenvector by a factor of (1 - a lambda_3) / (1 - a lambda_2) a step, a < 2 / lambda_n. On a path of
-20, lambda_2 = 0.025, lambda_3 = 0.098, lambda_n < 4, each step leaves more than 96 % of the error, before what averages
-cost; and a lost message changes what is averaged.
+The usual method is power iteration with averaging in between (P. Yang et al., "Decentralized estimation and control of
+graph connectivity for mobile sensor networks", Automatica 46, 2010). It sends fewer bytes, but its error shrinks only
+by (1 - a lambda_3) / (1 - a lambda_2) per step, with a < 2 / lambda_n. On a path of 20 robots (lambda_2 = 0.025,
+lambda_3 = 0.098, lambda_n < 4), each step leaves over 96 % of the error, not counting the averaging. Packet loss also
+biases the averages.
 """
 
 from __future__ import annotations
@@ -37,19 +36,19 @@ from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisemen
 from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.network.frame_writer import FrameWriter
 
-PER_FRAME: Final = 6  # claims in a frame: in a swarm of 100 they all go round within an epoch of 20 ticks
-ROOM: Final = 140  # bytes of a frame that they may take, whatever the size of the swarm
-ANCHORED: Final = 238  # the same where they tell anchors
-AROUND: Final = 10  # bytes of a message of them beside the claims
-TOLD: Final = 6  # times that a claim is passed on: with two, 30 % of loss keep a path of 20 from ever knowing
-_FRAMING: Final = 10  # bytes of a claim beside its bitmap, up to epoch 2^32
-_ANCHOR: Final = 16  # bytes of an anchor, wherever it is
+PER_FRAME: Final = 6  # advertisements per frame: those of 100 robots are all relayed within an epoch of 20 ticks
+ROOM: Final = 140  # their byte budget per frame, for any swarm size
+ANCHORED: Final = 238  # the same if they carry anchors
+AROUND: Final = 10  # bytes of message overhead
+TOLD: Final = 6  # times that each is relayed; with two, a path of 20 robots at 30 % packet loss never converges
+_FRAMING: Final = 10  # bytes of an advertisement without its bitmap, up to epoch 2^32
+_ANCHOR: Final = 16  # bytes of an anchor, at most
 _UNHEARD: Final = -1
-_NEVER: Final = 2**60  # an epoch: of the robot itself, and of those that there are not, no claim is news
+_NEVER: Final = 2**60  # epoch of this robot and of unused indices, so that no advertisement is newer
 
 
 class _Queue:
-    """Whole numbers, first in, first out, of which it has room for so many; it makes no object of each."""
+    """A fixed-size ring buffer of unboxed integers."""
 
     def __init__(self, room: int) -> None:
         self._ring: vec[i64] = vec[i64]([0] * room)
@@ -58,16 +57,13 @@ class _Queue:
 
     @property
     def is_full(self) -> bool:
-        """Whether there is no room for one more."""
         return self.count == len(self._ring)
 
     def put(self, number: i64) -> None:
-        """Add one at the end."""
         self._ring[(self._first + self.count) % len(self._ring)] = number
         self.count += 1
 
     def take(self) -> i64:
-        """Take away the first, and return it."""
         number = self._ring[self._first]
         self._first = (self._first + 1) % len(self._ring)
         self.count -= 1
@@ -75,78 +71,76 @@ class _Queue:
 
 
 class LinkState:
-    """One robot's table of who says to hold which links.
+    """One robot's table of link advertisements.
 
     Parameters
     ----------
-    own
-        Its place in the roster.
-    count
-        Number of robots n in the roster.
+    own, count
+        Its robot index, and the size of the roster.
     epoch
         Length of an epoch, ticks.
     lost_after
-        Age from which on a claim is not relied upon, ticks.
+        Age at which an advertisement expires, ticks.
     every
-        Ticks between two looks at the estimate, at least. They come towards the end of an epoch, when all know the same
-        network, and in turns, so that not all compute in one tick.
+        Minimum ticks between two estimates. They fall near the end of an epoch, when all robots know the same graph,
+        and are staggered so that not all robots compute in one tick.
     anchored
-        Whether claims are passed on with the place where the robot was as the epoch began.
+        Whether advertisements carry the robot's position at the start of the epoch.
     """
 
     def __init__(self, own: int, count: int, epoch: int, lost_after: int, every: int, anchored: bool = False) -> None:
-        self.lambda2: float | None = 0.0 if count == 1 else None  # of the held links; None: not known
+        self.lambda2: float | None = 0.0 if count == 1 else None  # None: unknown
         self._own = own
         self._count: i64 = count
         self._length: i64 = epoch
         self._lost_after = lost_after
         self._every = epoch * math.ceil(every / epoch)
-        self._phase = epoch - 1 - own % max(epoch // 4, 1)  # by then the epoch's claims went round
-        self._due = 0  # tick of the next look
+        self._phase = epoch - 1 - own % max(epoch // 4, 1)  # by then the epoch's advertisements have spread
+        self._due = 0  # tick of the next estimate
         self._width = (count + 7) // 8  # bytes of a bitmap
         self._anchored = anchored
         room, each = (ANCHORED, _FRAMING + _ANCHOR) if anchored else (ROOM, _FRAMING)
         self._most = max(min(PER_FRAME, room // (self._width + each)), 1)
-        self.longest = room + AROUND  # bytes of a message of claims
-        # of each other's newest claim; side by side, since they are looked at some hundred times a tick
+        self.longest = room + AROUND  # bytes of a message of advertisements
+        # Epoch of each robot's newest advertisement; contiguous, since a tick reads it hundreds of times.
         self.epochs: vec[i64] = vec[i64]([_UNHEARD] * count + [_NEVER] * (ROBOTS - count))
         self.epochs[own] = _NEVER
-        self._newest: i64 = _UNHEARD  # of these epochs
-        self._lacks: i64 = count - 1  # others whose claim of that one is not known
+        self._newest: i64 = _UNHEARD  # the newest of these epochs
+        self._lacks: i64 = count - 1  # robots whose advertisement of that epoch is missing
         self._claims = [LinkAdvertisement(robot, 0, b"", None) for robot in range(count)]
-        self._told: vec[i64] = vec[i64]([0] * count)  # how often each was passed on
-        self._fresh = _Queue(count)  # whose claims were not passed on yet, in the order learnt
-        self._waits: vec[bool] = vec[bool]([False] * count)  # whether a robot is among these
-        self._again = _Queue(2 * count)  # which were, and will be once more: see `_mark`
-        self._learnt: vec[i64] = vec[i64]([0] * count)  # how many claims of each
-        self.network: Network | None = None  # as it is known, where anchors are told
+        self._relayed: vec[i64] = vec[i64]([0] * count)  # how often each was relayed
+        self._fresh = _Queue(count)  # robots whose advertisement was not relayed yet
+        self._waits: vec[bool] = vec[bool]([False] * count)  # whether a robot is in that queue
+        self._again = _Queue(2 * count)  # advertisements to repeat: see `_mark`
+        self._learnt: vec[i64] = vec[i64]([0] * count)  # advertisements received of each robot
+        self.network: Network | None = None  # the known graph, if advertisements carry anchors
 
     def note_frame(self, frame: DecodedFrame) -> None:
-        """Take in what the sender of an accepted frame holds."""
+        """Record the links of an accepted frame's sender."""
         epoch = (frame.tick - 1) // self._length
         if epoch > self.epochs[frame.sender] and len(frame.held) <= self._width:
             self._learn(LinkAdvertisement(frame.sender, epoch, frame.held, frame.anchor if self._anchored else None))
 
     def held_by(self, robot: int, tick: int) -> frozenset[int]:
-        """Return whose links another robot held at a tick; nobody's, if only what it held before is known."""
+        """Return a robot's maintained links at a tick; empty if only an older advertisement is known."""
         claim = self._claims[robot]
         return claim.links if claim.epoch >= tick // self._length else frozenset()
 
     def take_in(self, tick: i64, claims: list[LinkAdvertisement]) -> list[LinkAdvertisement]:
-        """Take in claims that a frame of a tick passes on; return what is news of these."""
+        """Record the advertisements that a frame relays, and return the new ones."""
         epoch: i64 = (tick - 1) // self._length
-        news: list[LinkAdvertisement] = []
-        if epoch <= self._newest and not self._lacks:  # as in most ticks: the wave has passed
-            return news
+        new: list[LinkAdvertisement] = []
+        if epoch <= self._newest and not self._lacks:  # the usual case: the wave has passed
+            return new
         for claim in claims:
             known: i64 = self.epochs[claim.robot]
-            if known < claim.epoch <= epoch and self._is_fit(claim):  # nobody knows of later epochs
+            if known < claim.epoch <= epoch and self._is_fit(claim):  # a later epoch cannot be known yet
                 self._learn(claim)
-                news.append(claim)
-        return news
+                new.append(claim)
+        return new
 
     def _is_fit(self, claim: LinkAdvertisement) -> bool:
-        """Tell whether to pass on a claim: one longer than it need be would take others' room."""
+        """Refuse an advertisement that is longer than necessary: relaying it would displace others."""
         return len(claim.held) <= self._width and (self._anchored or not claim.has_anchor)
 
     def _learn(self, claim: LinkAdvertisement) -> None:
@@ -157,19 +151,19 @@ class LinkState:
             self._lacks -= 1
         self.epochs[robot] = claim.epoch
         self._claims[robot] = claim
-        self._told[robot] = 0
+        self._relayed[robot] = 0
         self._learnt[robot] += 1
         if not self._waits[robot]:
             self._waits[robot] = True
             self._fresh.put(robot)
 
     def _mark(self, robot: i64) -> i64:
-        """Return what stands for a robot's newest claim where it waits to be told again; older ones are passed over."""
+        """Return a queue entry that identifies a robot's newest advertisement. Entries of older ones are skipped."""
         return self._learnt[robot] * self._count + robot
 
-    def _tell_again(self, robot: i64) -> None:
-        """Put a robot's claim where it waits for that."""
-        if self._again.is_full:  # outdated marks make room
+    def _repeat(self, robot: i64) -> None:
+        """Queue a robot's advertisement for a repetition."""
+        if self._again.is_full:  # discard outdated entries
             for _ in range(self._again.count):
                 mark = self._again.take()
                 if mark == self._mark(mark % self._count):
@@ -177,7 +171,7 @@ class LinkState:
         self._again.put(self._mark(robot))
 
     def claims(self) -> tuple[Raw, ...]:
-        """Return the next claims to pass on as messages of a frame; none if all were told often enough."""
+        """Return the next advertisements to relay as a frame message; none if all were relayed often enough."""
         chosen: list[i64] = []
         while self._fresh.count and len(chosen) < self._most:
             robot = self._fresh.take()
@@ -189,9 +183,9 @@ class LinkState:
             if mark == self._mark(robot):
                 chosen.append(robot)
         for robot in chosen:
-            self._told[robot] += 1
-            if self._told[robot] < TOLD:
-                self._tell_again(robot)
+            self._relayed[robot] += 1
+            if self._relayed[robot] < TOLD:
+                self._repeat(robot)
         if not chosen:
             return ()
         message = FrameWriter()
@@ -202,18 +196,9 @@ class LinkState:
         return (Raw(message.written()),)
 
     def look(self, tick: int, held: bytes, dead: Sequence[int], anchor: Anchor = (0, 0, 0)) -> None:
-        """Bring the estimate up to date, where it is this robot's turn.
+        """Update the estimate if it is due.
 
-        Parameters
-        ----------
-        tick
-            The present one.
-        held
-            Bitmap of the links that this robot holds.
-        dead
-            Robots that it presumes dead: they are no part of the network.
-        anchor
-            Of this robot.
+        `held` is the bitmap of this robot's maintained links and `anchor` its anchor; `dead` are the lost robots.
         """
         if tick < self._due:
             return
@@ -231,7 +216,7 @@ class LinkState:
         self.lambda2 = _connectivity(bits, self._count, tuple(dead))
 
     def _places(self) -> Array:
-        """Return where robots were as they said what they hold, (n, 3) m; NaN: not known."""
+        """Return the anchors of all robots, (n, 3) m; NaN if unknown."""
         numbers = Numbers()
         for claim in self._claims:
             unit = 0.001 if claim.has_anchor else math.nan
@@ -241,33 +226,26 @@ class LinkState:
         return numbers.array().reshape(self._count, 3)
 
 
-@lru_cache(maxsize=256)  # links seldom change, and robots of one process mostly know the same ones
+@lru_cache(maxsize=256)  # links seldom change, and robots of one process mostly know the same graph
 def _mutual(rows: bytes, count: int, dead: tuple[int, ...]) -> tuple[Array, bytes]:
-    """Return the links that both ends claim, none of them of the dead, as an adjacency matrix (n, n) and as bits.
+    """Return the links that both ends advertise, without lost robots, as an adjacency matrix (n, n) and as bits.
 
-    Parameters
-    ----------
-    rows
-        The links that each robot claims, as bitmaps of equal length.
-    count
-        Number of robots n.
-    dead
-        Places in the roster.
+    `rows` is the concatenation of all robots' bitmaps, of equal length.
     """
     table = np.frombuffer(rows, dtype=np.uint8).reshape(count, -1)
-    says = np.unpackbits(table, axis=1, count=count, bitorder="little").astype(bool)
-    links = says & says.T
+    advertised = np.unpackbits(table, axis=1, count=count, bitorder="little").astype(bool)
+    links = advertised & advertised.T
     np.fill_diagonal(links, False)
     gone = list(dead)
     links[gone] = links[:, gone] = False
     adjacency = links.astype(float)
-    adjacency.flags.writeable = False  # all who ask get the same one
+    adjacency.flags.writeable = False  # the cache shares it
     return adjacency, np.packbits(links).tobytes()
 
 
 @lru_cache(maxsize=256)
 def _connectivity(bits: bytes, count: int, dead: tuple[int, ...]) -> float:
-    """Return the algebraic connectivity of the links that `_mutual` found, among the living."""
+    """Return the algebraic connectivity of the result of `_mutual`, without the lost robots."""
     links = np.unpackbits(np.frombuffer(bits, dtype=np.uint8), count=count * count).reshape(count, count)
     living = [robot for robot in range(count) if robot not in dead]
     return algebraic_connectivity(links[np.ix_(living, living)].astype(float))

@@ -1,7 +1,7 @@
-"""What one robot knows of the others, and which links it holds.
+"""One robot's table of the other robots: their positions, which are lost, the quorum, and the maintained links.
 
-News of a robot is a position of its reference and the tick at which it holds, heard from itself or from a third robot
-(`Sightings`); the newest counts (`KnownPlaces`).
+A robot's state is the position of its setpoint and the tick at which it is valid. It comes from the robot itself or is
+relayed by a third robot; the newest state counts (`KnownPlaces`).
 """
 
 from __future__ import annotations
@@ -39,22 +39,14 @@ if TYPE_CHECKING:
     from swarm_consensus.motion.safety.obstacles import Prism
     from swarm_consensus.motion.safety.sight import Sight
 
-FIRST_STEPS: Final = 0.5  # s: nobody goes farther than in that time from its start before all know of it (`RollCall`)
-RELAYED: Final = 3  # second-hand news in each frame; the table goes round in n / 3 ticks
+FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
+RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
 _NOISE: Final = 0.05  # m
-_PEEK: Final = 0.1  # m, beyond what is kept: a link nearer to a wall isn't taken up, and is let go even if it is short
+_PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
 
 
 class Neighbours:
-    """One robot's table of the others.
-
-    Parameters
-    ----------
-    config
-        The robot's orders.
-    boot
-        Tick at which the robot was switched on.
-    """
+    """The table. `boot` is the tick at which the robot was switched on."""
 
     def __init__(self, config: AgentConfig, boot: int) -> None:
         count = len(config.roster)
@@ -64,71 +56,74 @@ class Neighbours:
         self._lost_after: i64 = config.lost_after
         self._next = 0
         self.places = KnownPlaces(config)
-        self.here = self.places.here  # of this robot
+        self.here = self.places.here
         self.view = View(self.places)
-        # columns by place in the roster, since each tick looks at all of them
-        self._since: vec[i64] = vec[i64]([boot] * count)  # tick of the last news of a robot, for who is presumed dead
+        # One column per attribute, by robot index, because each tick reads all robots.
+        self._since: vec[i64] = vec[i64]([boot] * count)  # last tick at which each robot was known to be alive
         self._since[self._own] = FOR_EVER
-        self._said = [DecodedFrame()] * count  # last frame of each
-        self._claimed = [DecodedFrame()] * count  # that which told its links as they are
-        self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # in which it did
-        self._rooms = [0.0] * count  # m, by which bodies stray farther than they should
-        self.holds: vec[bool] = vec[bool]([False] * count)  # whether this robot holds a link to another
-        self.apart: vec[float] = vec[float]([0.0] * count)  # m, smallest distances allowed at one altitude:
-        self.contact: vec[float] = vec[float]([0.0] * count)  # m, those without position errors, plus
-        self.wide: vec[float] = vec[float]([0.0] * count)  # m, the horizontal error bounds of both robots
-        self.high: vec[float] = vec[float]([0.0] * count)  # m, their vertical ones
+        self._frames = [DecodedFrame()] * count  # last frame of each
+        self._link_frames = [DecodedFrame()] * count  # last frame in which its links changed
+        self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that frame
+        self._rooms = [0.0] * count  # m, extra tracking error that each robot reports
+        self.holds: vec[bool] = vec[bool]([False] * count)  # whether this robot maintains a link to it
+        self.apart: vec[float] = vec[float]([0.0] * count)  # m, minimum separation at equal altitude: contact + wide
+        self.contact: vec[float] = vec[float]([0.0] * count)  # m, minimum separation without position errors
+        self.wide: vec[float] = vec[float]([0.0] * count)  # m, sum of both robots' horizontal error bounds
+        self.high: vec[float] = vec[float]([0.0] * count)  # m, sum of their vertical error bounds
         self.bounds = ErrorBounds(config.index, count)
-        self.misplaced: tuple[int, ...] = ()  # whose odometry contradicts their start
-        self.uncertain: tuple[int, ...] = ()  # that have position errors, or may descend at any time
+        self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
+        self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
         self.is_uncertain: vec[bool] = vec[bool]([False] * count)
-        self.reach: vec[float] = vec[float]([0.0] * count)  # m, within which links are kept
-        self._loose = False  # the own vehicle does not do what it is told
-        self.adrift: tuple[int, ...] = ()  # whose vehicles don't do what they are told
-        self._separations: Array | None = None  # of the `living`; None: they changed
-        self._widest_kept = -1.0  # m, the largest of these; -1: likewise
+        self.reach: vec[float] = vec[float]([0.0] * count)  # m, maximum length of a maintained link
+        self._loose = False  # this robot's vehicle is not under control
+        self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
+        self._separations: Array | None = None  # cache for `separations`
+        self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._measure()
         self.walls = _sight(config.blocking) if config.blocking else None
-        reach = self.range if config.redundancy else np.zeros(count)  # 0: no link is ever within it
+        reach = self.range if config.redundancy else np.zeros(count)  # 0: no link is ever formed
         start = config.start_links if config.redundancy else ()
-        # the widest margin of all pairs, which is the same for all robots
+        # the largest margin of all pairs, so that all robots use the same one
         self._widest = float(self.sight.max()) + _PEEK
         walls = LinkObstruction(config.blocking, self._widest)
         self._holding = TopologyControl(config.index, reach, config.max_age, config.redundancy, start, walls)
-        walled = bool(config.obstacles)  # links can be caught on them, whether they block the radio or not
+        walled = bool(config.obstacles)  # links can catch on walls, whether or not these block the radio
         self.link_state = LinkState(config.index, count, config.max_age, config.lost_after, config.rate, walled)
-        self.absent: dict[int, tuple[float, float, float]] = {}  # never heard of: where the scenario has them, m
-        self.lost: tuple[int, ...] = ()  # presumed dead, or absent
-        self._buried: tuple[int, ...] = ()  # those of them whose link was let go
-        self._parting: dict[int, int] = {}  # tick at which a link was let go, until news of its other end are newer
-        self._still_until: i64 = 0 if config.start_links else boot + config.lost_after  # a returner waits to be heard
-        self.aside: Array | None = None  # (2,) where to it has to go to be seen, as a share of its speed
-        self.keeps_links = config.redundancy > 0  # False: the swarm was told that it may fall apart
-        self.count = 0  # robots that were heard of lately, itself included
-        self.heard_bits = 0  # the others of which there is news, a bit each
+        # robots that never sent a frame, with their start positions, m
+        self.absent: dict[int, tuple[float, float, float]] = {}
+        self.lost: tuple[int, ...] = ()  # presumed failed, or absent
+        self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
+        # tick at which a link was dropped, until a newer state of its other end arrives
+        self._parting: dict[int, int] = {}
+        # after a restart, wait until the others know this robot
+        self._still_until: i64 = 0 if config.start_links else boot + config.lost_after
+        self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
+        self.keeps_links = config.redundancy > 0  # False: the world file allows the swarm to disconnect
+        self.count = 0  # robots with a recent state, including this one
+        self.heard_bits = 0  # bitmap of the other robots with a known state
         self._living: NDArray[np.intp] | None = None
         self._note_links()
         self._note_known()
 
-    def update(self, said: DecodedFrame) -> None:
-        """Take in an accepted frame: the sender's own news, and where it knew others, or itself, to be."""
-        sender, tick = said.sender, said.tick
-        epoch, known = (tick - 1) // self._max_age, self._claimed[sender]
-        if epoch != self._epochs[sender] or said.held != known.held or not said.is_at(known):
-            # they change with the epoch, and where somebody dies
-            self._epochs[sender], self._claimed[sender] = epoch, said
-            self._holding.note_links(sender, tick - 1, said.links, said.anchor)
-            self.link_state.note_frame(said)
-        self._said[sender] = said
+    def update(self, frame: DecodedFrame) -> None:
+        """Read an accepted frame: the sender's own state, and the states that it relays."""
+        sender, tick = frame.sender, frame.tick
+        epoch, known = (tick - 1) // self._max_age, self._link_frames[sender]
+        if epoch != self._epochs[sender] or frame.held != known.held or not frame.is_at(known):
+            # links change with the epoch, and when a robot is lost
+            self._epochs[sender], self._link_frames[sender] = epoch, frame
+            self._holding.note_links(sender, tick - 1, frame.links, frame.anchor)
+            self.link_state.note_frame(frame)
+        self._frames[sender] = frame
         places = self.places
-        ticks, stays = places.ticks, tick + said.stays
-        if places.trails[sender]:  # its place comes with its tail, as a message
+        ticks, stays = places.ticks, tick + frame.stays
+        if places.trails[sender]:  # its position comes in a message, together with its tail
             places.stays[sender] = max(places.stays[sender], stays)
         elif tick > ticks[sender]:
-            x, y, z = said.position
+            x, y, z = frame.position
             self._learn(sender, tick, x, y, z)
             places.stays[sender] = stays
-        for seen in said.sighted:
+        for seen in frame.sighted:
             robot = seen.robot
             if robot < len(ticks) and ticks[robot] < seen.tick <= tick and (places.trails[robot] or not seen.trails):
                 if seen.trails:
@@ -136,10 +131,11 @@ class Neighbours:
                 self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
 
     def _follow(self, seen: RelayedState) -> None:
-        """Take in where the body of one that has inertia was."""
+        """Read the tail of a vehicle with inertia."""
         robot = int(seen.robot)
         self.places.trail(robot, seen.u, seen.v, seen.w)
-        room = min(seen.room, most_room(self._config.roster[robot].reach))  # a liar must not freeze all within range
+        # capped, so that a false report cannot stop every robot in range
+        room = min(seen.room, most_room(self._config.roster[robot].reach))
         if room != self._rooms[robot]:
             self._rooms[robot] = room
             self._measure()
@@ -150,32 +146,32 @@ class Neighbours:
             self._is_noted = False
 
     def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
-        """Take in the error bounds in a frame, or that it has none."""
+        """Read the error bounds in a frame; a frame without any clears them."""
         if self.bounds.hear(sender, tick, notes):
             self._measure()
 
     def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool) -> None:
-        """Count with own position errors beyond those of the world file, m, and tell the others."""
+        """Set this robot's position errors beyond the world file's bounds, m, and report them to the others."""
         if self.bounds.put(ErrorBound(self._own, tick, horizontal, vertical, misplaced)):
             self._measure()
 
     def let_go(self, adrift: bool) -> None:
-        """Hold no links, or form new ones again, since the own vehicle does not do what it is told, or does again."""
+        """Drop all links while this robot's vehicle is not under control; allow new ones when it is again."""
         self._loose = adrift
         if adrift:
             self._drop_all()
 
     def _drop_all(self) -> None:
-        self._holding.drop(range(len(self._said)))
+        self._holding.drop(range(len(self._frames)))
         self._note_links()
 
     def widen(self, room: float) -> None:
-        """Count from now on with an own body that strays farther than it should by so much, m."""
+        """Set this robot's extra tracking error, m."""
         self._rooms[self._own] = room
         self._measure()
 
     def _measure(self) -> None:
-        """Spell out the distances that are kept from each other robot."""
+        """Compute the minimum separation and the maximum link length for each other robot."""
         config = self._config
         me = config.roster[self._own]
         self._separations, self._widest_kept = None, -1.0
@@ -189,7 +185,7 @@ class Neighbours:
             theirs += math.hypot(*peer.localisation)
             self.reach[robot] = longest - (mine + error) - theirs
             sight.append(sight_margin(mine + error, theirs))
-        self.sight = np.array(sight)  # m, kept clear of walls by links
+        self.sight = np.array(sight)  # m, clearance between each link and the walls
         reports = self.bounds.reports
         self.misplaced = tuple([robot for robot in reports if reports[robot].misplaced and robot != self._own])
         self._is_noted = False
@@ -209,27 +205,27 @@ class Neighbours:
         return float(self.contact[robot] + roster[robot].localisation[0] + roster[self._own].localisation[0])
 
     def descends(self, robot: int) -> bool:
-        """Tell whether a drone may descend without notice: its autopilot is in control, or nothing is heard of it."""
+        """Return whether a drone may descend without notice: its autopilot is in control, or it is lost."""
         peer = self._config.roster[robot]
         return bool(peer.flies and peer.trails) and (robot in self.adrift or self.places.walks[robot] != FOR_EVER)
 
     def gap(self, robot: int) -> Gap:
-        """Return the distances to a robot; they hold until the next ones are asked for."""
+        """Return the distances to a robot. They are valid until the next call."""
         other = self.places.span(robot).other
         return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
 
     def velocity(self, robot: int) -> Vector:
-        """Return the velocity of a robot's reference in its last frame, m/s."""
-        return self._said[robot].velocity
+        """Return the velocity of a robot's setpoint in its last frame, m/s."""
+        return self._frames[robot].velocity
 
     def pushes(self, robot: int) -> bool:
-        """Tell whether a robot has reported that it is blocked far from its goal."""
-        return self._said[robot].pushing
+        """Return whether a robot reports that it is blocked far from its goal."""
+        return self._frames[robot].pushing
 
     def learn(self, tick: int, claims: list[LinkAdvertisement]) -> None:
-        """Take in what others said that they hold, as the sender of a frame of a tick passes it on.
+        """Read the link advertisements that a frame relays.
 
-        Who said so lived then. Claims cross a large swarm faster than news of places, which go round the table.
+        An advertisement also proves that its author was alive, and crosses a large swarm faster than relayed states do.
         """
         for claim in self.link_state.take_in(tick, claims):
             first, robot = claim.epoch * self._max_age, claim.robot
@@ -239,7 +235,7 @@ class Neighbours:
                 self._holding.note_links(int(robot), int(first), claim.links, claim.anchor)
 
     def leave_out(self) -> None:
-        """Count with those that were never heard of where the scenario has them, and hold no links to them."""
+        """Assume that robots which never sent a frame are at their start positions, and drop the links to them."""
         peers = self._config.roster
         self.absent = {robot: home for robot in self.unknown if (home := peers[robot].home) is not None}
         for robot, home in self.absent.items():
@@ -254,7 +250,7 @@ class Neighbours:
         self.places.trail(robot, x, y, z)
 
     def join_late(self) -> None:
-        """Hold none of the links of the start, since the others went on without this robot."""
+        """Drop the initial links, because the others have started without this robot."""
         self._drop_all()
 
     def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
@@ -264,97 +260,90 @@ class Neighbours:
         places.put(robot, x, y, z)
         if first:
             self.absent.pop(int(robot), None)
-            self.heard_bits |= 1 << int(robot)  # `int`, since 64 bits would not do for a hundred
+            self.heard_bits |= 1 << int(robot)  # `int`: 64 bits are too few for 100 robots
             self._is_noted = False
         self._follow_up(robot)
 
     def _follow_up(self, robot: i64) -> None:
-        """Take into account what became known late of one that is presumed dead."""
+        """Update how far a lost robot may have moved, after late information about it."""
         if self.places.walks[robot] != FOR_EVER:
             self.places.walks[robot] = self._walk_of(int(robot))
 
     def look(self, reference: Vector, tick: int, tail: Array | None = None) -> View:
-        """Bring links up to date and return the others as they may be during the period that begins now.
+        """Update the links and return where the others may be during this tick.
 
-        Who was silent too long is presumed dead, and its link let go. Links between the living change where an epoch
-        ends (`TopologyControl`). One is taken up only where the other is surely within range, so that both ends hold a
-        link only while it is within, and from then on both keep it there.
+        A robot that was silent for too long is lost, and its link is dropped. Other links change at the end of an epoch
+        (`TopologyControl`). A link forms only if the other robot is certainly in range. Both ends therefore maintain a
+        link only while it is in range, and from then on both keep it there.
 
-        Parameters
-        ----------
-        reference
-            The robot's own, m.
-        tick
-            The present tick.
-        tail
-            Where its body trails, shape (3,), m; None: it has no inertia.
+        `reference` is this robot's setpoint, m. `tail` is where its body trails, (3,) m, or None without inertia.
         """
         x, y, z = reference
         self.here.move(x, y, z)
         if tail is not None:
             x, y, z = spatial(tail)
             self.here.trail(x, y, z)
-        self._bury(tick)
+        self._mark_lost(tick)
         if not self._is_noted:
             self._note_known()
         self._count(tick)
         if self.absent:
-            self._look_up(self.here.z)
+            self._place_absent_drones(self.here.z)
         self.places.measure(tick)
         if self._holding.is_due(tick):
-            self._turn(np.array(reference), tick)
+            self._end_epoch(np.array(reference), tick)
         self.link_state.look(tick, self.beacon, self.lost, self.anchor)
         self.aside = None if self.held or self.walls is None else self._off_walls(self.walls, np.array(reference), tick)
         return self.view
 
-    def _turn(self, reference: Array, tick: int) -> None:
-        """Let links go, and take others up, where an epoch ends."""
+    def _end_epoch(self, reference: Array, tick: int) -> None:
+        """Drop and form links at the end of an epoch."""
         hidden = self._hidden(reference)
-        loose: Iterable[int] = range(len(self._said)) if self._loose else self.adrift
+        loose: Iterable[int] = range(len(self._frames)) if self._loose else self.adrift
         surely = np.array(self.places.far) + np.array(self.places.rho)
         if self._holding.turn(tick, reference, surely, {*self.lost, *hidden, *loose}):
             before = self.held
             self._note_links()
             self._parting.update({robot: tick for robot in before if robot not in self.held})
 
-    def _look_up(self, altitude: float) -> None:
-        """Put those that fly, and are off, at the height that is nearest: they may be in the air, or on the ground."""
+    def _place_absent_drones(self, altitude: float) -> None:
+        """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
         for robot, (x, y, highest) in self.absent.items():
             if self._config.roster[robot].flies:
                 self._put(robot, (x, y, min(highest, altitude)))
 
     def _hidden(self, reference: Array) -> tuple[int, ...]:
-        """Return those that may be behind a wall that blocks the radio, or nearly."""
+        """Return the robots that may be behind a wall that blocks the radio, or nearly so."""
         if self.walls is None:
             return ()
-        places = self.positions(range(len(self._said)))
+        places = self.positions(range(len(self._frames)))
         here = self.here
         tails = (np.array([here.u, here.v, here.w]), self.places.tails()) if self.places.trailing else None
         seen = self.walls.surely(reference, places, self.view.rho, self.sight + _PEEK, tails)
         return tuple(np.flatnonzero(~seen).tolist())
 
     def _off_walls(self, walls: Sight, reference: Array, tick: int) -> Array | None:
-        """Return where to a robot without a link is to leave the walls beside it, (2,), as a share of its speed.
+        """Return the direction in which a robot without links leaves the walls beside it, (2,), or None to stay.
 
-        All lines of sight begin too near to them there, so that neither end takes up a link. It moves only while it
-        hears of a majority now: those who presume it dead later take it to have stopped that soon. None: it stays.
+        Near a wall every line of sight lacks clearance, so neither end would form a link. The robot moves only while it
+        has fresh states of a majority: robots that mark it as lost later assume that it stopped that soon.
         """
-        heard = 0  # itself included
+        heard = 0  # including this robot
         for last in self.places.ticks:
             heard += last >= tick - self._max_age
-        if not self.keeps_links or heard < 2 or 2 * heard <= len(self._said):
+        if not self.keeps_links or heard < 2 or 2 * heard <= len(self._frames):
             return None
         return walls.way_out(reference, self._widest)
 
     @property
     def anchor(self) -> Anchor:
-        """Where the own reference was when the epoch began, mm."""
+        """The setpoint at the start of the epoch, mm."""
         return self._holding.anchor
 
-    def _bury(self, tick: i64) -> None:
-        """Presume dead who was silent too long; one that is heard again is back.
+    def _mark_lost(self, tick: i64) -> None:
+        """Mark robots that were silent for too long as lost; a new state brings one back.
 
-        The link to one that was never heard of is kept until this robot sets out without it.
+        The link to a robot that never sent a frame is kept until this robot starts without it.
         """
         oldest = tick - self._lost_after
         silent, absent = [], self.absent
@@ -363,19 +352,19 @@ class Neighbours:
                 silent.append(robot)
         if not silent and not self.lost:
             return
-        buried = tuple([robot for robot in silent if self.newest(robot) >= 0])
-        if tuple(silent) != self.lost or buried != self._buried:
-            self.lost, self._buried = tuple(silent), buried
-            self._holding.drop(buried)
+        dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
+        if tuple(silent) != self.lost or dropped != self._dropped:
+            self.lost, self._dropped = tuple(silent), dropped
+            self._holding.drop(dropped)
             self._note_links()
             self._note_known()
 
     def _count(self, tick: i64) -> None:
-        """Hold still without a majority: those who were cut off together may be dead to a majority that moves on.
+        """Stop without a majority, because a majority elsewhere may mark this group as lost and move on.
 
-        Who counts must be heard of within less than `lost_after`, so that a minority stands before it is presumed
-        dead, and a robot that is back in the majority waits until that had time to hear of it. Half the roster counts
-        as a majority if the first robot is in it, so that no two halves both move.
+        A robot counts only if its state is newer than `lost_after`, with a margin. A minority thus stops before it is
+        marked as lost. A robot that rejoins the majority waits until the majority has had time to learn of it. Exactly
+        half of the roster is a majority if it includes the first robot, so two halves never both move.
         """
         newest: i64 = tick - max(self._lost_after - self._max_age, self._max_age)
         count: i64 = 0
@@ -387,40 +376,40 @@ class Neighbours:
             self._still_until = tick + self._lost_after
 
     def has_majority(self, tick: int) -> bool:
-        """Tell whether there are news of a majority that are newer than a tick."""
+        """Return whether a majority is known to have been alive after this tick."""
         newer = [last > tick for last in self._since]
         return 2 * newer.count(True) + int(newer[0]) > len(newer)
 
     def wait_to_be_heard(self, tick: int) -> None:
-        """Stand still until the others have had time to learn this robot's new position."""
+        """Stop until the others have had time to learn this robot's new position."""
         self._still_until = tick + self._lost_after
 
     def quorate(self, tick: int) -> bool:
-        """Tell whether a majority was heard of, and has been for long enough to know of this robot."""
+        """Return whether this robot has been in a majority long enough for that majority to know of it."""
         return tick >= self._still_until
 
     def _note_links(self) -> None:
-        """Spell out what only changes with the links."""
+        """Update what depends only on the maintained links."""
         self.held: tuple[int, ...] = tuple(sorted(self._holding.held))
-        for robot in range(len(self._said)):
+        for robot in range(len(self._frames)):
             self.holds[robot] = False
         for robot in self.held:
             self.holds[robot] = True
         self.held_names = self._names_of(self.held)
-        self.beacon = pack_ids(self.held)  # the held links as the bitmap of a frame
+        self.beacon = pack_ids(self.held)  # the maintained links as a frame's bitmap
 
     def _note_known(self) -> None:
-        """Spell out what only changes when a robot is heard for the first time, is lost or is back."""
+        """Update what changes only when a robot first appears, is lost or returns."""
         self._is_noted = True
         self.lost_names = self._names_of(self.lost)
         places = self.places
-        for robot in range(len(self._said)):
+        for robot in range(len(self._frames)):
             places.walks[robot] = FOR_EVER
         for robot in self.lost:
             places.walks[robot] = self._walk_of(robot)
         self.lost_bits = bits_of(self.lost)
         self._placed: list[int] = []
-        self._known: list[int] = []  # of these those that are not lost
+        self._known: list[int] = []  # those of them that are not lost
         unheard: list[int] = []
         for robot, last in enumerate(places.ticks):
             if robot == self._own:
@@ -431,7 +420,7 @@ class Neighbours:
                     self._known.append(robot)
             elif robot not in self.absent:
                 unheard.append(robot)
-        self.unknown = tuple(unheard)  # dead or alive they may be anywhere
+        self.unknown = tuple(unheard)  # they may be anywhere, failed or not
         self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
         for robot in self.placed:
             self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
@@ -439,23 +428,23 @@ class Neighbours:
         self._separations, self._widest_kept, self._living = None, -1.0, None
 
     def _walk_of(self, robot: int) -> int:
-        """Return for how long one that is presumed dead may have moved after the last news of its place, ticks.
+        """Return for how many ticks a lost robot may have moved after its last known state.
 
-        It has stopped, even if it lives: soon, if it holds a link to one who is heard, since those links are stale to
-        it too; and at the latest when it found itself in a minority.
+        It has stopped even if it is alive. It stops soon if it maintains a link to a robot that we still receive,
+        because that link is stale for it too. At the latest it stops when it finds itself in a minority.
         """
         config, peer = self._config, self._config.roster[robot]
-        if robot in self.absent:  # it may start as far off as its body strays, and turned
+        if robot in self.absent:  # it may have started off its position by its tracking error bound, and turned
             off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
             return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
         places = self.places
         if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
-            return 0  # on the ground, or landing: it leaves its column only after it has heard a majority
-        soon, last = 2 * self._max_age + 2, self._since[robot]  # it lived until then, wherever it was
-        # by what it held when it was last heard of: a link that it had let go before that does not stop it
-        held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._said)]
+            return 0  # on the ground or landing: it leaves its column only with a majority
+        soon, last = 2 * self._max_age + 2, self._since[robot]  # it was alive until then
+        # Use its last known links: a link that it had dropped before does not stop it.
+        held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._frames)]
         stops = any(self._since[other] > last + soon for other in held)  # the other end was not cut off with it
-        silent = math.ceil(peer.silence * config.rate)  # ticks for which it goes on without news
+        silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
         return last - self.places.ticks[robot] + (soon if stops else self._lost_after + 2) + silent
 
     def _names_of(self, robots: Iterable[int]) -> tuple[str, ...]:
@@ -463,38 +452,38 @@ class Neighbours:
 
     @property
     def heard(self) -> Sequence[int]:
-        """The others of which there is news, dead or alive."""
+        """The other robots with a known state, lost or not."""
         return self._placed
 
     @property
     def separation(self) -> Array:
-        """Smallest distance allowed from each other, shape (n,), m."""
+        """Minimum separation from each robot, (n,) m."""
         return np.array(self.apart)
 
     @property
     def range(self) -> Array:
-        """Distance within which a link to each other is kept, shape (n,), m."""
+        """Maximum length of a maintained link to each robot, (n,) m."""
         return np.array(self.reach)
 
     def positions(self, robots: Sequence[int]) -> Array:
-        """Return where the given robots' references were last known, shape (k, 3), m."""
+        """Return the last known setpoints of these robots, (k, 3) m."""
         return self.places.points(robots)
 
     def newest(self, robot: int) -> int:
-        """Return the tick of the newest news of a robot's place; below 0: there was none."""
+        """Return the tick of a robot's newest state; negative if there is none."""
         return self.places.ticks[robot]
 
-    # arrays of what a law sees of the `living`, shape (k,) or (k, dims)
+    # Arrays over the `living` robots for behaviours, shape (k,) or (k, dims)
 
     @property
     def living(self) -> NDArray[np.intp]:
-        """Who was heard of and is not lost."""
+        """Indices of the robots that have a known state and are not lost."""
         if self._living is None:
             self._living = np.array(self._known, dtype=np.intp)
         return self._living
 
     def offsets(self, dims: int) -> Array:
-        """Return the own reference minus theirs, m."""
+        """Return this robot's setpoint minus theirs, m."""
         numbers, places, flies = Numbers(), self.places, dims == 3
         here = self.here
         for robot in self._known:
@@ -505,10 +494,10 @@ class Neighbours:
         return numbers.rows(dims)
 
     def velocities(self, dims: int) -> Array:
-        """Return how their references moved when they were last heard themselves, m/s."""
+        """Return the velocities of their setpoints in their own last frames, m/s."""
         numbers, flies = Numbers(), dims == 3
         for robot in self._known:
-            u, v, w = self._said[robot].velocity
+            u, v, w = self._frames[robot].velocity
             numbers.add(u)
             numbers.add(v)
             if flies:
@@ -516,14 +505,14 @@ class Neighbours:
         return numbers.rows(dims)
 
     def distances(self) -> Array:
-        """Return how far off they are, m."""
+        """Return the distances to them, m."""
         numbers, distance = Numbers(), self.places.distance
         for robot in self._known:
             numbers.add(distance[robot])
         return numbers.array()
 
     def separations(self) -> Array:
-        """Return the smallest distances allowed, m."""
+        """Return the minimum separations, m."""
         if self._separations is None:
             numbers = Numbers()
             for robot in self._known:
@@ -533,7 +522,7 @@ class Neighbours:
 
     @property
     def widest(self) -> float:
-        """The largest of them, m; 0: there are none."""
+        """The largest minimum separation, m; 0 without other robots."""
         if self._widest_kept < 0.0:
             self._widest_kept = 0.0
             for robot in self._known:
@@ -541,21 +530,21 @@ class Neighbours:
         return self._widest_kept
 
     def linked(self) -> NDArray[np.bool_]:
-        """Tell to whom this robot holds a link."""
+        """Return whether this robot maintains a link to each."""
         truths = Truths()
         for robot in self._known:
             truths.add(self.holds[robot])
         return truths.array()
 
     def pushing(self) -> NDArray[np.bool_]:
-        """Tell who says that it is blocked, far from its goal."""
+        """Return whether each reports that it is blocked far from its goal."""
         truths = Truths()
         for robot in self._known:
-            truths.add(self._said[robot].pushing)
+            truths.add(self._frames[robot].pushing)
         return truths.array()
 
     def repulsion(self, width: float, speed: float, flies: bool) -> Vector:
-        """Return how they push this robot away (`Repulsion`), m/s."""
+        """Return their repulsion on this robot (`Repulsion`), m/s."""
         found, here, places, apart = Repulsion(width, speed), self.here, self.places, self.apart
         for robot in self._known:
             distance, separation = places.distance[robot], apart[robot]
@@ -565,10 +554,11 @@ class Neighbours:
         return found.velocity
 
     def stale(self, tick: int) -> int | None:
-        """Return a robot whose link is held on news that is too old to move on, or None.
+        """Return a linked robot whose state is too old to move on, or None.
 
-        A link that was just let go counts until something newer is known of its other end: if the radio fell apart at
-        that moment, those beyond it believe that it is held, and take this robot to stand as soon as it is stale.
+        A link that was just dropped counts until a newer state of its other end arrives. If the radio failed at that
+        moment, the robots beyond it believe that it is still maintained, and assume that this robot stops once it is
+        stale.
         """
         oldest, places = tick - self._max_age, self.places
         if self._parting:
@@ -586,9 +576,9 @@ class Neighbours:
         return None
 
     def sightings(self) -> tuple[Raw, ...]:
-        """Return the next few second-hand news as messages of a frame, going round the table frame by frame.
+        """Return the next few states to relay as messages of a frame, cycling through the table.
 
-        News of the dead too: who has just been switched on must know where they lie.
+        Lost robots are included: a robot that has just started must learn where they are.
         """
         placed, places = self._placed, self.places
         if not placed:
@@ -597,14 +587,14 @@ class Neighbours:
         chosen = [placed[(self._next + i) % len(placed)] for i in range(count)]
         self._next = (self._next + count) % len(placed)
         trailing = [robot for robot in chosen if places.trails[robot]]
-        said = []
+        frame = []
         if len(trailing) < count:
             message = FrameWriter()
             message.begin(b"sightings", count - len(trailing))
             for robot in chosen:
                 if not places.trails[robot]:
                     message.sighting(robot, places.ticks[robot], places.x[robot], places.y[robot], places.z[robot])
-            said.append(Raw(message.written()))
+            frame.append(Raw(message.written()))
         if trailing:
             message = FrameWriter()
             message.begin(b"trails", len(trailing))
@@ -612,8 +602,8 @@ class Neighbours:
                 here = (places.x[robot], places.y[robot], places.z[robot])
                 tail = (places.u[robot], places.v[robot], places.w[robot])
                 message.trail(robot, places.ticks[robot], here, tail, self._rooms[robot], robot in self.adrift)
-            said.append(Raw(message.written()))
-        return (*said, *self.bounds.note(chosen)) if self.bounds.reports else tuple(said)
+            frame.append(Raw(message.written()))
+        return (*frame, *self.bounds.note(chosen)) if self.bounds.reports else tuple(frame)
 
 
 def keep_others(
@@ -625,22 +615,18 @@ def keep_others(
     near: list[Any],
     link: list[Any],
 ) -> None:
-    """Add the limits that keep a robot clear of all others, and its links to those to which it holds one.
+    """Add the separation constraint for every other robot, and the link constraint for every maintained link.
 
     Parameters
     ----------
-    into
-        Limits of this robot.
-    neighbours
-        As it looked in this tick.
     horizon
-        Slack beyond which a limit can't bind, m.
+        Slack beyond which a constraint cannot be active, m.
     step
-        The farthest that the robot comes while it goes on as it is told now, m.
+        Farthest distance that the robot travels on one command, m.
     gain
-        Share of the slack that may be used up per second, 1/s.
+        Share of the slack that may be used per second, 1/s.
     near, link
-        What such limits are called, for each place in the roster.
+        Labels of the constraints, by robot index.
     """
     places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.holds
     gap, far, rho = places.gap, places.far, places.rho
@@ -657,7 +643,7 @@ def keep_others(
 
 
 def bits_of(robots: Iterable[int]) -> int:
-    """Return places in the roster as a bit each."""
+    """Return a bitmap of robot indices."""
     bits = 0
     for robot in robots:
         bits |= 1 << robot
@@ -665,7 +651,6 @@ def bits_of(robots: Iterable[int]) -> int:
 
 
 def _sight(walls: Sequence[Prism]) -> Sight:
-    """Return what keeps lines of sight past walls."""
     from swarm_consensus.motion.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
 
     return Sight(walls)

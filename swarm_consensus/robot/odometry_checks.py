@@ -1,4 +1,4 @@
-"""Where odometry has a robot, and whether that can be: a robot that is not where its links were counted from stands."""
+"""Plausibility checks of odometry: the start pose, and the distance from the setpoint."""
 
 from __future__ import annotations
 
@@ -11,38 +11,39 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import VehiclePose, heading_of
 from swarm_consensus.robot.state import Odometry
 
-TURNED: Final = 0.35  # rad, 20 degrees: a robot is put down more exactly by hand
-UNUSED: Final = "odometry not used"  # before what is wrong with it
-DEADMAN_S: Final = 0.5  # s, odometry older than this, on the steady clock or by its stamp, is none
-ASTRAY: Final = 1.0  # m, above or below the altitudes of the scenario, or from its reference: a small robot holds still
+TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
+UNUSED: Final = "odometry not used"  # start of the status text; the fault follows
+DEADMAN_S: Final = 0.5  # s; older odometry is stale, by arrival or by its stamp
+ASTRAY: Final = 1.0  # m, tolerance of the altitude, and of a small robot's distance from its setpoint
 
 
 @dataclass(frozen=True, slots=True)
 class Off:
-    """That a vehicle is too far from its reference to go back by itself."""
+    """A vehicle is too far from its setpoint to return by itself."""
 
     words: str
-    regains: bool = False  # the reference is to go to where the body is said to be
+    regains: bool = False  # the setpoint moves to the measured position
 
 
 def usable(odometry: Odometry | None) -> VehiclePose | None:
-    """Odometry that isn't finite is none: a robot that doesn't know where it is stops."""
+    """Return the pose, or None if the odometry is missing or not finite. A robot without a pose stops."""
     pose = None if odometry is None else VehiclePose(odometry)
     return pose if pose is not None and pose.is_known else None
 
 
 def start_tolerance(reach: float, error: float) -> float:
-    """Return how far from its start a robot's odometry may have it, m, given its reach and horizontal error bound.
+    """Return the tolerance of the start position, m, from the tracking and horizontal localisation error bounds.
 
-    The error counts twice: the place was marked with a receiver like the robot's.
+    The localisation error counts twice, because the position was surveyed with a similar receiver.
     """
     return reach + 2.0 * error
 
 
 def astray(odometry: Odometry, config: AgentConfig) -> str:
-    """Say that a robot is not where its links were counted from, or that its odometry is in another frame; or ''.
+    """Return the status text for a start pose that contradicts the world file, or ''.
 
-    A multirotor may be on the ground below its start. One that joins again may be anywhere up to its ceiling.
+    The initial links rest on that pose, and a mismatch may mean that odometry uses another frame. A multirotor may be
+    on the ground below its start. A robot that rejoins may be anywhere up to its ceiling.
     """
     (x, y, z), start = odometry.position.tolist(), config.start
     tolerance = start_tolerance(config.vehicle.reach, config.vehicle.localisation[0])
@@ -59,10 +60,10 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
 
 
 def first_reference(position: Array, config: AgentConfig) -> Array:
-    """Return where the reference of a robot begins that is at a position, (3,), m.
+    """Return the first setpoint of a robot at this position, (3,) m.
 
-    Rovers are on the ground, whatever their odometry counts altitude from: a difference between two is no distance.
-    What their tracking allows for is noise, and stays.
+    A rover is on the ground whatever its odometry's altitude origin is, so that an offset between two rovers does not
+    count as distance. An offset within the tracking error bound is noise, and is kept.
     """
     reference, model = position.copy(), config.vehicle
     if model.dims == 2 and abs(reference[2] - model.height) > model.tracking:
@@ -71,15 +72,15 @@ def first_reference(position: Array, config: AgentConfig) -> Array:
 
 
 def farthest(reach: float) -> float:
-    """Return how far from where it should be a robot still goes back by itself, m: a large one may stray farther."""
+    """Return the largest tracking error that a robot corrects by itself, m."""
     return max(ASTRAY, 2.0 * reach)
 
 
 def carried_off(away: float, config: AgentConfig) -> Off | None:
-    """Tell that a vehicle is far from its reference, or None; `away` is how far, m.
+    """Return why a vehicle that is `away` m from its setpoint must stop, or None.
 
-    It was steered by hand or carried by the wind, or its odometry jumped: the straight way back may lead through walls
-    and others. So the reference comes to it, if it is a vehicle that says when somebody else steers it.
+    It was steered by hand or carried by the wind, or its odometry jumped, so the straight line back may cross walls and
+    robots. If the vehicle reports manual control, the setpoint moves to it instead.
     """
     if away <= farthest(config.vehicle.reach):
         return None

@@ -1,4 +1,4 @@
-"""All parts of one robot, as its tick asks them."""
+"""Dispatches each hook of `SystemComponent` to all components of one robot."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ _Kind = TypeVar("_Kind")
 
 
 class Components:
-    """In the order of their systems; none where a mission needs none."""
+    """The components, in the order of their systems. Where one answer is needed, the first that is not None counts."""
 
     def __init__(self) -> None:
         self._all: list[SystemComponent] = []
-        self._kinds: Demultiplexer | None = None  # None: they take no packets beside frames
+        self._kinds: Demultiplexer | None = None  # None: no component handles packets other than frames
 
     def make(self, systems: Iterable[Equipment], robot: object) -> None:
-        """Make the parts of some systems."""
+        """Create the components; `robot` is the `RobotContext`."""
         for system in systems:
             part = system.part(system.orders, robot)
             if part is not None:
@@ -38,125 +38,106 @@ class Components:
         self._kinds = Demultiplexer(takers) if takers else None
 
     def add(self, part: SystemComponent) -> None:
-        """Add one that others share, before theirs."""
+        """Add a shared component, ahead of the one that is being created."""
         self._all.append(part)
 
     def find(self, kind: type[_Kind]) -> _Kind | None:
-        """Return the part of a kind, if the robot has one."""
+        """Return the component of a shipped system by its type, or None."""
         for part in self._all:
             if isinstance(part, kind):
                 return part
         return None
 
-    # what it hears
-
     def begin(self, tick: int, packets: Sequence[bytes]) -> Sequence[bytes]:
-        """Go on to a tick, hand over packets that are no frames, and return the others."""
+        """Start a tick, dispatch the packets that are not frames, and return the frames."""
         for part in self._all:
             part.begin(tick)
         return packets if self._kinds is None else self._kinds.hand_over(packets)
 
     def meet(self, sender: int) -> None:
-        """Take note that a frame of a neighbour was heard."""
         for part in self._all:
             part.meet(sender)
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in a message of a neighbour's frame of a tick."""
         for part in self._all:
             part.hear(sender, tick, message)
 
-    # what it does
-
     def act(self, position: Array | None) -> None:
-        """Let each do what is due wherever the robot is, (3,) m."""
         for part in self._all:
             part.act(position)
 
     def attend(self, context: TickContext) -> None:
-        """Let each do what is due at its place among the others."""
         for part in self._all:
             part.attend(context)
 
     def reason_to_hold(self, binding: bool) -> str | None:
-        """Return the first reason to stand still of those parts whose reasons are binding, or of the others."""
+        """Return the first reason to stop among the binding components, or among the others."""
         if not self._all:
             return None
         return _first([part.reason_to_hold() for part in self._all if part.binding == binding])
 
     def prefer(self, situation: Situation) -> Override | None:
-        """Return the first errand that one has."""
         for part in self._all:
-            errand = part.prefer(situation)
-            if errand is not None:
-                return errand
+            override = part.prefer(situation)
+            if override is not None:
+                return override
         return None
 
     def aim(self) -> Array | None:
-        """Return where the errand leads that one has, (2,) m, or None."""
         return _first([part.aim() for part in self._all])
 
     def closed(self) -> list[Closed]:
-        """Return all discs that the robot must not enter now."""
         return [disc for part in self._all for disc in part.closed()]
 
     def constraints(self) -> list[VelocityConstraint]:
         return [each for part in self._all for each in part.constraints()]
 
-    # what it says
-
     def say(self, priority: Priority, room: int, later_first: bool = False) -> list[tuple[Raw, ...]]:
-        """Return what each says with a priority; whoever asks takes care that what it takes of that fits."""
+        """Return the messages of each component with this priority. The caller checks that they fit."""
         found: list[tuple[Raw, ...]] = []
         if not self._all:
             return found
         for part in reversed(self._all) if later_first else self._all:
             if part.priority == priority:
-                said = part.say(room)
-                room -= sum(map(len, said))
-                found.append(said)
+                messages = part.say(room)
+                room -= sum(map(len, messages))
+                found.append(messages)
         return found
 
     def lacks(self) -> int:
-        """Return how many bytes news of other robots should leave free in every second frame."""
         return sum([part.lacks() for part in self._all]) if self._all else 0
 
-    # what it knows
-
     def value(self, name: str) -> Array | None:
-        """Return what the robot believes of a quantity, (d,); None: nothing."""
         return _first([part.value(name) for part in self._all])
 
     def goal(self) -> Array | None:
-        """Return where the swarm decided to go, (2,) m; None: nowhere."""
         return _first([part.goal() for part in self._all])
 
     @property
     def answers(self) -> bool:
-        """Whether there is anybody who answers."""
+        """Whether any component answers queries."""
         return any(getattr(part.answer, "__func__", None) is not SystemComponent.answer for part in self._all)
 
     def answer(self, question: bytes, now: float) -> bytes | None:
-        """Answer a person who asks this robot alone; None: no answer."""
         return _first([part.answer(question, now) for part in self._all])
 
     def switches(self) -> dict[str, Switch]:
-        """Return what programs may switch, by name."""
         return {name: switch for part in self._all for name, switch in part.switches().items()}
 
     def status(self) -> dict[str, Any]:
-        """Return fields of a status; what several tell stands one after the other."""
+        """Return fields of `Status`. Values that several components report for one field are concatenated."""
         found: dict[str, Any] = {}
         for part in self._all:
-            for name, told in part.status().items():
+            for name, reported in part.status().items():
                 if name not in found:
-                    found[name] = told
+                    found[name] = reported
                 else:
-                    found[name] = {**found[name], **told} if isinstance(told, Mapping) else found[name] + told
+                    found[name] = (
+                        {**found[name], **reported} if isinstance(reported, Mapping) else found[name] + reported
+                    )
         return found
 
     def refused(self) -> dict[str, int]:
-        """Return how many packets were refused since the start, by cause."""
         found: dict[str, int] = {}
         for part in self._all:
             for cause, count in part.refused().items():
@@ -164,7 +145,6 @@ class Components:
         return found
 
     def close(self) -> None:
-        """Let go of the disk."""
         for part in self._all:
             part.close()
 

@@ -1,4 +1,4 @@
-"""Vehicles that a scenario can name without describing them; docs/vehicles.md says where each number is from."""
+"""Vehicle presets for world files. docs/vehicles.md gives the source of each number."""
 
 from __future__ import annotations
 
@@ -69,9 +69,9 @@ _OTHERS = {
         silence=0.5,
     ),
 }
-CAUTIOUS = {"multirotor": "copter_450", "rover": "outdoor_rover"}  # what a vehicle of each kind is taken for
+CAUTIOUS = {"multirotor": "copter_450", "rover": "outdoor_rover"}  # default preset of each kind
 
 
 def presets() -> Mapping[str, VehicleModel]:
-    """Return every vehicle that can be named, also as a program has changed `VEHICLES`."""
+    """Return all presets, including a program's changes to `VEHICLES`."""
     return {**VEHICLES, **_OTHERS}

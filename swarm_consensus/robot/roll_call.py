@@ -1,22 +1,23 @@
-"""Who may set out: robots that were never heard of hold nobody up, and nobody runs into them.
+"""The start-up protocol: robots that never boot do not hold up the swarm, and no robot runs into them.
 
-A robot that does not boot stands where the scenario has it, and the others go round it there. That is safe only if it
-is surely there, however bad the radio is: it may have been switched on long ago, hear all, and be heard by nobody. So
-no robot goes farther than a few steps from its start before the others told it that they know of it:
+A robot that does not boot is at its start position, and the others avoid it there. That is safe only if it really is
+there, however bad the radio: it may have been on for long, receiving all frames while none of its own arrive. So no
+robot moves more than a few steps from its start until the others have confirmed that they know of it:
 
-- Each tells in its frames whom it has heard of (its *view*), and who else told the very same view.
-- A robot is *out* once all that it knows, but for the dead, share its view, and are a majority of the roster.
+- Each robot's frames list the robots that it knows of (its *view*), and the robots that reported exactly the same view.
+- A robot is *out*, free to move, once all robots in its view except lost ones share that view and are a majority of the
+  roster.
 
-*Why nobody is elsewhere than others believe.* Let i and j be out. The views with which they went out were each shared
-by a majority, so some robot z told both. What z knows only grows, so one view holds the other, and with it both i and
-j. Who is in a view told it, so each had heard of the other. No time enters, nor any bound on loss or delay; that who
-is presumed dead stands still is assumed as elsewhere. A robot that comes back after a crash has forgotten whom it
-knew, and tells no view that lacks anybody before it hears of others that went out with one.
+*Proof.* Let i and j be out. Each of their views was shared by a majority, so some robot z reported both. The view of z
+only grows, so one view contains the other, and with it both i and j. Every robot in a view has reported that view, so i
+and j know of each other. The argument uses no clock and no bound on packet loss or latency; as elsewhere, it assumes
+that a lost robot has stopped. A restarted robot has forgotten its view. It reports no incomplete view until it learns
+that others went out with one.
 
 Robots of version 0.1 report no view. The evidence that such a robot knows of another one is that it relays that robot's
-position. Silence is no evidence: a robot whose frames are refused hears everybody, and nobody objects to it.
+position. Silence is no evidence: a robot whose frames are refused receives all others, and gets no objection.
 
-All hear of all in the first ticks of a usual start, and are out long before they come to the end of their leash.
+In a normal start, all robots know of each other within the first ticks, long before they reach that distance limit.
 """
 
 from __future__ import annotations
@@ -31,14 +32,14 @@ from swarm_consensus.network.decoded_frame import DecodedFrame, DecodedMessage
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours, bits_of
 
-TOPIC: Final = "here"  # of the notes
-_AGAIN: Final = 20  # ticks after which one that went out without somebody says so once more, for late-comers
-_ANSWERS: Final = 3  # ticks for which who is out answers one that is not
+TOPIC: Final = "here"
+_AGAIN: Final = 20  # ticks between repetitions of an incomplete view, for robots that boot late
+_ANSWERS: Final = 3  # ticks for which a robot that is out answers one that is not
 _decoder: Final = msgspec.msgpack.Decoder(tuple[bytes, bytes, bool])
 
 
 class _Attendance:
-    """What a robot said of a roster of so many: whom it has heard of, who tells the same, and whether it is out."""
+    """A decoded report: the sender's view, the robots that share it, and whether the sender is out."""
 
     def __init__(self, words: Raw, count: int) -> None:
         self.count = count
@@ -55,64 +56,58 @@ class _Attendance:
 
 
 class RollCall:
-    """What one robot knows of who knows whom.
-
-    Parameters
-    ----------
-    config
-        Its orders.
-    """
+    """The protocol's state on one robot. Sets of robots are bitmaps."""
 
     def __init__(self, config: AgentConfig) -> None:
         count: int = len(config.roster)
         self._own: int = config.index
         self._count = count
         self._everybody = _bitmap((1 << count) - 1, count)
-        self._wait: int = config.absent_after  # ticks, for those that were never heard of
-        self._due: int | None = None  # tick at which that is over
-        self._patience: int = config.lost_after  # ticks without an objection; robots of older versions tell no view
-        self._remembers = config.start is not None  # whom it heard of, since it was first switched on
-        self._heard = -1  # the others that it has heard of, a bit each; -1: it has not looked
-        self._view, self._shared = b"", 0  # whom it has heard of, itself included, and who tells the same: a bit each
-        self._knows_all = self._agrees = False  # whether it has heard of all, and is among who tells the same
-        self._objected = 0  # last tick at which it did not know all, or somebody said not to know it
-        self._others_left = False  # without somebody, so that it need not wait for them either
-        self._left_behind = False  # by others, at the start
+        self._wait: int = config.absent_after  # ticks to wait for robots that never sent a frame
+        self._due: int | None = None  # tick at which that wait ends
+        self._patience: int = config.lost_after  # ticks without an objection; robots of version 0.1 report no view
+        self._remembers = config.start is not None  # False after a restart, which loses the view
+        self._heard = -1  # the other robots with a known state; -1 before the first update
+        self._view, self._shared = b"", 0  # its view, including itself, and the robots that share it
+        self._knows_all = self._agrees = False  # the view is complete; it counts itself as sharing it
+        self._objected = 0  # last tick at which its view was incomplete, or another view lacked it
+        self._others_left = False  # others went out with an incomplete view, so it need not wait either
+        self._left_behind = False  # others went out without this robot
         self._answers_until = -1
         self._began = 0  # first tick
         self._met: dict[int, int] = {}  # tick of the last frame received directly from each robot
-        self._relayers = 0  # robots that have relayed this robot's position, a bit each
+        self._relayers = 0  # robots that have relayed this robot's position
         self.out = count == 1
 
-    def meet(self, said: DecodedFrame, tick: int) -> None:
+    def meet(self, frame: DecodedFrame, tick: int) -> None:
         """Note the sender of a frame, and whether the frame proves that it receives this robot's position."""
-        self._met[said.sender] = tick
-        for seen in said.sighted:
+        self._met[frame.sender] = tick
+        for seen in frame.sighted:
             if seen.robot == self._own and self._due is not None and seen.tick > self._began:
-                self._relayers |= 1 << int(said.sender)
+                self._relayers |= 1 << int(frame.sender)
 
     def hear(self, remark: DecodedMessage, tick: int) -> None:
-        """Take in what another robot says; what is no view changes nothing."""
-        told: _Attendance | None = remark.meaning  # others who hear the same one share it
-        if told is None or told.count != self._count:
+        """Receive another robot's report; a malformed one is ignored."""
+        report: _Attendance | None = remark.meaning  # decoded once for all receivers in this process
+        if report is None or report.count != self._count:
             if remark.words is None:
                 return
-            told = remark.meaning = _Attendance(remark.words, self._count)
-        if not told.is_read:
+            report = remark.meaning = _Attendance(remark.words, self._count)
+        if not report.is_read:
             return
-        is_same = told.view == self._view
-        if told.out and told.view != self._everybody:
+        is_same = report.view == self._view
+        if report.out and report.view != self._everybody:
             self._others_left = self._remembers = True
-        if not is_same and not told.view[self._own >> 3] >> (self._own & 7) & 1:
+        if not is_same and not report.view[self._own >> 3] >> (self._own & 7) & 1:
             self._objected = tick
-            self._left_behind = self._left_behind or (told.out and not self.out)
-        if is_same and told.shared != self._shared:
-            self._shared |= told.shared
-        if not told.out or not is_same:
+            self._left_behind = self._left_behind or (report.out and not self.out)
+        if is_same and report.shared != self._shared:
+            self._shared |= report.shared
+        if not report.out or not is_same:
             self._answers_until = tick + _ANSWERS
 
     def attend(self, neighbours: Neighbours, tick: int) -> None:
-        """Find out whether the robot may go, without those that were never heard of; neighbours are up to date."""
+        """Decide whether the robot is out. `neighbours` must be up to date."""
         if self._due is None:
             self._began, self._due = tick, tick + self._wait
         if neighbours.heard_bits != self._heard:
@@ -124,7 +119,8 @@ class RollCall:
             self._shared, self._agrees = self._shared | 1 << self._own, True
         if self.out:
             return
-        if not self._knows_all or not neighbours.quorate(tick):  # without a majority nobody's silence says anything
+        # without a majority, the absence of objections proves nothing
+        if not self._knows_all or not neighbours.quorate(tick):
             self._objected = tick
         if self._left_behind:
             neighbours.join_late()
@@ -144,26 +140,26 @@ class RollCall:
         return not self._lacking & ~dead and self._is_majority(self._shared)
 
     def _is_majority(self, robots: int) -> bool:
-        """Tell whether these are more than half; half of them are if the roster's first robot is among them."""
+        """Return whether these robots are more than half, or exactly half including the first robot."""
         return 2 * robots.bit_count() + (robots & 1) > self._count
 
     @property
     def _lacking(self) -> int:
-        """Who is not known to have heard of all that this robot has, a bit each."""
+        """Bitmap of the robots in the view that are not known to share it."""
         return (self._heard | 1 << self._own) & ~self._shared
 
     @property
     def unaware(self) -> int:
-        """The first that is not known to have heard of this robot."""
+        """The first robot that is not known to share the view."""
         lacking = self._lacking
         return (lacking & -lacking).bit_length() - 1 if lacking else self._own
 
     def is_ignored(self, tick: int) -> bool:
-        """Tell whether the robot has heard others for a long time, and none of them has shown that it hears it."""
+        """Return whether the robot has long received others, and none has shown that it receives this one."""
         return bool(self._met) and not self._relayers and tick - self._began >= self._patience
 
     def words(self, tick: int) -> bytes | None:
-        """Return what to say in this tick's frame; None: nothing, since everybody knows."""
+        """Return the report for this tick's frame, or None if no robot needs it."""
         again = not self._knows_all and (tick + self._own) % _AGAIN == 0
         if self.out and tick >= self._answers_until and not again:
             return None
@@ -171,5 +167,4 @@ class RollCall:
 
 
 def _bitmap(robots: int, count: int) -> bytes:
-    """Return robots that are a bit each as bytes."""
     return robots.to_bytes((count + 7) // 8, "little")

@@ -1,4 +1,4 @@
-"""All that one robot's velocity must satisfy at one tick: bodies, links, walls, fence and altitude."""
+"""Collects one tick's constraints for the safety filter: separation, links, walls, fence and altitude."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from swarm_consensus.robot.neighbours import Neighbours, keep_others
 if TYPE_CHECKING:  # most walls let the radio pass
     from swarm_consensus.motion.safety.sight import Sight
 
-CLEARANCE: Final = 0.02  # m, between a body that strays as far as it may and a wall
+CLEARANCE: Final = 0.02  # m, between a wall and a body at its tracking error bound
 _LOWEST, _HIGHEST = Limit("floor"), Limit("ceiling")
 
 
 @dataclass(frozen=True, slots=True)
 class Closed:
-    """A disc in the plane that a reference must not enter."""
+    """A disc in the plane that the setpoint must not enter."""
 
     limit: Limit
     middle: Array  # (2,) m
@@ -56,14 +56,6 @@ def add_constraints(into: Constraints, constraints: Sequence[VelocityConstraint]
 
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Safety:
-    """The limits of one robot.
-
-    Parameters
-    ----------
-    config
-        The robot's orders.
-    """
-
     def __init__(self, config: AgentConfig) -> None:
         me, vehicle = config.roster[config.index], config.vehicle
         self._config = config
@@ -74,11 +66,11 @@ class Safety:
         self._ordered: FreeSpace | None = None
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
-        silence = vehicle.silence  # a robot whose node dies goes on as it was told for so long, s
-        self._ahead = config.period + silence  # s, for which each velocity has to be safe
+        silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
+        self._ahead = config.period + silence  # s, for which each velocity must be safe
         self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
-        self._horizon = self._speed / self._gain  # m, slack beyond which a limit can't bind
-        self._room = 0.0  # m, by which the own body strays farther than it should
+        self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
+        self._room = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
         robots = range(len(config.roster))
         self._near = [Limit("near", robot) for robot in robots]
@@ -86,7 +78,7 @@ class Safety:
         self._seen = [Limit("sight", robot) for robot in robots]
 
     def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
-        """Keep to a further fence, if there is one, and to an altitude band, m, from now on; the own fence stays."""
+        """Set an additional fence, or none, and the altitude band, m. The world's fence always applies."""
         self._ordered, self._altitude = wall, altitude
 
     def widen(self, room: float, error: float = 0.0) -> None:
@@ -96,15 +88,7 @@ class Safety:
             self._room, self._error = room, error
 
     def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
-        """Collect what can bind at this tick.
-
-        Parameters
-        ----------
-        neighbours
-            The robot's table, links up to date, which also knows where it is itself.
-        closed
-            Discs that the reference must not enter.
-        """
+        """Return the constraints that can be active in this tick. `neighbours` must be up to date."""
         into, own = Constraints(self._dims, self._speed), neighbours.here
         self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
         if self._ordered is not None:
@@ -124,7 +108,7 @@ class Safety:
         return into
 
     def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
-        """Keep the lines of sight of held links, where walls that block the radio are near."""
+        """Keep the line of sight of maintained links near walls that block the radio."""
         held = list(neighbours.held)
         reference, tail = neighbours.here.points
         seen = walls.limits(
@@ -144,7 +128,7 @@ class Safety:
         limits.add_to(into, [self._seen[held[link]] for link in links.tolist()])
 
     def _keep_out(self, into: Constraints, own: RobotPlace, disc: Closed) -> None:
-        """Keep out of a closed disc: from outside no way in, from inside no way further in."""
+        """Keep out of a disc; from inside, do not go further in."""
         x, y = disc.middle.tolist()
         x, y = x - own.x, y - own.y
         if own.trails:  # from the nearest point of its segment
@@ -159,7 +143,7 @@ class Safety:
             into.add(x / distance, y / distance, 0.0, 0.0, bound, disc.limit)
 
     def _keep_band(self, into: Constraints, z: float) -> None:
-        """Keep to the altitude band of a multirotor, where it is near its ends."""
+        """Keep a multirotor within its altitude band."""
         reach = self._headroom + self._room
         low, high = z - self._altitude[0] - reach, self._altitude[1] - reach - z
         if low < self._horizon:

@@ -1,7 +1,6 @@
-"""What viewers such as RViz and Foxglove are to draw of a swarm, as plain data: live messages and recordings are alike.
+"""Markers for RViz and Foxglove as plain data, shared by live topics and recordings.
 
-Each shape is known by its space, which begins with whose it is, so that shapes of two robots never take each other's
-place.
+A shape's namespace begins with its owner, so the shapes of two robots never replace each other.
 """
 
 from __future__ import annotations
@@ -19,21 +18,21 @@ Colour: TypeAlias = tuple[float, float, float, float]  # red, green, blue and op
 Place: TypeAlias = Sequence[float]  # x, y, z, m
 BLUE, ORANGE, GREY = (0.0, 0.45, 0.7, 1.0), (0.9, 0.62, 0.0, 1.0), (0.5, 0.5, 0.5, 1.0)
 WALL, GREEN, RED = (0.6, 0.6, 0.6, 0.6), (0.0, 0.62, 0.45, 1.0), (0.84, 0.37, 0.0, 1.0)
-LINE = 0.03  # m, width of one
-_LETTER = 0.35  # m, height of one
-_LOW = 0.02  # m, at which lines on the ground are seen
+LINE = 0.03  # m, line width
+_LETTER = 0.35  # m, text height
+_LOW = 0.02  # m, height of lines on the ground
 
 
 @dataclass(frozen=True, slots=True)
 class DrawnShape:
-    """One thing that is drawn. Lines and triangles without points are gone."""
+    """One marker. A line or triangle list without points deletes the marker."""
 
-    space: str  # its name: robot/what, or ground/what
+    space: str  # namespace: robot/what or ground/what
     kind: Literal["cube", "sphere", "cylinder", "lines", "strip", "triangles", "text"]
     colour: Colour
-    size: tuple[float, float, float]  # m; of lines the width, of text its height
+    size: tuple[float, float, float]  # m; the width of lines, the height of text
     at: Place = (0.0, 0.0, 0.0)
-    points: Sequence[Place] = ()  # of lines two each, of triangles three
+    points: Sequence[Place] = ()  # two per line, three per triangle
     text: str = ""
 
 
@@ -49,7 +48,6 @@ def body(name: str, radius: float, *, flies: bool, at: Place = (0.0, 0.0, 0.0)) 
 
 
 def links(owner: str, ends: Iterable[tuple[Place, Place]]) -> DrawnShape:
-    """Return links between places."""
     return DrawnShape(
         f"{owner}/links", "lines", (0.2, 0.4, 1.0, 1.0), (LINE,) * 3, points=[end for pair in ends for end in pair]
     )
@@ -58,17 +56,7 @@ def links(owner: str, ends: Iterable[tuple[Place, Place]]) -> DrawnShape:
 def ground(
     fence: Array, walls: Iterable[tuple[Array, float]], docks: Iterable[tuple[Place, float]]
 ) -> Iterator[DrawnShape]:
-    """Yield what stands still.
-
-    Parameters
-    ----------
-    fence
-        Its corners, (m, 2) m.
-    walls
-        Corners, (m, 2) m, and height, m, of each.
-    docks
-        Centre, x and y, and reach, m, of each.
-    """
+    """Yield the scenery: the fence (m, 2), each wall's corners and height, and each dock's centre and radius, m."""
     rim = [(x, y, _LOW) for x, y in [*fence.tolist(), *fence[:1].tolist()]]
     yield DrawnShape("ground/fence", "strip", RED, (2 * LINE,) * 3, points=rim)
     for number, (corners, height) in enumerate(walls):

@@ -1,4 +1,4 @@
-"""What goes into and comes out of one tick of one robot."""
+"""The input and output of one robot's tick."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.states import LifeState, Reason, VehicleState
 
 
-@dataclass(slots=True)  # frozen, it would take three times as long to make
+@dataclass(slots=True)  # not frozen: construction would take three times as long
 class Odometry:
-    """Where the robot believes it is, as in nav_msgs/Odometry."""
+    """The robot's estimate of its state, as in nav_msgs/Odometry."""
 
     tick: int  # tick at which it was measured
     position: Array  # (3,) m, world frame (ENU)
@@ -24,7 +24,7 @@ class Odometry:
 
 
 class VelocityCommand(msgspec.Struct, frozen=True, gc=False):
-    """What the vehicle is told to do until the next tick, as in geometry_msgs/Twist."""
+    """The vehicle's command until the next tick, as in geometry_msgs/Twist."""
 
     linear: Array  # (3,) m/s, forward, left, up in the robot's heading frame; a rover uses the first only
     yaw_rate: float  # rad/s, counter-clockwise seen from above
@@ -35,29 +35,29 @@ STOP = VelocityCommand(linear=np.zeros(3), yaw_rate=0.0)
 
 @dataclass(frozen=True, slots=True)
 class Value:
-    """What a robot believes of a quantity on which the swarm agrees."""
+    """A robot's estimate of a consensus quantity."""
 
     name: str
     value: Array  # (d,) in the quantity's unit; NaN before the first input
-    spread: float  # largest difference, in any coordinate, between two of its own value and those it heard this tick
+    spread: float  # largest difference in any coordinate among its own value and those received in this tick
 
 
 @dataclass(frozen=True, slots=True)
 class LogStatus:
-    """How the log that the swarm shares stands, as one robot knows it."""
+    """The state of the replicated log on one robot."""
 
-    leader: str  # who leads in the present term; '': not known
-    term: int  # grows with each election
-    commit: int  # index up to which the log is settled
-    index: int  # of the last command that was carried out
-    digest: str  # of all commands up to there, hexadecimal: equal only if all of them are
-    stopped: str = ""  # why this robot takes no part any more
-    waits: str = ""  # why it has no vote for now, or nobody has
+    leader: str  # leader of the current term; '' if unknown
+    term: int
+    commit: int  # commit index
+    index: int  # index of the last applied command
+    digest: str  # hexadecimal hash of all commands up to that index
+    stopped: str = ""  # why this replica has stopped
+    waits: str = ""  # why it, or every replica, cannot vote yet
 
 
 @dataclass(frozen=True, slots=True)
 class Obeyed:
-    """An order that a robot began to carry out."""
+    """An order that a robot has begun to execute."""
 
     index: int  # of its entry in the log
     author: str
@@ -67,109 +67,105 @@ class Obeyed:
 
 @dataclass(frozen=True, slots=True)
 class OrdersStatus:
-    """How orders of people stand on one robot."""
+    """The state of operators' orders on one robot."""
 
-    denied: str  # the last one that it denied since it obeyed one, and why; ''
+    denied: str  # the last order denied since one was obeyed, with the reason
     obeyed: tuple[Obeyed, ...]  # the newest of each kind, in the order of the log
     lines: int  # of the journal
-    armed: str = "armed"  # or "disarming": it comes to rest; or "disarmed": it is at rest, and told to move no more
-    fence: str = ""  # that was ordered: "inside" or "outside" of it, on the way back in; "": there is none
-    goal: tuple[float, float] | None = None  # m, where an order sent it; None: it heads where the mission says
+    armed: str = "armed"  # or "disarming" (coming to rest), or "disarmed"
+    fence: str = ""  # "inside" or "outside" the ordered geofence; "" without one
+    goal: tuple[float, float] | None = None  # m, the ordered goal; None: the mission's
 
 
 @dataclass(frozen=True, slots=True)
 class Permit:
-    """A permit for a dock that a robot has, as far as it knows."""
+    """A lease on a dock, as its holder knows it."""
 
     queue: str
     token: int
-    slot: int  # which of the queue's equal permits
-    left: int  # ticks for which it may still use it, by its own clock; 0: not now
+    slot: int  # which of the queue's leases
+    left: int  # ticks for which it is still valid, by the holder's clock
 
 
 @dataclass(frozen=True, slots=True)
 class Decided:
-    """How a decision among liars stands, as one robot knows it."""
+    """The state of a Byzantine decision on one robot."""
 
     name: str
-    value: str = ""  # "x y" in m, "commit" or "abort"; "": not decided so far
-    view: int = 0  # grows each time that a primary is replaced
-    liars: tuple[str, ...] = ()  # members of whose lies this robot has a proof
+    value: str = ""  # "x y" in m, "commit" or "abort"; "" while undecided
+    view: int = 0  # increases with each view change
+    liars: tuple[str, ...] = ()  # members that this robot has proof of misbehaviour against
 
 
 @dataclass(frozen=True, slots=True)
 class BundleStatus:
-    """How a mission bundle stands on one robot."""
+    """The state of a distributed file on one robot."""
 
     name: str
     number: int
-    chunks: int  # that are here, and verified
-    of: int  # that there are
-    digest: str = ""  # of all its bytes, hexadecimal, once they are here
-    index: int = 0  # of the log, from which on it counts; 0: it does not
-    resumed: int = 0  # chunks that were on the disk when this robot began with it
-    named: tuple[str, ...] = ()  # neighbours that handed on something altered
+    chunks: int  # received and verified
+    of: int  # total number of chunks
+    digest: str = ""  # hexadecimal hash of the complete file
+    index: int = 0  # log index from which it is active; 0: not active
+    resumed: int = 0  # chunks that were already on the disk
+    named: tuple[str, ...] = ()  # neighbours that relayed a corrupted chunk
 
 
-@dataclass(slots=True)  # frozen, it would take three times as long to make
+@dataclass(slots=True)  # not frozen: construction would take three times as long
 class Status:
-    """What a person asks of a robot: is it well, and what slows it."""
+    """A robot's status. Programs should use `state` and `reason`; `mode` is text for people."""
 
-    mode: str  # "moving", or why it does not: "halted", "odometry stale", "alone", ...
-    reference: Array  # (3,) m, world frame: the point that the vehicle follows, at the next tick
-    desired: Array  # (3,) m/s, world frame: what the behaviour asked for
-    velocity: Array  # (3,) m/s, world frame: what the barrier filter let through
-    held: tuple[str, ...]  # robots whose link to this one it holds
-    lost: tuple[str, ...]  # robots presumed dead
-    active: tuple[str, ...]  # limits that shaped the velocity, in `Limit.words`: "link rover_2", "fence", ...
+    mode: str  # "moving", or why not: "halted", "odometry stale", "alone", ...
+    reference: Array  # (3,) m, world frame: the setpoint at the next tick
+    desired: Array  # (3,) m/s, world frame: the preferred velocity
+    velocity: Array  # (3,) m/s, world frame: the filtered velocity
+    held: tuple[str, ...]  # robots to which it maintains a link
+    lost: tuple[str, ...]  # robots presumed failed
+    active: tuple[str, ...]  # active constraints: "link rover_2", "fence", ...
     dropped: int  # frames refused since the start: garbage, replayed, wrong version, ...
-    lambda2: float | None = None  # algebraic connectivity of the living by links that both ends hold; None: not known
-    values: tuple[Value, ...] = ()  # of the quantities on which the swarm agrees
-    facts: LogStatus | None = None  # of the log that the swarm shares, if it does
-    orders: OrdersStatus | None = None  # of people, if there are any who may give some
-    decisions: tuple[Decided, ...] = ()  # among liars, in the scenario's order
-    cargo: BundleStatus | None = None  # the bundle that this robot knows of
-    refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause, without causes that there were none of
-    charge: float | None = None  # share of its battery's capacity; None: no battery is sensed
-    errand: str = ""  # what it does instead of what its behaviour says: "waits for west", "charges at west", ...
-    permits: tuple[Permit, ...] = ()  # for docks
-    out: tuple[int, ...] = ()  # tokens of all permits that are out, by its copy of the log
-    armed: str = "armed"  # or "disarming": it comes to rest; or "disarmed": it is at rest, and told to move no more
-    tail: Array | None = None  # (3,) m, where its body trails behind the reference; None: it has no inertia
-    strays: float = 0.0  # m, by which its body was found farther off than its data say: so much more room it keeps
-    faulty: bool = False  # its behaviour, or a system of the user's own, failed, as the mode says
-    systems: Mapping[str, Mapping[str, float | str]] = field(default_factory=dict)  # what those tell, by name
+    lambda2: float | None = None  # algebraic connectivity of the maintained links; None if unknown
+    values: tuple[Value, ...] = ()  # estimates of the consensus quantities
+    facts: LogStatus | None = None  # None without a replicated log
+    orders: OrdersStatus | None = None  # None without operators
+    decisions: tuple[Decided, ...] = ()  # in the order of the world file
+    cargo: BundleStatus | None = None  # None without a distributed file
+    refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause
+    charge: float | None = None  # state of charge, 0 to 1; None without a battery
+    errand: str = ""  # what overrides its behaviour: "waits for west", "charges at west", ...
+    permits: tuple[Permit, ...] = ()  # its leases on docks
+    out: tuple[int, ...] = ()  # fencing tokens of all granted leases, by its replica of the log
+    armed: str = "armed"  # or "disarming" (coming to rest), or "disarmed"
+    tail: Array | None = None  # (3,) m, where its body trails the setpoint; None without inertia
+    strays: float = 0.0  # m, tracking error beyond the bound; it keeps this much more distance
+    faulty: bool = False  # a user's behaviour or system failed; `mode` has the error
+    systems: Mapping[str, Mapping[str, float | str]] = field(default_factory=dict)  # status values of systems, by name
     state: LifeState = LifeState.IN_SWARM  # of the life cycle
     reason: Reason = Reason.NONE  # why it does not follow its mission; `mode` has the text
     detail: str = ""  # name of the robot or the operator that the reason concerns
 
     @property
     def held_up_by(self) -> str:
-        """What keeps it from going where it wants to; '' if nothing does."""
+        """What keeps the robot from its preferred velocity; '' if nothing does."""
         return ", ".join(self.active) if self.mode == "moving" else self.mode
 
 
-@dataclass(slots=True)  # frozen, it would take three times as long to make
+@dataclass(slots=True)  # not frozen: construction would take three times as long
 class TickInput:
-    """Everything that reaches one robot for one tick."""
-
     tick: int  # tick of the swarm's clock
-    odometry: Odometry | None  # none when the sensor is silent
-    frames: tuple[bytes, ...]  # frames heard since the last tick, in order of arrival
-    readings: tuple[float, ...] = ()  # of the sensors of quantities, in the scenario's order; NaN: silent
-    charge: float | None = None  # share of its battery's capacity; None: no battery is sensed
-    away: str = ""  # why its vehicle does not do what it is told: "takes off", "lands by itself", ...; '': it does
-    fault: str = ""  # what is wrong with the odometry that came; '': nothing, or none came
+    odometry: Odometry | None  # None if it is missing or stale
+    frames: tuple[bytes, ...]  # packets received since the last tick, in order of arrival
+    readings: tuple[float, ...] = ()  # the systems' sensors, in the order of the world file; NaN: missing
+    charge: float | None = None  # state of charge, 0 to 1; None without a battery
+    away: str = ""  # why the vehicle does not follow commands: "takes off", "lands by itself", ...
+    fault: str = ""  # why the received odometry is unusable
     vehicle: VehicleState | None = None  # None: there is no driver, or it reports `away` alone
 
 
 class TickOutput(msgspec.Struct, frozen=True):
-    """Everything that one robot answers to one stimulus."""
-
     command: VelocityCommand
     frame: bytes  # one frame for the radio
-    status: Status | None  # None: not told; over the air it comes twice a second
+    status: Status | None  # None if it was not requested; nodes publish it twice per second
 
 
-# as drivers know them that were written for version 0.1
+# Names of version 0.1
 Command, Stimulus, Response, Standing = VelocityCommand, TickInput, TickOutput, LogStatus

@@ -1,4 +1,4 @@
-"""When what a robot knows of the others does not allow it to move."""
+"""The conditions under which a robot's knowledge of the others does not allow it to move."""
 
 from __future__ import annotations
 
@@ -12,17 +12,7 @@ ALONE: Final = Hold(Reason.ALONE, "alone")
 
 
 def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | None:
-    """Return why the other robots count on this one to stand still, or None.
-
-    Parameters
-    ----------
-    neighbours
-        The robot's table, with its links up to date.
-    names
-        The roster's names.
-    tick
-        The present tick.
-    """
+    """Return why the other robots rely on this one to stop, or None. `names` is the roster."""
     if len(names) == 1:
         return None
     if neighbours.unknown:
@@ -37,5 +27,5 @@ def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | N
 
 
 def is_alone(neighbours: Neighbours, count: int) -> bool:
-    """Tell whether one of so many robots holds no link, so that its mission could lead it out of range."""
+    """Return whether one of `count` robots maintains no link, so that its mission could take it out of range."""
     return count > 1 and not neighbours.held and neighbours.aside is None and neighbours.keeps_links

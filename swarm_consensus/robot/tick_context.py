@@ -1,4 +1,4 @@
-"""What a robot knows in one tick, as it decides where to go."""
+"""What a robot knows in one tick, when it decides where to go."""
 
 from __future__ import annotations
 
@@ -15,28 +15,24 @@ from swarm_consensus.robot.state import Odometry
 
 @mypyc_attr(free_list_len=1)
 class TickContext:
-    """All of it.
+    """The inputs of one tick's decision.
 
     Parameters
     ----------
-    tick
-        The present one.
     here
-        Where the own reference is.
-    moves
-        How that moved in the period before, m/s.
+        The robot's setpoint.
+    moves, active
+        The setpoint's velocity in the previous tick, m/s, and the constraints that were active.
     neighbours, view
-        The others, as it knows them now.
+        The other robots, and their position uncertainty.
     odometry
-        None: the robot does not know where it is.
+        None if the robot has no position.
     notes
-        Of others with the same behaviour, each with its sender.
-    active
-        What shaped that velocity.
+        Messages of the same behaviour on neighbours, each with its sender.
     charge
-        Share of the battery's capacity that is left; None: no battery is sensed.
+        State of charge, 0 to 1; None without a battery.
     readings
-        Of the sensors of quantities.
+        Values of the systems' sensors.
     """
 
     def __init__(
@@ -65,10 +61,10 @@ class TickContext:
 
     @property
     def reference(self) -> Array:
-        """Where the own reference is, (3,) m."""
+        """The setpoint, (3,) m."""
         return self.here.array
 
     @property
     def velocity(self) -> Array:
-        """How the own reference moved in the period before, (3,) m/s."""
+        """The setpoint's velocity in the previous tick, (3,) m/s."""
         return np.array(self.moves)

@@ -1,4 +1,4 @@
-"""What a rover and a multirotor are."""
+"""The vehicle model: rovers and multirotors."""
 
 from __future__ import annotations
 
@@ -7,46 +7,46 @@ from dataclasses import dataclass
 from importlib import import_module
 from typing import Any
 
-FOLLOW_GAIN = 2.5  # 1/s, on the distance between vehicle and reference
-LEASH = 0.6  # of the tracking bound: so far a reference may run ahead; the rest is for noise and for what swings out
-CALM = 0.5  # of 1 / lag: with more gain a vehicle with inertia swings about its reference, as ArduCopter did at 1.3
+FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
+LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
+CALM = 0.5  # gain times lag; above it a vehicle oscillates about its setpoint, as ArduCopter did at 1.3
 LIFT = 0.5  # m, least height of a take-off: autopilots do not detect a lower one reliably
-RESERVE = 1.3  # the command may exceed the speed limit by so much, so that a vehicle that fell behind catches up
+RESERVE = 1.3  # factor by which a command may exceed the speed limit, so that a vehicle can catch up
 
 
 @dataclass(frozen=True, slots=True)
 class VehicleModel:
-    """The facts about a vehicle that safety rests on."""
+    """The properties of a vehicle that the guarantees rest on."""
 
     kind: str  # "multirotor" or "rover"
-    radius: float  # m, of the sphere about the body's centre that holds the body
-    speed: float  # m/s, greatest speed limit that a scenario may set, and the default
-    tracking: float  # m, the followed point of the vehicle stays this near its reference
-    lookahead: float  # m, from the body's centre to the followed point, forward
-    yaw_rate: float  # rad/s, greatest
+    radius: float  # m, of a sphere about the body's centre that contains the body
+    speed: float  # m/s, highest speed limit that a world file may set, and the default
+    tracking: float  # m, bound on the distance between the tracked point and the setpoint
+    lookahead: float  # m, from the body's centre forward to the tracked point
+    yaw_rate: float  # rad/s, maximum
     height: float  # m, of the body's centre above ground when it rests there
-    lag: float = 0.0  # s, and
-    braking: float = math.inf  # m/s^2: told to stop at speed v it comes to rest after lag v + v^2 / (2 braking), m
-    silence: float = 0.0  # s, for which it goes on as told last when no further command comes
+    lag: float = 0.0  # s
+    braking: float = math.inf  # m/s^2; the stopping distance from speed v is lag v + v^2 / (2 braking)
+    silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on the position error: horizontal, vertical
 
     @property
     def trails(self) -> bool:
-        """Whether it has inertia: its body comes after its reference, which is where it would come to rest."""
+        """Whether it has inertia. Its body then trails the setpoint, which is its stopping point."""
         return self.lag > 0.0 or self.braking < math.inf
 
     @property
     def gain(self) -> float:
-        """Greatest gain on the distance between vehicle and reference, 1/s."""
+        """Highest usable gain of the tracking controller, 1/s."""
         return FOLLOW_GAIN if self.lag <= 0.0 else min(FOLLOW_GAIN, CALM / self.lag)
 
     def stopping(self, speed: float) -> float:
-        """Return how far it goes on from a speed, m/s, once it is told to stop, m."""
+        """Return the stopping distance from a speed in m/s, m."""
         return (self.lag + 0.5 * speed / self.braking) * speed
 
     @property
     def reach(self) -> float:
-        """Greatest distance from the reference to the body's centre, m."""
+        """Tracking error bound: the greatest distance from the setpoint to the body's centre, m."""
         return self.tracking + self.lookahead
 
     @property
@@ -56,7 +56,7 @@ class VehicleModel:
 
     @property
     def headroom(self) -> float:
-        """Distance that the reference keeps from either end of the altitude band, m."""
+        """Distance that the setpoint keeps from either end of the altitude band, m."""
         return self.reach + self.localisation[1]
 
     @property
@@ -76,25 +76,23 @@ VEHICLES = {
 
 
 def pace(model: VehicleModel, limit: float, rate: int) -> float:
-    """Return the greatest speed of a reference, m/s, below a limit: in a tick it runs ahead by a leash at most."""
+    """Return the setpoint's speed limit, m/s: at most `limit`, and at most its allowed lead per tick."""
     return min(limit, LEASH * model.tracking * rate)
 
 
 def takeoff_altitude(model: VehicleModel, floor: float, start: float) -> float:
     """Return the altitude up to which the autopilot takes off, m; above it the safety filter controls the climb.
 
-    Parameters
-    ----------
-    model
-        The vehicle.
-    floor, start
-        Lower end of the altitude band, and altitude of the robot's start in the world file, m.
+    `floor` is the lower end of the altitude band, and `start` the robot's start altitude in the world file, m.
     """
     return min(start, max(floor + model.headroom, model.height + LIFT))
 
 
 def __getattr__(name: str) -> Any:
-    """Return what drivers written for version 0.1 look for here: `following`, where it is now, needs this module."""
+    """Forward the names that drivers for version 0.1 import from here.
+
+    Lazy, because `following` imports this module.
+    """
     if name not in {"admit", "follow", "followed_point", "heading_of"}:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(import_module("swarm_consensus.robot.following"), name)

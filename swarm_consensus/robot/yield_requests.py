@@ -1,11 +1,10 @@
-"""Calls along links: who is held up by them is come after by those who have more to go.
+"""Yield requests: a robot that a link blocks asks the neighbour with the longer remaining path to follow it.
 
-A held link never stretches, so one that stands at the far end of it can keep a robot from its dock until both run dry,
-and two that pull at one link for goals of their own can pull for ever. Only they know that. So who is held up names in
-its frames by whom, and what it has left to go. Of two the one with less left goes first: the other comes towards it,
-and calls in turn those who hold it up, with the same words. Who is on its way to a dock comes before all others, and
-who is where it wants to be comes to all. Of two on their way to docks who hold each other up the one whose permit is
-older goes first. Nothing waits for an answer.
+A maintained link never stretches. A robot that rests at its far end can keep another from its dock until both batteries
+are empty, and two robots with different goals can pull at one link for ever. So a blocked robot names the blocking
+neighbours in its frames, with its remaining distance. The robot with less distance left goes first. The other follows
+it, and passes the request on to those that block it in turn. A robot heading for a dock ranks above all others, and
+among those the older lease goes first. A robot that has arrived follows any request. Nothing waits for a reply.
 """
 
 from __future__ import annotations
@@ -23,43 +22,38 @@ from swarm_consensus.motion.potential import saturate
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
 
-TOPIC: Final = "come"  # of the notes
-KEPT: Final = 1.0  # s, for which a call counts
-SLOW: Final = 0.4  # of its wish: who gets on by less than this is held up, however fast it goes elsewhere
-MOST: Final = 3  # that are called at a time, so that it takes no more of a frame than the token shown to a dock
-FIRST, HOME = 0, 10**6  # dm, left to go for who is on its way to a dock, and for who wants nothing
-LEAVES: Final = -(2**31)  # for who has to leave a dock, before all others
-_LINKS: Final = ("link", "sight")  # kinds of limits that the other end of a link can lift
+TOPIC: Final = "come"
+KEPT: Final = 1.0  # s for which a request is valid
+SLOW: Final = 0.4  # a robot is blocked if it progresses at less than this share of its preferred velocity
+MOST: Final = 3  # robots named in one request, so that it is no longer than the token message for a dock
+FIRST, HOME = 0, 10**6  # ranks (remaining distance, dm) of a robot that heads for a dock, and of one that has arrived
+LEAVES: Final = -(2**31)  # rank of a robot that must leave a dock: the highest
+_LINKS: Final = ("link", "sight")  # constraints that the other end of a link can relax
 _decoder: Final = msgspec.msgpack.Decoder(list[int])
 
 
 def turn(token: int, robot: int) -> int:
-    """Return what is left to go, dm, for who may go onto a dock now: less than for others, least with the oldest token.
+    """Return the rank of a robot that holds a dock's lease: above all others, the oldest fencing token first.
 
-    Docks that decide alone may give equal ones; then who comes first in the roster goes first.
+    Docks that arbitrate on their own may issue equal tokens; the lower robot index then goes first.
     """
     return min(LEAVES + 1 + 256 * token + robot, FIRST - 1)
 
 
 class YieldRequests:
-    """What one robot is asked, and asks.
+    """The requests that one robot receives and sends.
 
-    Parameters
-    ----------
-    config
-        Its orders.
-    way
-        To wherever others are: a link may pass nearer to a wall than a robot can.
+    `way` plans the path to the requester, since a link may pass nearer to a wall than a robot can.
     """
 
     def __init__(self, config: AgentConfig, way: Way) -> None:
         self._way = way
         self._index, self._kept = config.index, round(KEPT * config.rate)
-        self._asked: dict[int, tuple[int, int]] = {}  # by who calls: tick at which it last did, and what it has left
-        self.words: bytes | None = None  # to be said in this tick
+        self._asked: dict[int, tuple[int, int]] = {}  # by requester: tick of its last request, and its rank
+        self.words: bytes | None = None  # the request to send in this tick
 
     def note_request(self, sender: int, words: Raw, tick: int) -> None:
-        """Take in a call; what is none changes nothing."""
+        """Receive a request; a malformed one is ignored."""
         try:
             left, *called = _decoder.decode(words)
         except UNREADABLE:
@@ -68,16 +62,9 @@ class YieldRequests:
             self._asked[sender] = tick, left
 
     def call(self, wish: PreferredVelocity, velocity: Array, active: Sequence[Limit], left: int) -> None:
-        """Call those who hold this robot up.
+        """Send a request with the rank `left`, dm, if links block this robot.
 
-        Parameters
-        ----------
-        wish
-            Where it wants to go now.
-        velocity, active
-            Of its reference in the period before, (3,) m/s, and the limits that shaped it.
-        left
-            To go, dm; of a call that it answers, what that said.
+        `velocity`, (3,) m/s, and `active` are the filter's result in the previous tick.
         """
         ends = {limit.robot for limit in active if limit.robot is not None and limit.kind in _LINKS}
         wished = wish.velocity
@@ -86,17 +73,17 @@ class YieldRequests:
         self.words = msgspec.msgpack.encode([left, *called]) if called else None
 
     def answer(self, situation: Situation, left: int) -> tuple[PreferredVelocity, int] | None:
-        """Return how to come to who calls, and what that one has left; None: nobody with less than this robot, dm.
+        """Return the velocity towards the requester and its rank, or None if no request ranks above `left`, dm.
 
-        Of several the one with least left is come to, and of equal ones the farthest.
+        The highest rank wins, and among equals the farthest robot.
         """
-        heard = {robot: said for robot, (tick, said) in self._asked.items() if situation.tick - tick <= self._kept}
-        if not heard:
+        ranks = {robot: rank for robot, (tick, rank) in self._asked.items() if situation.tick - tick <= self._kept}
+        if not ranks:
             return None
         callers = [
-            (heard[robot], -situation.distance.item(row), row)
+            (ranks[robot], -situation.distance.item(row), row)
             for row, robot in enumerate(situation.others.tolist())
-            if heard.get(robot, left) < left and situation.linked[row]
+            if ranks.get(robot, left) < left and situation.linked[row]
         ]
         if not callers:
             return None

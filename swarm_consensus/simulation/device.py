@@ -1,4 +1,4 @@
-"""What stands in a world beside its robots: sensors, radios, chargers, adversaries."""
+"""Simulated devices other than robots: sensors, radios, chargers and attackers."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from swarm_consensus.scenario.placement import PlacedRobot
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """A world as it is furnished."""
+    """The simulated world that a device is created for."""
 
-    scenario: Scenario  # checked
+    scenario: Scenario  # validated
     robots: Sequence[PlacedRobot]  # the roster
-    rngs: Mapping[str, np.random.Generator]  # by purpose: ``readings``, ``lies``, ``strangers``, ``answers``, ``other``
+    rngs: Mapping[str, np.random.Generator]  # seeded: ``readings``, ``lies``, ``strangers``, ``answers``, ``other``
 
 
 @dataclass(frozen=True, slots=True)
 class Now:
-    """One tick as the world knows it."""
+    """The ground truth of one tick."""
 
     tick: int
     time: float  # s
@@ -35,26 +35,26 @@ class Now:
 
 
 class Device:
-    """Does nothing so far: a device overrides what it does. Each tick: `sense`, `speak`, `answer`, then `listen`."""
+    """Base class of devices; override what you need. Each tick calls `sense`, `speak`, `answer`, then `listen`."""
 
-    alters = False  # it changes what robots said, and so speaks before who adds something
-    antennas: Array = np.zeros((0, 3))  # m, of its radios on the robots' own air
-    power: Array | None = None  # (n,) W, that it gives to each robot's battery in the present period
+    alters = False  # it modifies robots' frames, so it runs before devices that add packets
+    antennas: Array = np.zeros((0, 3))  # (k, 3) m, positions of its radios on the robots' channel
+    power: Array | None = None  # (n,) W, that it supplies to each robot's battery in this tick
 
     def sense(self, position: Array) -> Array | None:
-        """Return what sensors on each robot read, (n, k), by where bodies are, (n, 3) m; None: it is no sensor."""
+        """Return each robot's sensor readings, (n, k), given the true positions, (n, 3) m; None if it is no sensor."""
         return None
 
     def speak(self, now: Now, heard: list[list[bytes]]) -> None:
-        """Change what each robot hears."""
+        """Modify or extend the list of packets that each robot receives."""
 
     def answer(self, heard: Sequence[Sequence[bytes]]) -> Sequence[bytes | None]:
-        """Return what each of its radios sends after what it heard."""
+        """Return the packet that each of its radios sends, given the packets that each received."""
         return ()
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
-        """Hear what each robot sends; None: it sends nothing."""
+        """Observe the frame that each robot sends; None if it sends none."""
 
     def seen(self) -> Mapping[str, Any]:
-        """Return what it knows of this tick, as fields of `TickRecord`."""
+        """Return its observations of this tick, as fields of `TickRecord`."""
         return {}
