@@ -595,7 +595,7 @@ class Agent:
         beacon.held, beacon.anchor, beacon.pushing = neighbours.beacon, neighbours.anchor, decision.pushing
         beacon.stays = self._deadlock.announcement(tick, self._velocity)
         here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
-        own = (*self._body.reported(beacon), *here, *come)
+        own = (*self._body.told(beacon), *here, *come)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)

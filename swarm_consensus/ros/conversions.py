@@ -1,8 +1,8 @@
-"""The core's values as ROS messages and back, each a pair of free functions; floats keep every bit.
+"""Conversions between the core's values and ROS messages. Floats keep every bit.
 
-What is said in every tick is bytes, `swarm_consensus.ros.wire`. Of the rest, most ``_to_ros`` functions fill a
-message that the caller keeps, since making one takes longer than filling it; numbers pass through ``float`` there: an
-integer in a float64 field would go out as 5e-324 without a word.
+Messages of every tick are written as bytes (`swarm_consensus.ros.wire`). Most other ``_to_ros`` functions fill a
+message that the caller keeps, since creating one is slower. Numbers pass through ``float``, because an integer in a
+float64 field would silently be sent as 5e-324.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, read_numbers, 
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
-_SYSTEM = "system "  # before the name of one of the user's own
+_SYSTEM = "system "  # key prefix of a system's values
 _LOG = "log_"  # before the fields of `LogStatus`
 _BUNDLE = "bundle_"  # before the fields of `BundleStatus`
 _SILENT = [math.nan] * 13
@@ -46,18 +46,9 @@ UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
 
 def odometry_to_ros(odometry: Odometry | None, tick: int, rate: int, frames: bytes) -> bytes:
-    """Return nav_msgs/Odometry: stamp, pose in the world frame and twist in the body's; covariances are unknown.
+    """Return a serialised nav_msgs/Odometry: pose in the world frame, twist in the body frame, no covariances.
 
-    Parameters
-    ----------
-    odometry
-        Metres, m/s, rad/s, as in `Odometry`; None, a silent sensor, becomes nothing but nan.
-    tick
-        Tick for the stamp; that of the odometry, if there is any.
-    rate
-        Ticks a second.
-    frames
-        Of pose and twist, as `pack_texts` returns them.
+    Missing odometry becomes NaN. `frames` are the two frame names, as `pack_texts` returns them.
     """
     numbers = _SILENT
     if odometry is not None:
@@ -67,18 +58,15 @@ def odometry_to_ros(odometry: Odometry | None, tick: int, rate: int, frames: byt
 
 
 def odometry_from_ros(data: bytes, rate: int) -> tuple[int, Odometry | None]:
-    """Read the bytes of nav_msgs/Odometry.
+    """Read a serialised nav_msgs/Odometry; return the tick of its stamp, and the odometry.
 
-    Returns
-    -------
-    tuple of int and (Odometry or None)
-        The tick during which its stamp falls. None if a number is not finite, the position is none that a frame could
-        tell, or the orientation is no unit quaternion: a broken sensor is a silent one.
+    The odometry is None if a number is not finite, the position is beyond what a frame can carry, or the orientation is
+    not a unit quaternion. A broken sensor thus counts as a silent one.
     """
     stamp, numbers = read_numbers(data, ODOMETRY)
     tick, place, turn = tick_at(stamp, rate), numbers[:3], numbers[3:7]
     x, y, z, w = turn
-    # nor is either true with a nan
+    # both are false for NaN
     if not (all(map(math.isfinite, numbers)) and abs(x * x + y * y + z * z + w * w - 1.0) < UNIT_TOLERANCE):
         return tick, None
     if max(map(abs, place)) > FARTHEST:
@@ -98,13 +86,9 @@ def command_to_ros(command: VelocityCommand, head: bytes) -> bytes:
 
 
 def command_from_ros(data: bytes, rate: int) -> tuple[int, VelocityCommand | None]:
-    """Read the bytes of geometry_msgs/TwistStamped; roll and pitch rates mean nothing to a velocity command.
+    """Read a serialised geometry_msgs/TwistStamped; return the tick of its stamp, and the command.
 
-    Returns
-    -------
-    tuple of int and (Command or None)
-        The tick during which its stamp falls. None if a number is not finite or beyond anything that moves
-        (10^4 m/s, rad/s).
+    Roll and pitch rates are ignored. The command is None if a number is not finite or exceeds 10^4.
     """
     stamp, (*linear, _, _, yaw_rate) = read_numbers(data, TWIST)
     tick = tick_at(stamp, rate)
@@ -114,10 +98,10 @@ def command_from_ros(data: bytes, rate: int) -> tuple[int, VelocityCommand | Non
 
 
 def readings_to_ros(readings: Sequence[float], tick: int, message: Float64MultiArray) -> None:
-    """Put the readings of quantities, each in its own unit, into std_msgs/Float64MultiArray.
+    """Write sensor readings into a std_msgs/Float64MultiArray.
 
-    It has no stamp. So the tick stands before the readings, as the padding that ``layout.data_offset`` tells of; a
-    sensor that is no part of a simulation leaves both out.
+    That type has no stamp, so the tick precedes the readings as padding (``layout.data_offset``). A real sensor omits
+    it.
     """
     message.layout.data_offset = 1
     message.data = array("d", (float(tick), *map(float, readings)))
@@ -132,14 +116,14 @@ def readings_from_ros(message: Float64MultiArray) -> tuple[int | None, tuple[flo
 
 
 def charge_to_ros(charge: float, tick: int, rate: int, message: BatteryState) -> None:
-    """Put a charge, a share of the capacity, into sensor_msgs/BatteryState, which has 32 bits for it."""
+    """Write a state of charge, 0 to 1, into a sensor_msgs/BatteryState, with 32-bit precision."""
     write_stamp(message.header.stamp, tick, rate)
     message.present = True
     message.percentage = float(charge)
 
 
 def charge_from_ros(message: BatteryState) -> float | None:
-    """Take the charge out of sensor_msgs/BatteryState; None if it is no share."""
+    """Return the state of charge of a sensor_msgs/BatteryState; None if it is not between 0 and 1."""
     return float(message.percentage) if 0.0 <= message.percentage <= 1.0 else None
 
 
@@ -161,19 +145,7 @@ def vehicle_state_from_ros(message: DiagnosticStatus) -> VehicleState | None:
 
 
 def status_to_ros(status: Status, tick: int, rate: int, name: str) -> DiagnosticArray:
-    """Tell a robot's status as diagnostic_msgs/DiagnosticArray.
-
-    Parameters
-    ----------
-    status
-        Lengths in m, velocities in m/s; numbers are written so that they read back to the same bits.
-    tick
-        Tick that it was the status of.
-    rate
-        Ticks a second.
-    name
-        The robot.
-    """
+    """Return the status of the robot `name` as diagnostic_msgs/DiagnosticArray. Numbers read back exactly."""
     message = DiagnosticArray()
     write_stamp(message.header.stamp, tick, rate)
     values = {
@@ -191,8 +163,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     }
     if status.charge is not None:
         values["charge"] = repr(float(status.charge))
-    values |= _body_told(status)
-    values |= {f"{_SYSTEM}{name}": json.dumps(told) for name, told in status.systems.items()}
+    values |= _body_values(status)
+    values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
     if status.errand:
         values["errand"] = status.errand
     for permit in status.permits:
@@ -203,15 +175,15 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         for field in dataclasses.fields(status.facts):
             values[f"{_LOG}{field.name}"] = str(getattr(status.facts, field.name))
     if status.orders is not None:
-        values |= _orders_told(status.orders)
+        values |= _order_values(status.orders)
     for decided in status.decisions:
         values[f"decision {decided.name}"] = decided.value
         values[f"view {decided.name}"] = str(decided.view)
         values[f"liars {decided.name}"] = " ".join(decided.liars)
     if status.cargo is not None:
         for field in dataclasses.fields(status.cargo):
-            told = getattr(status.cargo, field.name)
-            values[f"{_BUNDLE}{field.name}"] = " ".join(told) if isinstance(told, tuple) else str(told)
+            entries = getattr(status.cargo, field.name)
+            values[f"{_BUNDLE}{field.name}"] = " ".join(entries) if isinstance(entries, tuple) else str(entries)
     for cause, count in status.refused:
         values[f"{_REFUSED}{cause}"] = str(count)
     for each in status.values:
@@ -231,7 +203,7 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
 
 
 def status_from_ros(message: DiagnosticArray) -> Status | None:
-    """Read what `status_to_ros` wrote; None if it was not what wrote it."""
+    """Read what `status_to_ros` wrote; None for any other message."""
     try:
         entry = message.status[0]
         values = {pair.key: pair.value for pair in entry.values}
@@ -248,7 +220,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             active=tuple(filter(None, values["active"].split("; "))),
             dropped=int(values["frames_dropped"]),
             lambda2=None if values["lambda2"] == UNKNOWN else float(values["lambda2"]),
-            facts=_standing(values),
+            facts=_log_status(values),
             orders=_orders(values),
             decisions=tuple(
                 Decided(name, text, int(values[f"view {name}"]), tuple(values[f"liars {name}"].split()))
@@ -256,7 +228,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
                 if kind == "decision"
                 for text in (values[f"decision {name}"],)
             ),
-            cargo=_cargo(values),
+            cargo=_bundle_status(values),
             refused=tuple(
                 (key.removeprefix(_REFUSED), int(value)) for key, value in values.items() if key.startswith(_REFUSED)
             ),
@@ -286,18 +258,18 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
         return None
 
 
-def _body_told(status: Status) -> dict[str, str]:
-    """Tell whether a vehicle may move, and of one with inertia where it trails and by how much it strays."""
-    told = {"armed": status.armed}
+def _body_values(status: Status) -> dict[str, str]:
+    """Return the motors' state and, for a vehicle with inertia, its tail and extra tracking error."""
+    entries = {"armed": status.armed}
     if status.tail is not None:
-        told["tail_m"] = _numbers(status.tail)
+        entries["tail_m"] = _numbers(status.tail)
     if status.strays:
-        told["strays_m"] = repr(float(status.strays))
-    return told
+        entries["strays_m"] = repr(float(status.strays))
+    return entries
 
 
-def _orders_told(orders: OrdersStatus) -> dict[str, str]:
-    """Tell how orders of people stand; ``orders_obeyed`` has entry, author, action and tick of each."""
+def _order_values(orders: OrdersStatus) -> dict[str, str]:
+    """Return the state of orders. ``orders_obeyed`` lists log index, author, action and tick of each."""
     goal = {} if orders.goal is None else {"ordered_goal_m": " ".join(map(repr, orders.goal))}
     return goal | {
         "armed": orders.armed,
@@ -313,35 +285,35 @@ def _orders(values: Mapping[str, str]) -> OrdersStatus | None:
         return None
     each = [words.split() for words in values["orders_obeyed"].split("; ") if words]
     obeyed = tuple(Obeyed(int(index), author, action, int(tick)) for index, author, action, tick in each)
-    lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")  # robots of 0.1.0 tell none
+    lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")  # robots of 0.1.0 report no goal
     place = None if goal is None else (float(goal.split()[0]), float(goal.split()[1]))
     return OrdersStatus(values["orders_denied"], obeyed, lines, values["armed"], values["fence"], place)
 
 
-def _standing(values: Mapping[str, str]) -> LogStatus | None:
-    told = {key.removeprefix(_LOG): value for key, value in values.items() if key.startswith(_LOG)}
-    if not told:
+def _log_status(values: Mapping[str, str]) -> LogStatus | None:
+    entries = {key.removeprefix(_LOG): value for key, value in values.items() if key.startswith(_LOG)}
+    if not entries:
         return None
     return LogStatus(
-        leader=told["leader"],
-        term=int(told["term"]),
-        commit=int(told["commit"]),
-        index=int(told["index"]),
-        digest=told["digest"],
-        stopped=told["stopped"],
-        waits=told.get("waits", ""),  # robots of 0.1.0 tell none
+        leader=entries["leader"],
+        term=int(entries["term"]),
+        commit=int(entries["commit"]),
+        index=int(entries["index"]),
+        digest=entries["digest"],
+        stopped=entries["stopped"],
+        waits=entries.get("waits", ""),  # robots of 0.1.0 do not report it
     )
 
 
-def _cargo(values: Mapping[str, str]) -> BundleStatus | None:
-    told = {key.removeprefix(_BUNDLE): value for key, value in values.items() if key.startswith(_BUNDLE)}
-    if not told:
+def _bundle_status(values: Mapping[str, str]) -> BundleStatus | None:
+    entries = {key.removeprefix(_BUNDLE): value for key, value in values.items() if key.startswith(_BUNDLE)}
+    if not entries:
         return None
     return BundleStatus(
-        name=told["name"],
-        digest=told["digest"],
-        named=tuple(told["named"].split()),
-        **{field: int(told[field]) for field in ("number", "chunks", "of", "index", "resumed")},
+        name=entries["name"],
+        digest=entries["digest"],
+        named=tuple(entries["named"].split()),
+        **{field: int(entries[field]) for field in ("number", "chunks", "of", "index", "resumed")},
     )
 
 

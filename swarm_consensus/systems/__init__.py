@@ -1,1 +1,1 @@
-"""What a mission may switch on: a folder for each system, with all that is its own."""
+"""Optional features that a world file enables, one folder each."""

@@ -1,1 +1,1 @@
-"""Docks: who may charge when, by permits of the log or by docks that decide alone."""
+"""Charging docks, with leases from the replicated log or from the docks themselves."""

@@ -1,4 +1,4 @@
-"""Charging at docks, as a part of one robot: its battery sends it there, and it goes onto none without a right."""
+"""Charging on one robot: a low battery sends it to a dock, which it enters only with a lease."""
 
 from __future__ import annotations
 
@@ -23,15 +23,7 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 
 
 class ChargingComponent(SystemComponent):
-    """One robot's errands to docks.
-
-    Parameters
-    ----------
-    orders
-        Docks that arbitrate alone; None: permits are in the log.
-    robot
-        Which; it has a battery.
-    """
+    """`orders` configures docks that arbitrate on their own; with None, the replicated log grants the leases."""
 
     priority = Priority.ALWAYS
 
@@ -44,7 +36,7 @@ class ChargingComponent(SystemComponent):
         self._place: Array | None = None  # (2,) m, where the robot is
 
     def complete(self) -> None:
-        """Take the rights from wherever they are given."""
+        """Connect the planner to whichever of the two grants the leases."""
         robot, log = self._robot, self._robot.parts.find(LogComponent)
         rights: Rights | None = self.claims if log is None or self.claims is not None else log.facts.permits
         assert rights is not None
@@ -55,20 +47,17 @@ class ChargingComponent(SystemComponent):
         self._fence = robot.geofence.corners
 
     def takers(self) -> Mapping[bytes, PacketHandler]:
-        """Hear docks that arbitrate alone."""
         claims, rate = self.claims, self._robot.config.rate
         return {} if claims is None else {DOCK: lambda packet: claims.take_answer(packet, self._tick // rate)}
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self._tick = tick
         if self.claims is not None:
             self.claims.begin(tick)
 
     def attend(self, context: TickContext) -> None:
-        """Decide on an errand."""
         fence, stays = self._robot.geofence.corners, self._robot.mandate.task.base == self._robot.config.index
-        charge = 1.0 if stays else context.charge  # the base has power of its own, and goes to no dock
+        charge = 1.0 if stays else context.charge  # the base has its own power supply
         if fence is not self._fence:
             self._fence = fence
             self.charging.keep_to(fence)
@@ -76,11 +65,11 @@ class ChargingComponent(SystemComponent):
         self.errand = self.charging.tick(context.tick, context.reference, charge, context.neighbours, context.view)
 
     def reason_to_hold(self) -> str | None:
-        """Wait for the battery: the robot would take itself for full, and run dry."""
+        """Wait for the first battery reading: the robot would otherwise assume a full battery and run it flat."""
         return None if self.charging.knows else "charge not known"
 
     def prefer(self, situation: Situation) -> Override | None:
-        """Go to a dock, wait for one or leave it; who stands on one neither calls nor comes."""
+        """Approach, wait for or leave a dock. A docked robot neither sends nor follows yield requests."""
         errand = self.errand
         if not errand.what:
             return None
@@ -88,25 +77,23 @@ class ChargingComponent(SystemComponent):
         return Override(wish, turn, waits=errand.target is None, hurries=True)
 
     def aim(self) -> Array | None:
-        """Return the place on a dock, or beside it, to which it goes; of one that waits for a dock where it stands."""
+        """Return the target on or beside a dock, or the robot's own position while it waits."""
         if not self.errand.what:
             return None
         return self._place if self.errand.target is None else self.errand.target
 
     def closed(self) -> Sequence[Closed]:
-        """Return the docks onto which the robot must not go now."""
+        """Return the docks that the robot must not enter now."""
         return [self.charging.closed[dock] for dock in self.errand.closed]
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Show the token to a dock, and ask docks that arbitrate alone."""
+        """Present the fencing token to a dock, and send requests to docks that arbitrate on their own."""
         token = self.errand.token
         shown = () if token is None else note(TOPIC, packed_token(token))
         return shown if self.claims is None else (*shown, *self.claims.due())
 
     def status(self) -> Mapping[str, Any]:
-        """Tell the errand, and which permits the robot knows of."""
         return {"errand": self.errand.what, "permits": self.charging.told(), "out": self.charging.rights.out()}
 
     def refused(self) -> Mapping[str, int]:
-        """Count what docks said."""
         return self._devices.refused

@@ -1,4 +1,4 @@
-"""Docks, permits and claims of a scenario, as robots are told of them."""
+"""From the world file to the robots' settings for docks and leases."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from swarm_consensus.systems.charging import docks
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 from swarm_consensus.systems.charging.reserve import SLACK
 
-TOGETHER = "docks"  # name of the queue where there is one for all docks
+TOGETHER = "docks"  # name of the queue, if all docks share one
 
 
 def ring(places: int, apart: float) -> float:
-    """Return the radius of a ring of so many places, m: neighbours on it are `apart` from each other."""
+    """Return the radius of a ring of slots whose neighbours are `apart` from each other, m."""
     return 0.0 if places == 1 else 0.5 * apart / sin(pi / places)
 
 
 def spots(dock: Dock, reach: float) -> Array:
-    """Return the places on a dock, shape (places, 2), m: its middle, or as far apart as it allows.
+    """Return the slots of a dock, (places, 2) m: its centre, or a ring as wide as possible.
 
-    Far apart, since who falls silent on a dock keeps others away from as far as it may have come since.
+    The ring is wide because the others avoid a robot that fails on a dock by as far as it may have moved.
     """
     radius = 0.0 if dock.places == 1 else dock.reach_m - reach
     angles = [2.0 * pi * number / dock.places for number in range(dock.places)]
@@ -38,7 +38,7 @@ def spots(dock: Dock, reach: float) -> Array:
 
 
 def lease_of(given: Permits | Claims, clock_drift: float, rate: int) -> LeaseSettings:
-    """Return the times of a lease, in ticks."""
+    """Return the timing of a lease in ticks."""
     return LeaseSettings(
         lease_ticks=round(given.lease_s * rate),
         renew_ticks=max(round(given.renew_s * rate), 1),
@@ -48,17 +48,17 @@ def lease_of(given: Permits | Claims, clock_drift: float, rate: int) -> LeaseSet
 
 
 def queues_of(given: Permits, docks: list[Dock]) -> tuple[tuple[str, tuple[Berth, ...]], ...]:
-    """Return the queues, and the place on a dock that each of their permits is for."""
+    """Return the queues, and the dock slot of each of their leases."""
     each = [(dock.name, tuple((number, place) for place in range(dock.places))) for number, dock in enumerate(docks)]
     if given.per == "dock":
         return tuple((name, berths[: given.count]) for name, berths in each)
-    # the first place of each dock before the second of any
+    # the first slot of every dock before the second of any
     berths = sorted((berth for _, mine in each for berth in mine), key=lambda berth: (berth[1], berth[0]))
     return ((TOGETHER, tuple(berths[: given.count])),)
 
 
 def permits_of(scenario: Scenario) -> DockConfig | None:
-    """Return what all robots are told of docks; None if the scenario has none."""
+    """Return the settings for leases from the log; None if the world has none."""
     agreement = scenario.agreement
     if agreement is None or agreement.permits is None or not scenario.docks:
         return None
@@ -72,7 +72,7 @@ def permits_of(scenario: Scenario) -> DockConfig | None:
 
 
 def claims_of(scenario: Scenario) -> DockConfig | None:
-    """Return what all robots are told of docks that arbitrate alone; None if the scenario has none."""
+    """Return the settings for docks that arbitrate on their own; None if the world has none."""
     given = scenario.claims
     if given is None or not scenario.docks:
         return None
@@ -81,7 +81,6 @@ def claims_of(scenario: Scenario) -> DockConfig | None:
 
 
 def docks_of(scenario: Scenario) -> tuple[docks.DockModel, ...]:
-    """Return the docks of a scenario as robots know them."""
     reach = max(model.reach for model in models_of(scenario)) + SLACK
     return tuple(
         docks.DockModel(
@@ -96,10 +95,9 @@ def docks_of(scenario: Scenario) -> tuple[docks.DockModel, ...]:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of docks; None if there are none for it."""
     claims = claims_of(scenario)
     has_rights = claims is not None or permits_of(scenario) is not None
     if has_rights and scenario.battery is not None:
-        from swarm_consensus.systems.charging.component import ChargingComponent  # noqa: PLC0415 - who only checks needs none
+        from swarm_consensus.systems.charging.component import ChargingComponent  # noqa: PLC0415 - checks do not need it
 
         yield Equipment(ChargingComponent, claims, keeps_files=False)

@@ -1,4 +1,4 @@
-"""Choices that a swarm makes by distributed optimisation, as a part of one robot."""
+"""Distributed optimisation on one robot."""
 
 from __future__ import annotations
 
@@ -16,15 +16,7 @@ from swarm_consensus.systems.choices.choices import Choice, Chooser
 
 
 class ChoicesComponent(SystemComponent):
-    """One robot's part in them.
-
-    Parameters
-    ----------
-    orders
-        The choices, in the same order on all robots.
-    robot
-        Which.
-    """
+    """Runs one round of each choice per tick. `orders` has the same order on all robots."""
 
     priority = Priority.TURNS
 
@@ -35,28 +27,23 @@ class ChoicesComponent(SystemComponent):
         self._said: tuple[Raw, ...] = ()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in what a neighbour offers."""
         if isinstance(message, Choices):
             self.chooser.take_offers(sender, message)
 
     def attend(self, context: TickContext) -> None:
-        """Do a round of each."""
         lost, charge = context.neighbours.lost, context.charge
         self._said = (self.chooser.tick(context.tick, context.odometry, context.readings, lost, charge),)
 
     def reason_to_hold(self) -> str | None:
-        """Wait until all agreed on the speed, if it is chosen."""
+        """Wait until the swarm has converged on its speed, if the mission uses an agreed one."""
         awaited = self._awaited
         return None if awaited is None or self.chooser.settled(awaited) else f"settling {awaited}"
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Make an offer."""
         return self._said
 
     def value(self, name: str) -> Array | None:
-        """Return the present choice."""
         return self.chooser.value(name)
 
     def status(self) -> Mapping[str, Any]:
-        """Tell all choices."""
         return {"values": self.chooser.status()}

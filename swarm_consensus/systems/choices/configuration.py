@@ -1,4 +1,4 @@
-"""The choices of a scenario: what each robot is told of them, and what its sensors are to read."""
+"""From the world file to each robot's optimisation problems."""
 
 from __future__ import annotations
 
@@ -22,26 +22,23 @@ from swarm_consensus.systems.choices import choices
 from swarm_consensus.systems.choices.component import ChoicesComponent
 from swarm_consensus.systems.choices.power import Power
 
-EXACT = 1e-6  # m/s: how far apart robots may be on a policy, and how far off, to be content
-_LEAST = 1e-3  # m: of smaller bumps no map has room for all, and their number may be none
-_FINE = 5  # places along a bump's width at which bumps are told apart
+EXACT = 1e-6  # m/s, convergence tolerance of a policy
+_LEAST = 1e-3  # m, lower bound on a basis function's width, which keeps their number finite
+_FINE = 5  # sample points per width of a basis function
 MAPPING = NegotiatorSettings(
     penalty=2.0, absolute=1e-5, relative=1e-5, windows=0, single=True
-)  # of maps, but for the robots
+)  # for maps; the number of robots is filled in
 
 
 def interest_of(choice: Choice, name: str) -> Interest:
-    """Return a robot's interest: its own, or its group's, or the default."""
+    """Return a robot's cost parameters: its own, its group's, or the default."""
     return choice.interests.get(name, choice.interests.get(group_of(name), Interest()))
 
 
 def cruise_of(choice: Choice, name: str, speed: float) -> Cruise:
-    """Return what a metre costs a robot of that name and speed limit, by speed.
+    """Return a robot's cost per metre as a function of speed.
 
-    Raises
-    ------
-    OptimizationError
-        If that is not convex, or has no speed within the limits.
+    Raises `OptimizationError` if the cost is not convex, or no speed is within the limits.
     """
     interest = interest_of(choice, name)
     low, high = choice.limits_m_s
@@ -49,13 +46,13 @@ def cruise_of(choice: Choice, name: str, speed: float) -> Cruise:
 
 
 def basis_of(choice: Choice, bounds: Sequence[Sequence[float]]) -> Basis:
-    """Return the shapes of a map: of bumps on a grid over the box of the fence, as measuring everywhere tells apart."""
+    """Return a map's basis: Gaussians on a grid over the fence's bounding box, orthonormalised over that box."""
     corners = fence_corners(bounds)
     return _basis(tuple(corners.min(axis=0).tolist()), tuple(corners.max(axis=0).tolist()), choice.bump_m or 1.0)
 
 
 def bumps_in(choice: Choice, bounds: Sequence[Sequence[float]]) -> int:
-    """Return how many bumps lie on the grid."""
+    """Return the number of Gaussians on the grid."""
     sides = np.ptp(fence_corners(bounds), axis=0) / max(choice.bump_m or 1.0, _LEAST)
     return int(np.prod(np.maximum(np.round(sides), 1.0) + 1.0))
 
@@ -68,7 +65,7 @@ def _basis(low: tuple[float, ...], high: tuple[float, ...], width: float) -> Bas
 
 
 def choices_of(scenario: Scenario, robot: PlacedRobot, count: int) -> tuple[choices.Choice, ...]:
-    """Return what one robot of a swarm of so many is told of the choices."""
+    """Return one robot's settings for all choices, in a swarm of `count`."""
     first = sum(quantity.source in ("field", "altitude") for quantity in scenario.quantities)
     mapped = [choice.name for choice in scenario.choices if choice.kind == "map"]
     found: list[choices.Choice] = []
@@ -110,7 +107,7 @@ def _chart(choice: Choice, scenario: Scenario, reading: int, count: int) -> choi
 
 def _power(choice: Choice, scenario: Scenario, robot: PlacedRobot, count: int) -> Power:
     rate = scenario.control.rate_hz
-    # as steep as a robot's draw is by the price: see `swarm_consensus.optimization.price.settings_for`
+    # matches the slope of a robot's demand: see `swarm_consensus.optimization.price.settings_for`
     penalty = 0.3 * 0.5 / choice.saturation_1_w
     return Power(
         name=choice.name,
@@ -127,7 +124,6 @@ def _power(choice: Choice, scenario: Scenario, robot: PlacedRobot, count: int) -
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of choices."""
     found = choices_of(scenario, robot, len(robots))
     if found:
         readings = sum(isinstance(each, choices.Chart) for each in found)

@@ -1,1 +1,1 @@
-"""Decisions that stay right although some robots are captured (PBFT)."""
+"""Byzantine fault-tolerant decisions (PBFT)."""

@@ -1,4 +1,4 @@
-"""Decisions among robots of which some may be captured, as a part of one robot."""
+"""Byzantine fault-tolerant decisions on one robot."""
 
 from __future__ import annotations
 
@@ -14,20 +14,7 @@ from swarm_consensus.systems.shared_log.relay import relay_of
 
 
 class DecisionsComponent(SystemComponent):
-    """One robot's part in them.
-
-    Parameters
-    ----------
-    orders
-        Its own.
-    robot
-        Which.
-
-    Raises
-    ------
-    KeyFault
-        If it has no key to vote with, or does not know those of others.
-    """
+    """Raises `KeyFault` without a key to sign votes with, or without the other robots' keys."""
 
     binding = True
 
@@ -38,23 +25,23 @@ class DecisionsComponent(SystemComponent):
         keys = Keys(secrets.key, tuple(identity.key for identity in config.trust.roster))
         relay = relay_of(robot, orders.mesh)
         self.decisions = Decisions(config.index, orders, keys, relay.mesh, robot.disk, config.fence, config.obstacles)
-        relay.readers.insert(0, self.decisions.take_in)  # the log counts what it can't read as a fault
+        # first, because the log counts what it cannot decode as a fault
+        relay.readers.insert(0, self.decisions.take_in)
         self._robot = robot
 
     def act(self, position: Array | None) -> None:
-        """Vote, from the tick on in which the robot knows where it is."""
+        """Vote, once the robot has a position."""
         if position is not None:
             self.decisions.start(position)
             self.decisions.act()
 
     def reason_to_hold(self) -> str | None:
-        """Say what is not decided; who comes down does so whatever the swarm decides."""
+        """Wait for the decision, unless the robot is descending."""
         return None if self._robot.mandate.descends else self.decisions.reason_to_hold()
 
     def goal(self) -> Array | None:
-        """Return where to meet."""
+        """Return the decided meeting point."""
         return self.decisions.place
 
     def status(self) -> Mapping[str, Any]:
-        """Tell how they stand."""
         return {"decisions": self.decisions.status(self._robot.config.names)}

@@ -1,4 +1,4 @@
-"""The decisions of a scenario: who votes, who is captured, and what each robot is told of it."""
+"""From the world file to each robot's settings for Byzantine decisions."""
 
 from __future__ import annotations
 
@@ -20,29 +20,28 @@ from swarm_consensus.systems.decisions.decisions import DecisionsConfig, Decisio
 from swarm_consensus.systems.decisions.replicas import ABORT, COMMIT, DecisionConfig, VotingReplica, pack_place
 from swarm_consensus.systems.shared_log.configuration import mesh_of
 
-AGAIN_S = 1.5  # s, after which what was said is said again, at the soonest
-VOTE = 185  # bytes of the mesh that a vote takes, with all that is around it
+AGAIN_S = 1.5  # s, shortest retransmission interval
+VOTE = 185  # bytes of one vote on the mesh, with overhead
 
 
 def named(labels: Sequence[str], names: Sequence[str]) -> list[str]:
-    """Return the robots that some labels stand for, in the order of the roster."""
+    """Return the robots that some names and groups stand for, in roster order."""
     found = {name for label in labels for name in members(label, names)}
     return [name for name in names if name in found]
 
 
 def members_of(decision: DecisionSpec, names: Sequence[str]) -> list[str]:
-    """Return the names of who votes."""
+    """Return the names of the voters."""
     return named(decision.members, names) if decision.members else list(names)
 
 
 def liars_of(decision: DecisionSpec, names: Sequence[str]) -> int:
-    """Return how many liars a decision is to bear: as many as its members can, unless fewer are enough."""
+    """Return the number of Byzantine faults to tolerate: the world file's, or else the most that the members can."""
     borne = liars_tolerated(len(members_of(decision, names)))
     return borne if decision.liars is None else decision.liars
 
 
 def question_of(scenario: Scenario, decision: DecisionSpec) -> DecisionConfig:
-    """Return what all robots are told of a decision."""
     names, swarm = robot_names(scenario), swarm_of(scenario)
     voting = members_of(decision, names)
     return DecisionConfig(
@@ -55,7 +54,7 @@ def question_of(scenario: Scenario, decision: DecisionSpec) -> DecisionConfig:
 
 
 def plot_of(decision: DecisionSpec, names: Sequence[str]) -> Plot:
-    """Return what captured robots are up to: to tell every second of the others one value, and the rest the other."""
+    """Return the compromised robots' plan: send one value to every second honest robot, and another to the rest."""
     captured = named(decision.captured, names)
     others = [name for name in members_of(decision, names) if name not in captured]
     return Plot(
@@ -65,11 +64,11 @@ def plot_of(decision: DecisionSpec, names: Sequence[str]) -> Plot:
 
 
 def timing_of(scenario: Scenario, decision: DecisionSpec) -> Timing:
-    """Return the times of a decision, in ticks.
+    """Return the timing of a decision in ticks.
 
-    To replace a primary each of n members sends a certificate of q votes, and the next one a proposal with q such
-    certificates, all of which every robot passes on: n q + q^2 votes. Said again before that is through, it would keep
-    the mesh too busy ever to get through.
+    In a view change, each of n members sends a certificate of q votes, and the new primary a proposal with q
+    certificates. Every robot relays these n q + q^2 votes. Retransmitting before they are through would congest the
+    mesh for good.
     """
     names, rate = robot_names(scenario), scenario.control.rate_hz
     count = len(members_of(decision, names))
@@ -80,7 +79,7 @@ def timing_of(scenario: Scenario, decision: DecisionSpec) -> Timing:
 
 
 def part_of(scenario: Scenario, decision: DecisionSpec, robot: str) -> DecisionTask:
-    """Return what one robot is told of a decision; nobody is told who is captured but these."""
+    """Return one robot's settings for a decision. Only the compromised robots know which robots are compromised."""
     names = robot_names(scenario)
     is_captured = robot in named(decision.captured, names)
     return DecisionTask(
@@ -92,7 +91,6 @@ def part_of(scenario: Scenario, decision: DecisionSpec, robot: str) -> DecisionT
 
 
 def decisions_of(scenario: Scenario, robot: str) -> DecisionsConfig | None:
-    """Return what one robot is told of decisions; None if there are none."""
     if not scenario.decisions:
         return None
     parts = tuple(part_of(scenario, decision, robot) for decision in scenario.decisions)
@@ -100,12 +98,11 @@ def decisions_of(scenario: Scenario, robot: str) -> DecisionsConfig | None:
 
 
 def ring_of(scenario: Scenario, decision: DecisionSpec) -> KeyRing:
-    """Return the keys of who votes, in their order."""
+    """Return the voters' public keys, in their order."""
     return KeyRing(key_ring(swarm_of(scenario), members_of(decision, robot_names(scenario))))
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of decisions; None if there are none."""
     orders = decisions_of(scenario, robot.name)
     if orders is not None:
         yield Equipment(DecisionsComponent, orders)

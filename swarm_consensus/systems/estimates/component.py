@@ -1,4 +1,4 @@
-"""Quantities on which robots agree by averaging, as a part of one robot."""
+"""Average consensus and its variants on one robot."""
 
 from __future__ import annotations
 
@@ -17,15 +17,7 @@ from swarm_consensus.systems.estimates.rounds import QuantityConfig
 
 
 class EstimatesComponent(SystemComponent):
-    """What one robot believes of them.
-
-    Parameters
-    ----------
-    orders
-        The quantities, in the same order on all robots.
-    robot
-        Which.
-    """
+    """Runs one round for each quantity per tick. `orders` has the same order on all robots."""
 
     priority = Priority.ALWAYS
 
@@ -35,23 +27,18 @@ class EstimatesComponent(SystemComponent):
         self._said: tuple[Raw, ...] = ()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in the values of a neighbour."""
         if isinstance(message, Values):
             self.quantities.take_values(sender, tick, message)
 
     def attend(self, context: TickContext) -> None:
-        """Do a round of each."""
         lost = context.neighbours.lost
         self._said = (self.quantities.tick(context.tick, context.readings, context.reference, lost),)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Tell the own values."""
         return self._said
 
     def value(self, name: str) -> Array | None:
-        """Return the own value."""
         return self.quantities.value(name)
 
     def status(self) -> Mapping[str, Any]:
-        """Tell all values."""
         return {"values": self.quantities.status()}

@@ -1,4 +1,4 @@
-"""The quantities of a scenario: what each robot is told of them, what its sensors read, and what is true."""
+"""From the world file to each robot's consensus quantities, and their true inputs."""
 
 from __future__ import annotations
 
@@ -15,24 +15,23 @@ from swarm_consensus.scenario.roster import group_of
 from swarm_consensus.systems.estimates import rounds
 from swarm_consensus.systems.estimates.component import EstimatesComponent
 
-EXTREMES = ("maximum", "minimum")  # laws that come to no mean
+EXTREMES = ("maximum", "minimum")  # update rules that do not converge to a mean
 SENSED = ("field", "altitude")  # sources that a sensor reads
-PROPORTIONAL = 1.0  # 1/s, k_p where the scenario names none
-INTEGRAL = 0.5  # 1/s^2, k_i likewise
+PROPORTIONAL = 1.0  # 1/s, default k_p
+INTEGRAL = 0.5  # 1/s^2, default k_i
 
 
 def size(quantity: Quantity) -> int:
-    """Return how many numbers a value has: two for a place in the plane, otherwise one."""
+    """Return the dimension of a quantity: 2 for a position, otherwise 1."""
     return 2 if quantity.source == "position" else 1
 
 
 def sizes(scenario: Scenario) -> tuple[int, ...]:
-    """Return how many numbers a value of each quantity has."""
     return tuple(size(quantity) for quantity in scenario.quantities)
 
 
 def gains_of(quantity: Quantity, rate: int) -> Gains:
-    """Return the gains of the laws proportional and integral, for links of weight 1."""
+    """Return the gains of the proportional and integral update rules, for links of weight 1."""
     return Gains(
         proportional=PROPORTIONAL if quantity.proportional_1_s is None else quantity.proportional_1_s,
         integral=0.0 if quantity.law == "proportional" else quantity.integral_1_s2 or INTEGRAL,
@@ -42,7 +41,7 @@ def gains_of(quantity: Quantity, rate: int) -> Gains:
 
 
 def quantities_of(scenario: Scenario, robot: PlacedRobot, count: int) -> tuple[rounds.QuantityConfig, ...]:
-    """Return what one robot, of so many, is told of the quantities."""
+    """Return one robot's settings for all quantities, in a swarm of `count`."""
     rate = scenario.control.rate_hz
     sensed = [place for place, quantity in enumerate(scenario.quantities) if quantity.source in SENSED]
     return tuple(
@@ -62,12 +61,12 @@ def quantities_of(scenario: Scenario, robot: PlacedRobot, count: int) -> tuple[r
 
 
 def of(table: Mapping[str, float], robot: PlacedRobot) -> float:
-    """Return a robot's number: its own, or its group's, or 0."""
+    """Return a robot's entry in a table: its own, its group's, or 0."""
     return table.get(robot.name, table.get(group_of(robot.name), 0.0))
 
 
 def strength(field: Field, position: Array) -> Array:
-    """Return a field at places (n, 3) m, shape (n,), in the quantity's unit."""
+    """Return a field's value at positions (n, 3) m, shape (n,)."""
     found = np.full(len(position), field.base)
     for peak in field.peaks:
         offset = position[:, :2] - np.array(peak.at_m)
@@ -76,17 +75,7 @@ def strength(field: Field, position: Array) -> Array:
 
 
 def inputs(quantity: Quantity, robots: Sequence[PlacedRobot], position: Array) -> Array:
-    """Return what all robots would put in if their sensors were perfect, shape (n, d).
-
-    Parameters
-    ----------
-    quantity
-        Which.
-    robots
-        The roster.
-    position
-        Where they are, shape (n, 3), m.
-    """
+    """Return the noise-free inputs of all robots, (n, d), given their positions, (n, 3) m."""
     if quantity.source == "position":
         return position[:, :2].copy()
     if quantity.source == "values":
@@ -95,7 +84,6 @@ def inputs(quantity: Quantity, robots: Sequence[PlacedRobot], position: Array) -
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of quantities."""
     quantities = quantities_of(scenario, robot, len(robots))
     if quantities:
         readings = sum(each.reading is not None for each in quantities)

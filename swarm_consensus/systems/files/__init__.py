@@ -1,1 +1,1 @@
-"""Files that spread from robot to robot, and count for all at once."""
+"""File distribution by gossip, activated for all robots at one index of the log."""

@@ -1,4 +1,4 @@
-"""Files that spread from robot to robot, as a part of one robot."""
+"""File distribution on one robot."""
 
 from __future__ import annotations
 
@@ -19,15 +19,7 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 
 
 class FilesComponent(SystemComponent):
-    """One robot's part in it.
-
-    Parameters
-    ----------
-    orders
-        Its own.
-    robot
-        Which; it shares a log, and knows operators if there are any.
-    """
+    """Needs the replicated log, which activates a file. Operators' roles, if any, decide who may sign it."""
 
     priority = Priority.REST
 
@@ -50,22 +42,17 @@ class FilesComponent(SystemComponent):
         self._tick = 0
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self._tick = tick
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in what a neighbour offers, asks for or hands on."""
         if isinstance(message, Note) and message.topic == TOPIC:
             self.bundles.take_note(sender, message)
 
     def act(self, position: Array | None) -> None:
-        """Say in the log what is to be said there."""
         self.bundles.act(self._tick)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Hand on pieces."""
         return self.bundles.take(room)
 
     def status(self) -> Mapping[str, Any]:
-        """Tell how the bundle stands."""
         return {"cargo": self.bundles.status(self._names)}

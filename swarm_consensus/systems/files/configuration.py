@@ -1,4 +1,4 @@
-"""The bundle of a scenario: what is in it, who vouches for it, and what each robot is told."""
+"""From the world file to the distributed file's content and manifest, and each robot's settings."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ from swarm_consensus.systems.files.component import FilesComponent
 from swarm_consensus.systems.files.corrupting import Corrupter
 from swarm_consensus.systems.files.distribution import FileConfig
 
-AROUND = 150  # bytes of the message of a chunk beside it, about
-SIGNING = ("commander", "administrator")  # roles whose signature vouches for a bundle
-WINDOW = 8  # chunks that a robot asks for at a time
+AROUND = 150  # approximate bytes of overhead per chunk
+SIGNING = ("commander", "administrator")  # roles that may sign a bundle
+WINDOW = 8  # chunks that a robot requests at a time
 
 
 def data_of(bundle: Bundle) -> bytes:
-    """Return what is in a bundle: bytes that follow from its name alone, and that nothing compresses."""
+    """Return a bundle's content: incompressible bytes derived from its name."""
     seed = int.from_bytes(blake2b(bundle.name.encode(), digest_size=8).digest(), "big")
     return np.random.default_rng(seed).bytes(bundle.bytes)
 
 
 def manifest_of(scenario: Scenario) -> Manifest | None:
-    """Return what vouches for the bundle of a scenario; None if it has none."""
+    """Return the signed manifest; None if the world has no bundle."""
     bundle = scenario.bundle
     if bundle is None:
         return None
@@ -40,13 +40,12 @@ def manifest_of(scenario: Scenario) -> Manifest | None:
 
 
 def pace_of(bundle: Bundle, rate: int) -> Pace:
-    """Return how fast robots ask, so that what is asked can be served within the budget, twice over."""
-    ticks = (bundle.chunk_bytes + AROUND) * rate / bundle.budget_bytes_s  # that one chunk takes
+    """Return the request timing, such that half the byte budget serves the requests."""
+    ticks = (bundle.chunk_bytes + AROUND) * rate / bundle.budget_bytes_s  # per chunk
     return Pace(window=WINDOW, patience=round(2 * WINDOW * ticks) + 8, offer=rate, quiet=round(4 * ticks) + 8)
 
 
 def bundle_of(scenario: Scenario, robot: str) -> FileConfig | None:
-    """Return what one robot is told of the bundle; None if there is none."""
     bundle = scenario.bundle
     if bundle is None:
         return None
@@ -61,7 +60,7 @@ def bundle_of(scenario: Scenario, robot: str) -> FileConfig | None:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of the bundle; None if there is none, or no log to say when it counts."""
+    """Yield the settings if the world has a bundle, and a log to activate it."""
     orders = bundle_of(scenario, robot.name)
     if orders is not None and scenario.agreement is not None:
         yield Equipment(FilesComponent, orders)

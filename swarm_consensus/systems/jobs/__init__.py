@@ -1,1 +1,1 @@
-"""Jobs: done once each, by whoever the log names."""
+"""Scheduled jobs, each executed once by the robot that the log assigns."""

@@ -1,4 +1,4 @@
-"""Operators, as a part of one robot: their orders become its mandate, and its journal says who ordered what."""
+"""Operators on one robot: committed orders become its `ActiveOrders`, and its journal records who ordered what."""
 
 from __future__ import annotations
 
@@ -21,31 +21,22 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 
 @dataclass(frozen=True, slots=True)
 class OperatorConfig:
-    """What each robot is told of what operators may do; the same for all."""
+    """The same on all robots."""
 
-    armed: bool = True  # False: no robot moves before somebody orders so
-    # (g, 2) m, to where the mission sends anybody, and (s, 2) m, docks and what is patrolled; a fence must not leave
-    # them out
+    armed: bool = True  # False: no robot moves before an `arm` order
+    # The mission's goals, (g, 2) m, and its docks and patrol points, (s, 2) m. A geofence must contain them.
     goals: Array = field(default_factory=lambda: NOWHERE)
     sites: Array = field(default_factory=lambda: NOWHERE)
 
 
 class OperatorsComponent(SystemComponent):
-    """One robot's dealings with them.
-
-    Parameters
-    ----------
-    orders
-        The same for all.
-    robot
-        Which; it shares a log, and trusts somebody.
-    """
+    """Needs the replicated log and authentication."""
 
     def __init__(self, orders: OperatorConfig, robot: RobotContext) -> None:
         log, config, trust = robot.parts.find(LogComponent), robot.config, robot.config.trust
         assert log is not None
         assert trust is not None
-        # who comes back is behind even with a new disk
+        # a restarted robot is behind even with an empty disk
         held = log.storage.load()
         behind = config.start is None or bool(held.entries or held.snapshot.index)
         sense = OrderValidator(config, orders.goals, orders.sites)
@@ -60,21 +51,19 @@ class OperatorsComponent(SystemComponent):
         self._tick = 0
 
     def takers(self) -> Mapping[bytes, PacketHandler]:
-        """Hear ground stations."""
         return {ORDER: lambda packet: self.desk.take_request(packet, self._tick)}
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self._tick = tick
 
     def act(self, position: Array | None) -> None:
-        """Write down what was ruled, and take up what is to be obeyed."""
+        """Write new rulings to the journal, and apply the orders in force."""
         desk, mandate, config = self.desk, self._robot.mandate, self._robot.config
         if self.minutes is not None:
             self.minutes.keep(desk.machine.lines)
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
-            if position is None or altitude < config.altitude[0]:  # on the ground: as high as its start
+            if position is None or altitude < config.altitude[0]:  # on the ground: use its start altitude
                 altitude = config.task.altitude or altitude
             fence = desk.fence
             area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
@@ -82,13 +71,11 @@ class OperatorsComponent(SystemComponent):
         desk.restrain(mandate)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Answer a ground station, which asks again if nothing came."""
+        """Answer ground stations; they repeat a request that gets no answer."""
         return self.desk.notes()
 
     def status(self) -> Mapping[str, Any]:
-        """Tell how orders stand, and what became of arming."""
         return {"orders": self.desk.status(self._robot.mandate.motors, self._robot.geofence.told)}
 
     def refused(self) -> Mapping[str, int]:
-        """Count requests."""
         return self.desk.refused

@@ -1,4 +1,4 @@
-"""The operators of a scenario: what each robot is told of what they may order."""
+"""From the world file to the robots' settings for operators."""
 
 from __future__ import annotations
 
@@ -12,12 +12,11 @@ from swarm_consensus.systems.operators.places import goals_and_sites
 
 
 def orders_of(scenario: Scenario) -> OperatorConfig:
-    """Return what all robots are told."""
     return OperatorConfig(scenario.armed, *goals_and_sites(scenario))
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of operators; None if nobody may order anything, or no log rules on it."""
+    """Yield the settings if an operator has a role, and the world has authentication and a log."""
     may = any(operator.role is not None for operator in scenario.operators)
     obeys = may and scenario.security is not None and scenario.agreement is not None
     if obeys:

@@ -1,1 +1,1 @@
-"""Right of way: who goes first where two robots can't pass each other."""
+"""Right of way in passages that are too narrow for two robots."""

@@ -1,7 +1,8 @@
-"""Right of way, as a part of one robot: where two can't pass each other, the later one makes way.
+"""Right of way on one robot: in a lane too narrow for two, the robot that ranks lower makes way.
 
-Nobody waits for an answer: each derives the order from what it last heard, and steers accordingly. That changes only
-where it would like to go, so that no promise rests on it.
+No robot waits for a reply. Each derives the order from the intents that it last received. This changes only the
+preferred velocity, so no guarantee depends on it. A robot is *at home* if it is at its goal, or left it only to make
+way.
 """
 
 from __future__ import annotations
@@ -32,76 +33,67 @@ from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_l
 from swarm_consensus.systems.right_of_way.order import LATE, platoon_since, queues, rivals
 from swarm_consensus.systems.right_of_way.refuges import refuge, way_of
 
-ROOM = 0.15  # m, beyond the separation: for news that is old
-LOOK = 2.5  # m, before a lane at which its traffic counts
-BEYOND = 4.0  # m, behind a lane up to which a way counts for others
-LEAST = 8.0  # m, of a way that count for others at least
-EVERY = 0.2  # s, between decisions
-STUCK = 5.0  # s, without getting on: then the order of errands alone counts
-TURN = 30.0  # s: so long one that is stuck goes first; then it comes after all others
-PARKED = 4 * STUCK  # s, the same for one that waits where it makes way
-FREED = 4.0  # m, for which who was stuck in a lane goes first: with less two would back out in turns
-TURNS = 2  # times that it turns round in a lane: then it leaves that before it tries again
-THERE = 0.3  # m, counts as at a place
-MOVED = 1.0  # m, of the goal: another errand
-KEPT = 2.0  # s, for which an intent counts
-SLOW = 0.5  # m, to where it makes way: nearer than this it goes straight there
-FARTHER = 3.0  # times as long a way past somebody who is at home is better than to ask that one to make way
-NEAR = 0.1  # m, to where it makes way: it is there
+ROOM = 0.15  # m beyond the minimum separation, for outdated states
+LOOK = 2.5  # m before a lane at which its traffic is considered
+BEYOND = 4.0  # m behind a lane up to which a path is announced
+LEAST = 8.0  # m of a path that are announced at least
+EVERY = 0.2  # s between decisions
+STUCK = 5.0  # s without progress after which a robot is stuck, and only the age of the trips counts
+TURN = 30.0  # s for which a stuck robot goes first; then it ranks last
+PARKED = 4 * STUCK  # s, as STUCK, for a robot that waits in a refuge
+FREED = 4.0  # m for which a robot that was stuck in a lane goes first; with less, two would back out alternately
+TURNS = 2  # reversals in a lane after which a robot leaves it before trying again
+THERE = 0.3  # m, within which a point is reached
+MOVED = 1.0  # m; a goal that moves farther starts a new trip
+KEPT = 2.0  # s for which an intent is valid
+SLOW = 0.5  # m from its refuge, within which a robot heads straight for it
+FARTHER = 3.0  # a detour up to this factor is preferred to asking a robot at home to make way
+NEAR = 0.1  # m, within which the refuge is reached
 
 
 class RightOfWay(SystemComponent):
-    """One robot's.
-
-    Parameters
-    ----------
-    apart
-        How far apart any two robots stay, m.
-    robot
-        Which.
-    """
+    """`apart` is the largest minimum separation of any two robots, m."""
 
     def __init__(self, apart: float, robot: RobotContext) -> None:
         config = robot.config
         self._robot, self._apart = robot, apart
         self._need = apart + ROOM  # m
         self._index, self._rate = config.index, config.rate
-        self._pace = config.roster[config.index].speed / config.rate  # m a tick
+        self._pace = config.roster[config.index].speed / config.rate  # m per tick
         self._every = max(1, round(EVERY * config.rate))
-        self._heard: dict[int, tuple[int, Raw]] = {}  # by sender: tick, and its intent
+        self._heard: dict[int, tuple[int, Raw]] = {}  # by sender: tick and intent
         self._lanes: Lanes | None = None
         self._goal = np.full(2, np.inf)
-        self._wished = 0.0  # m, the altitude of the goal
+        self._wished = 0.0  # m, altitude of the goal
         self._urgent = False
-        self._since = 0  # tick at which the errand began: who has been under way longest goes first
-        self._least, self._moved = math.inf, 0  # m, that it had left to go when it last got on, and when that was
-        self._idle = 0  # ticks since then in which it did not wait for others
-        self._turn = 0  # tick at which it let others go first, since it did not get on though they made way
-        self._stuck = False  # it has not got on for long, and goes first until it is well past that
-        self._round: tuple[int | None, frozenset[Place]] = None, NOBODY  # what its way led round then
+        self._since = 0  # tick at which the trip began: the oldest trip goes first
+        self._least, self._moved = math.inf, 0  # remaining distance, m, and tick of the last progress
+        self._idle = 0  # ticks since then in which it was not waiting for others
+        self._turn = 0  # tick at which it gave up its rank, having made no progress although others made way
+        self._stuck = False  # no progress for long; it goes first until it is well past that point
+        self._round: tuple[int | None, frozenset[Place]] = None, NOBODY  # what its path avoided at the last progress
         self._entered: tuple[int | None, int] = None, 0  # the lane that it is in, and since when
-        # the lane that it wants next, and when it, or its platoon, said that it would be there
+        # its next lane, and the arrival tick that it or its platoon announced
         self._expected: tuple[int | None, int] = None, 0
-        self._closed: int | None = None  # a lane that it goes round
-        self._past = NOBODY  # places of those at home in lanes, round which it goes
-        self._place: Array | None = None  # (2,) m, where it makes way
-        self._turned = 0  # how often it began to make way in there
-        self._home = False  # it is where it wants to be, or only left that to make way
-        self._left = 0  # how often it did so
-        self._waits = -1  # since when
-        self._heights: dict[int, Height] = {}  # of the living
-        self._queues = False  # it stands until others that are nearer to the lane are in
-        self._level: float | None = None  # m, at which it flies past others
+        self._closed: int | None = None  # a lane that it avoids
+        self._past = NOBODY  # positions of robots at home in lanes, which it avoids
+        self._place: Array | None = None  # (2,) m, its refuge
+        self._turned = 0  # how often it began to make way in this lane
+        self._home = False
+        self._left = 0  # how often it left home to make way
+        self._waits = -1  # tick since which it makes way; -1 if it does not
+        self._heights: dict[int, Height] = {}  # of the robots that are not lost
+        self._queues = False  # it waits until robots nearer to the lane have entered
+        self._level: float | None = None  # m, altitude at which it passes others
         self._mine: Intent | None = None
         self._words: tuple[Raw, ...] = ()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in what a neighbour intends."""
         if isinstance(message, Note) and message.topic == TOPIC:
             self._heard[sender] = tick, message.words
 
     def attend(self, context: TickContext) -> None:
-        """Decide some times a second whether to make way."""
+        """Decide a few times per second whether to make way."""
         if (context.tick + self._index) % self._every:
             return
         lanes = lanes_of(self._robot.planner.guidance, self._need)
@@ -110,7 +102,7 @@ class RightOfWay(SystemComponent):
         self._mine, self._words = None, ()
         situation = None if lanes is None else self._robot.situation(context)
         errand = self._robot.parts.aim()
-        self._urgent = errand is not None  # it goes first, and by itself: the others make way
+        self._urgent = errand is not None  # another system steers it, so it goes first and the others make way
         goal = errand if errand is not None or situation is None else situation.goal
         if lanes is not None and situation is not None and goal is not None:
             up = context.neighbours.positions(situation.others.tolist())[:, 2] if len(situation.others) else ()
@@ -121,11 +113,10 @@ class RightOfWay(SystemComponent):
             self._words = note(TOPIC, msgspec.msgpack.encode(self._mine))
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Tell what it intends."""
         return self._words
 
     def prefer(self, situation: Situation) -> Override | None:
-        """Make way, go round a lane that is taken, or straight through one; else nothing."""
+        """Head for a refuge, avoid an occupied lane, or drive straight through one; otherwise None."""
         mine, goal, here, lanes = self._mine, situation.goal, situation.position, self._lanes
         if mine is None or goal is None or lanes is None:
             return None
@@ -149,10 +140,10 @@ class RightOfWay(SystemComponent):
             return Override(PreferredVelocity(pull, arrived=False, keeps_course=mine.inside))
         return Override(replace(go_to(situation, goal), keeps_course=True)) if mine.inside and not mine.home else None
 
-    # what it decides
+    # Decisions
 
     def _decide(self, lanes: Lanes, situation: Situation, goal: Array) -> Intent:
-        """Choose where to go, and return what to say."""
+        """Choose where to go, and return the intent to announce."""
         tick, here = situation.tick, situation.position[:2]
         self._take_note(tick, here, goal, lanes.at(here))
         others = self._others(lanes, situation)
@@ -164,7 +155,7 @@ class RightOfWay(SystemComponent):
         passage = self._next(lanes, way, here)
         mine = self._intent(tick, here, goal, way, passage)
         if mine.home and mine.inside and lanes.at(goal) == self._entered[0]:
-            mine = replace(mine, lane=told(goal))  # to which it comes back
+            mine = replace(mine, lane=told(goal))  # the lane that it returns to
         first: list[Other] = []
         self._queues = False
         if passage is not None:
@@ -198,7 +189,7 @@ class RightOfWay(SystemComponent):
     def _meets(
         self, other: Other, mine: Intent, way: shapely.LineString, lanes: Lanes, here: Array, goal: Array
     ) -> bool:
-        """Tell whether two in one lane are in each other's way: who is at home there may be beside it."""
+        """Return whether two robots in one lane obstruct each other. A robot at home may be beside the path."""
         if not self._heights[other.robot].meets(self._wished):
             return False
         if other.says.home:
@@ -211,7 +202,7 @@ class RightOfWay(SystemComponent):
         return any(way.distance(shapely.Point(place)) < self._need for place in places)
 
     def _passes_over(self, situation: Situation, first: Sequence[Other]) -> float | None:
-        """Return the height at which it flies past those who go first, m; None: there is none, or nobody to pass."""
+        """Return the altitude at which it passes the robots that go first, m; None if there is none or no need."""
         if not first or len(situation.position) == 2:
             return None
         low, high = self._robot.geofence.band
@@ -222,7 +213,7 @@ class RightOfWay(SystemComponent):
         return lanes.round(self._closed, self._past)
 
     def _at_home(self, lanes: Lanes, others: Sequence[Other], here: Array, goal: Array) -> frozenset[Place]:
-        """Return the places of those at home in lanes round which it goes; none if that is too far."""
+        """Return the positions of robots at home in lanes that it avoids; none if the detour is too long."""
         homes = [other.says.lane for other in others if other.says.home and other.says.inside and other.says.lane]
         parked = frozenset(home for home in homes if math.dist(meant(home), goal) > self._need)
         if not parked:
@@ -230,17 +221,17 @@ class RightOfWay(SystemComponent):
         direct = shapely.LineString(lanes.round(self._closed).way(here, goal))
         if all(direct.distance(shapely.Point(meant(home))) > self._need for home in parked):
             return NOBODY
-        # two at home on the wrong sides of each other would make way in turns for ever
+        # The limit grows, or two robots at home on the wrong sides of each other would make way alternately for ever.
         limit = FARTHER * direct.length + LEAST * (1 + self._left)
         within = lanes.at(goal) if self._left > 1 else None
         beside = frozenset([home for home in parked if within is not None and lanes.at(meant(home)) == within])
-        for some in (parked, beside):  # who is at home in other lanes is asked to make way once
+        for some in (parked, beside):  # robots at home in other lanes are asked to make way once
             if some and lanes.round(self._closed, some).distance(here, goal) < limit:
                 return some
         return NOBODY
 
     def _take_note(self, tick: int, here: Array, goal: Array, lane: int | None) -> None:
-        """Note when the errand began, and since when the robot is in a lane."""
+        """Record when the trip began, and since when the robot is in its lane."""
         home = self._home = math.dist(here, goal) < THERE or (self._home and self._waits >= 0)
         if home or math.dist(goal, self._goal) > MOVED:
             self._left = 0 if math.dist(goal, self._goal) > MOVED else self._left
@@ -250,7 +241,7 @@ class RightOfWay(SystemComponent):
             self._entered, self._turned = (lane, tick), 0
 
     def _note_progress(self, tick: int, left: float) -> None:
-        """Note when it last got on, with so much left to go, m."""
+        """Record the last progress; `left` is the remaining distance, m."""
         if (self._closed, self._past) != self._round:
             self._round, self._least = (self._closed, self._past), left
         if left < self._least - (FREED if self._stuck and self._entered[0] is not None else THERE):
@@ -259,7 +250,7 @@ class RightOfWay(SystemComponent):
             self._idle += self._every
 
     def _others(self, lanes: Lanes, situation: Situation) -> list[Other]:
-        """Return the living who said of late what they intend."""
+        """Return the robots with a recent intent."""
         found = []
         for robot, offset in zip(situation.others.tolist(), situation.offset, strict=True):
             tick, words = self._heard.get(robot, (0, b""))
@@ -270,7 +261,7 @@ class RightOfWay(SystemComponent):
         return found
 
     def _next(self, lanes: Lanes, way: shapely.LineString, here: Array) -> Passage | None:
-        """Return the way through the lane that the robot is in, or will soon be in."""
+        """Return the passage through the lane that the robot is in or approaches."""
         within = self._entered[0]
         ahead = next((passage for passage in lanes.on(way) if passage.begins < LOOK), None)
         if within is not None and (ahead is None or ahead.lane != within):
@@ -278,7 +269,7 @@ class RightOfWay(SystemComponent):
         return ahead
 
     def _intent(self, tick: int, here: Array, goal: Array, way: shapely.LineString, passage: Passage | None) -> Intent:
-        """Return what to say if there is nobody to make way for."""
+        """Return the intent of a robot that need not make way."""
         home, (within, entered) = self._home, self._entered
         inside = passage is not None and passage.lane == within
         begins, ends = (0.0, 0.0) if passage is None else (passage.begins, passage.ends)
@@ -287,7 +278,7 @@ class RightOfWay(SystemComponent):
             self._expected = self._expected if self._waits >= 0 else (None, 0)
         elif passage.lane != self._expected[0]:
             self._expected = passage.lane, tick + eta
-        # others may come one way through a lane, and then the other way
+        # other robots may cross the lane in one direction and then in the other
         patience = PARKED * self._rate + 2.0 * (ends - begins) / self._pace
         late = self._idle > STUCK * self._rate or tick - self._moved > patience
         self._stuck = not home and ((self._stuck and within is not None) or late)
@@ -309,7 +300,7 @@ class RightOfWay(SystemComponent):
         )
 
     def _is_freed(self, other: Other, mine: Intent, here: Array, lanes: Lanes) -> bool:
-        """Tell whether the robot is in the way of one that is stuck, whose errand began earlier."""
+        """Return whether this robot blocks a stuck one whose trip began earlier."""
         if not other.says.stuck or other.says.order >= mine.order:
             return False
         return bool(way_of(other, lanes.ways).distance(shapely.Point(here)) < self._need)
@@ -317,9 +308,9 @@ class RightOfWay(SystemComponent):
     def _goes_round(
         self, lanes: Lanes, lane: int, here: Array, goal: Array, mine: Intent, first: Sequence[Other], tick: int
     ) -> bool:
-        """Take another way from outside a lane if that is sooner than the others are through.
+        """From outside a lane, take a detour if that is faster than waiting for the others to pass.
 
-        Or if it has waited for as long as that takes: then nobody knows when they are.
+        It also does so once it has waited as long as the detour takes, since the wait is then unpredictable.
         """
         if mine.inside or mine.home or self._closed is not None:
             return False
@@ -335,7 +326,7 @@ class RightOfWay(SystemComponent):
     def _make_way(
         self, lanes: Lanes, mine: Intent, first: Sequence[Other], others: Sequence[Other], here: Array, tick: int
     ) -> Intent:
-        """Go where those get past who go first, and return what to say."""
+        """Head for a refuge from the robots that go first, and return the intent to announce."""
         if self._waits < 0:
             self._left, self._turned, self._waits = self._left + mine.home, self._turned + mine.inside, tick
         chosen = {other.robot for other in first}
@@ -349,15 +340,15 @@ class RightOfWay(SystemComponent):
             return mine
         if not mine.inside:
             return replace(mine, aim=told(place))
-        # with the rank of whom it makes way for
+        # it inherits the rank of the robots that it makes way for
         return self._back_out(replace(mine, rank=min(mine.rank, *[other.says.rank for other in first])), here, place)
 
     def _back_out(self, mine: Intent, here: Array, place: Array) -> Intent:
-        """Say that it leaves a lane, and is from now on behind all others in there."""
+        """Announce that it leaves the lane, and rank it behind all others in there."""
         self._entered = self._entered[0], LAST
         return replace(mine, waits=self._waits, entry=told(here), exit=told(place), aim=told(place))
 
 
 def _along(way: shapely.LineString, distance: float) -> tuple[int, int]:
-    """Return the place so many m along a way, as it is told."""
+    """Return the point at a distance in m along a path, rounded as in an intent."""
     return told(shapely.get_coordinates(way.interpolate(distance))[0])

@@ -1,4 +1,4 @@
-"""Right of way in a scenario: for robots with goals of their own among walls."""
+"""Enables right of way for robots with goals of their own among walls."""
 
 from __future__ import annotations
 
@@ -12,6 +12,5 @@ from swarm_consensus.systems.right_of_way.component import RightOfWay
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told; nothing where it is alone, or there are no walls."""
     if scenario.obstacles and len(robots) > 1:
         yield Equipment(RightOfWay, widest(scenario), keeps_files=False)

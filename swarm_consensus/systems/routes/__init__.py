@@ -1,1 +1,1 @@
-"""Routes: several places that a robot goes to, one after the other."""
+"""Routes: waypoints that a robot visits in order."""

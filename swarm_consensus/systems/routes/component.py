@@ -1,4 +1,4 @@
-"""A route, as a part of one robot: its goal is always the next place. A robot that starts again begins anew."""
+"""A route on one robot: its goal is always the next waypoint. After a restart the route begins again."""
 
 from __future__ import annotations
 
@@ -9,36 +9,24 @@ from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.robot.part import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 
-THERE = 0.3  # m, counts as at a place
+THERE = 0.3  # m, within which a waypoint is reached
 
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """One robot's."""
-
     places: tuple[Array, ...]  # (3,) m each
-    stay: int  # ticks, at each of them
+    stay: int  # ticks to wait at each waypoint
     repeats: bool  # the last is followed by the first
 
 
 class RouteComponent(SystemComponent):
-    """Where one robot is on its route.
-
-    Parameters
-    ----------
-    route
-        Its own.
-    robot
-        Which.
-    """
-
     def __init__(self, route: Route, robot: RobotContext) -> None:
         self._route, self._mandate, self._dims = route, robot.mandate, robot.config.vehicle.dims
         self._mission = robot.mandate.task
-        self._next, self._stayed = 0, 0  # the place that it goes to, and for how many ticks it was there
+        self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
 
     def act(self, position: Array | None) -> None:
-        """Go on to the next place after the time to stay; while people order something else the route waits."""
+        """Advance to the next waypoint after the wait. The route pauses while an operator's order is in force."""
         mandate, places = self._mandate, self._route.places
         if position is None or not self._is_in_force(mandate.task):
             return
@@ -51,6 +39,9 @@ class RouteComponent(SystemComponent):
             mandate.change(replace(mandate.task, goal=places[self._next]), mandate.area)
 
     def _is_in_force(self, task: Task) -> bool:
-        """Tell whether nobody ordered another goal or behaviour; who takes such an order back restores the mission."""
+        """Return whether no order has replaced the mission's goal or behaviour.
+
+        Withdrawing one restores the mission.
+        """
         ours = (self._mission.goal, *self._route.places)
         return task.behaviour == self._mission.behaviour and any(task.goal is goal for goal in ours)

@@ -1,4 +1,4 @@
-"""Routes of a scenario, as robots are told of them."""
+"""From the world file to each robot's route."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from swarm_consensus.systems.routes.component import Route, RouteComponent
 
 
 def route_of(scenario: Scenario, robot: PlacedRobot) -> Route | None:
-    """Return a robot's route; None: it has none."""
     mission = scenario.mission
     places = route_named(mission, robot.name)
     stay = round((mission.stay_s or 0.0) * scenario.control.rate_hz)
@@ -21,7 +20,6 @@ def route_of(scenario: Scenario, robot: PlacedRobot) -> Route | None:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of its own route; nothing if it has none."""
     route = route_of(scenario, robot)
     if route is not None:
         yield Equipment(RouteComponent, route, keeps_files=False)

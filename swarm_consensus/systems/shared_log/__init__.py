@@ -1,1 +1,1 @@
-"""The log that a swarm shares: its node on each robot, who replaces lost voters, and who answers questions about it."""
+"""The swarm's replicated log (Raft): the replica on each robot, replacement of failed voters, and queries."""

@@ -1,4 +1,4 @@
-"""The log that a swarm shares, as a part of one robot: its node, the machines behind it, and who asks about it."""
+"""The replicated log on one robot: its replica, the state machines that systems register, and the query server."""
 
 from __future__ import annotations
 
@@ -31,40 +31,27 @@ _BUILT_IN = ("reports", JOBS, LOCKS, PERMITS)  # state machines of `LogNode` its
 
 
 class Reader(Protocol):
-    """Who must know how fresh the log is."""
+    """A system that needs linearisable reads of the log."""
 
     def wanted(self, tick: int) -> tuple[Iterable[bytes], int | None]:
-        """Return commands for the log, and the token of a read that is to be asked for, if any."""
+        """Return commands to propose, and the token of a read to request, if any."""
         ...
 
     def served(self, tokens: Iterable[int]) -> None:
-        """Take in which reads were allowed."""
+        """Receive the tokens of the reads that were confirmed."""
         ...
 
     def overhear(self, command: bytes, tick: int) -> None:
-        """Take in what is asked of the log, and hurries, where it takes long until that is settled."""
+        """Receive an urgent command before it is committed, where committing takes long."""
         ...
 
     def begin_anew(self) -> None:
-        """Take note that the robot goes by another log, which has told it nothing so far."""
+        """Note that the robot has switched to another log, of which it knows nothing yet."""
         ...
 
 
 class LogComponent(SystemComponent):
-    """One robot's part in it.
-
-    Parameters
-    ----------
-    orders
-        The same for all.
-    robot
-        Which.
-
-    Raises
-    ------
-    StorageError
-        If what the disk holds can't be read, or is of other docks.
-    """
+    """Raises `StorageError` if the stored log cannot be read, or belongs to other docks."""
 
     priority = Priority.TASK
 
@@ -72,7 +59,7 @@ class LogComponent(SystemComponent):
         config = robot.config
         self.orders = orders
         self.storage: LogStorage = robot.storage or MemoryStorage(orders.config(len(config.roster)))
-        self.machines: dict[str, Machine] = {}  # behind the log, in their first state: other systems add theirs
+        self.machines: dict[str, Machine] = {}  # state machines that other systems add, in their initial state
         self._guarded: list[GuardedMachine] = []
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
@@ -104,9 +91,9 @@ class LogComponent(SystemComponent):
         return None
 
     def complete(self) -> None:
-        """Start the node with all machines."""
+        """Start the replica, now that all state machines are registered."""
         robot, config = self._robot, self._robot.config
-        # as for setting out without who was never heard of; who comes back while others go on begins no log
+        # Wait for absent robots as the start-up protocol does. A restarted robot never founds a log.
         self._join(0 if config.start is None else config.absent_after)
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
@@ -114,26 +101,23 @@ class LogComponent(SystemComponent):
         self.teller = QueryServer(own, lambda: self.facts.state, self.journal, key, swarm)
 
     def _join(self, alone: int) -> None:
-        """Start the node; after so many ticks a majority begins the log without the others."""
+        """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""
         config, orders, mesh = self._robot.config, self.orders, self._relay.mesh
         own, count = config.index, len(config.roster)
         self.facts = LogNode(own, count, orders, config.rate, mesh, self.storage, self.machines, self._devices, alone)
         self._relay.readers.append(self.facts.take_in)
 
     def takers(self) -> Mapping[bytes, PacketHandler]:
-        """Hear executors of jobs."""
         return {RULING: self._hear_executor} if self.facts.has_jobs else {}
 
     def _hear_executor(self, packet: bytes) -> None:
-        self.facts.hear_executor(packet)  # of the log that the robot is in by then
+        self.facts.hear_executor(packet)  # looked up late: the robot may change squads
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self._tick = tick
         self.facts.begin(tick)
 
     def act(self, position: Array | None) -> None:
-        """Let the log do what is due."""
         if self.reader is not None:
             self.facts.want(*self.reader.wanted(self._tick))
         self.facts.act(self._robot.parts.value)
@@ -141,15 +125,15 @@ class LogComponent(SystemComponent):
             self.reader.served(self.facts.reads)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Tell executors of jobs what to do."""
+        """Send job attempts to their executors."""
         return self.facts.efforts(room)
 
     def answer(self, question: bytes, now: float) -> bytes | None:
-        """Tell a page of the log or of the journal."""
+        """Return a page of the log or of the journal."""
         return self.teller.answer(question, now)
 
     def switches(self) -> Mapping[str, Switch]:
-        """Let programs take locks."""
+        """Offer each named lock as a service."""
         return {f"lock/{name}": partial(self._switch_lock, name) for name in self.orders.locks}
 
     def _switch_lock(self, name: str, on: bool) -> tuple[bool, str]:
@@ -160,14 +144,11 @@ class LogComponent(SystemComponent):
         return True, GIVEN
 
     def status(self) -> Mapping[str, Any]:
-        """Tell how the log stands."""
         return {"facts": self.facts.standing(self._robot.config.names)}
 
     def refused(self) -> Mapping[str, int]:
-        """Count what executors said, and questions."""
         questions = Counter({f"question {cause}": count for cause, count in self.teller.refused.items()})
         return questions + self._devices.refused
 
     def close(self) -> None:
-        """Let go of the disk."""
         self.facts.close()

@@ -1,4 +1,4 @@
-"""The log of a scenario: who votes, and what each robot is told of it."""
+"""From the world file to the settings of the replicated log and the mesh."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from swarm_consensus.systems.jobs.worker import Condition
 from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
-VOTERS = 5  # where the scenario names none: so many, or the largest odd number that there are
+VOTERS = 5  # default number of voters; fewer robots use the largest odd number
 
 
 def voters_of(agreement: Agreement, names: list[str]) -> list[str]:
-    """Return the names of who votes: those that are named, or the first ones of the roster."""
+    """Return the voters' names: those in the world file, or the first of the roster."""
     if agreement.voters is not None:
         named = {name for label in agreement.voters for name in members(label, names)}
         return [name for name in names if name in named]
@@ -30,7 +30,7 @@ def voters_of(agreement: Agreement, names: list[str]) -> list[str]:
 
 
 def settings_of(agreement: Agreement, rate: int) -> Settings:
-    """Return the settings of the log, in ticks."""
+    """Return the Raft settings in ticks."""
     return Settings(
         election_ticks=round(agreement.election_s * rate),
         heartbeat_ticks=max(round(agreement.heartbeat_s * rate), 1),
@@ -41,7 +41,7 @@ def settings_of(agreement: Agreement, rate: int) -> Settings:
 
 
 def mesh_of(scenario: Scenario, agreement: Agreement | None) -> MeshSettings:
-    """Return what the mesh may do, with or without a log on it: its times grow with the delay of the radio."""
+    """Return the settings of the mesh, with or without a log. Its timeouts grow with the radio's latency."""
     rate, radio = scenario.control.rate_hz, scenario.radio
     late = round((radio.delay_s + radio.jitter_s) * rate)
     usual = MeshSettings()
@@ -55,23 +55,16 @@ def mesh_of(scenario: Scenario, agreement: Agreement | None) -> MeshSettings:
 
 
 def times_of(job: Job) -> Times:
-    """Return when a job is due.
-
-    Raises
-    ------
-    SettingsError
-        If its schedule is none.
-    """
+    """Return when a job is due. Raises `SettingsError` if its schedule is invalid."""
     return Schedule(job.schedule) if job.schedule is not None else Every(job.every_s or 0)
 
 
 def condition_of(when: When, rate: int) -> Condition:
-    """Return a condition, in ticks."""
     return Condition(when.quantity, when.above, max(round(when.quiet_s * rate), 1))
 
 
 def facts_of(scenario: Scenario) -> LogConfig | None:
-    """Return what all robots are told of the log; None if the scenario has none."""
+    """Return the log's settings, the same on all robots; None if the world has no log."""
     agreement = scenario.agreement
     if agreement is None:
         return None
@@ -92,9 +85,8 @@ def facts_of(scenario: Scenario) -> LogConfig | None:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of the log; None if the scenario has none."""
     facts = facts_of(scenario)
-    if facts is not None and layout_of(scenario).is_one:  # else a part of another system has the log
-        from swarm_consensus.systems.shared_log.component import LogComponent  # noqa: PLC0415 - who only checks needs none
+    if facts is not None and layout_of(scenario).is_one:  # otherwise another system hosts the log
+        from swarm_consensus.systems.shared_log.component import LogComponent  # noqa: PLC0415 - checks do not need it
 
         yield Equipment(LogComponent, facts, keeps_files=False, founders=facts.config(len(robots)))

@@ -1,7 +1,7 @@
-"""Which robots share a log: all of them, unless a system of the scenario has it otherwise.
+"""Which robots share a log: all of them, unless a system divides them.
 
-Whoever reads or judges logs asks here, so that it need not know such a system. A system that has several logs offers
-`layouts` in its module `layout`.
+Readers and evaluators of logs ask here, so that they need not know that system. It offers `layouts` in its module
+`layout`.
 """
 
 from __future__ import annotations
@@ -16,13 +16,7 @@ from swarm_consensus.scenario.systems import shipped
 
 
 class LogLayout:
-    """One log for all.
-
-    Parameters
-    ----------
-    names
-        The roster.
-    """
+    """One log for all robots; `names` is the roster."""
 
     is_one = True  # whether there is one log only
 
@@ -30,25 +24,19 @@ class LogLayout:
         self.names = names
 
     def mates(self, robot: str | None) -> tuple[str, ...]:
-        """Return who shares a log with a robot, or the first log.
-
-        Raises
-        ------
-        InputError
-            If there is no such robot.
-        """
+        """Return the robots that share a robot's log, or the first log. Raises `InputError` for an unknown robot."""
         return self.names
 
     def reached(self, robot: str, machines: Mapping[str, Machine]) -> Mapping[str, Machine]:
-        """Return machines as the commands of a robot's log reach them."""
+        """Return the state machines as the commands of a robot's log reach them."""
         return machines
 
     def say(self, machine: str, data: bytes) -> str:
-        """Say in words what a command tells a machine that only such logs have; nothing if it tells nothing."""
+        """Describe a command for a state machine that only this layout has; '' for any other."""
         return ""
 
     def settled(self, status: Status) -> int:
-        """Return the number of the newest order of people that a robot knows to be settled."""
+        """Return the number of the newest order that a robot knows to be committed."""
         return 0 if status.facts is None else status.facts.commit
 
 
@@ -56,7 +44,6 @@ ONE = LogLayout()
 
 
 def layout_of(scenario: Scenario) -> LogLayout:
-    """Return which robots of a scenario share a log."""
     offered = (each for system in shipped() if system.concerns(scenario) for each in system.layouts(scenario))
     found = next(iter(offered), None)
     assert found is None or isinstance(found, LogLayout)

@@ -1,4 +1,4 @@
-"""Messages to robots that are no neighbours: one mesh for all systems of a robot that need it."""
+"""Multi-hop messages: one mesh, shared by all systems of a robot."""
 
 from __future__ import annotations
 
@@ -17,47 +17,37 @@ from swarm_consensus.robot.identity import Secrets, Trust
 from swarm_consensus.robot.part import Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 
-PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that a parcel may need
+PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that one fragment may need
 _CHANNEL = b"\xc0"  # first byte of a `MeshChannel` message; no shipped system starts one with it
 _QUEUE = 256
-Reader: TypeAlias = Callable[[int, bytes], bool]  # takes who wrote a message, and its bytes; False: it is for another
+Reader: TypeAlias = Callable[[int, bytes], bool]  # gets origin and payload; returns False if it is for another reader
 
 
 class Relay(SystemComponent):
-    """One robot's.
-
-    Parameters
-    ----------
-    mesh
-        As it is before the first tick.
-    """
+    """Drives the mesh in each tick, and dispatches its messages."""
 
     priority = Priority.REST
 
     def __init__(self, mesh: Mesh) -> None:
         self.mesh = mesh
-        self.readers: list[Reader] = []  # each message is for the first that takes it
+        self.readers: list[Reader] = []  # the first reader that accepts a message gets it
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self.mesh.begin(tick)
 
     def meet(self, sender: int) -> None:
-        """Take note of a neighbour."""
         self.mesh.meet(sender)
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
-        """Take in what a neighbour passes on."""
         if isinstance(message, Parcels):
             for origin, payload in self.mesh.unpack(sender, message):
                 any(reader(origin, payload) for reader in self.readers)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        """Pass on, and say."""
         return self.mesh.take(room)
 
     def lacks(self) -> int:
-        """Ask for the room of one parcel where something waits."""
+        """Ask for the space of one fragment while any is waiting."""
         return PARCEL if self.mesh.waits else 0
 
 
@@ -92,7 +82,7 @@ class MeshChannel:
 
 
 def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:
-    """Return the relay of a robot; whoever needs it first adds it."""
+    """Return the robot's relay. The first system that needs it creates it, with its settings."""
     found = robot.parts.find(Relay)
     if found is None:
         config = robot.config
@@ -103,7 +93,7 @@ def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:
 
 
 def _authors(trust: Trust | None, secrets: Secrets | None) -> Authors | None:
-    """Return what proves who wrote a message; None where a seal proves no more than that one of the swarm said it."""
+    """Return the signer of messages; None if the authentication does not identify single robots."""
     if trust is None or secrets is None or trust.seal != "identity":
         return None
     return Authors(trust.swarm, secrets.key, tuple(identity.key for identity in trust.roster))

@@ -1,1 +1,1 @@
-"""Squads: groups of robots with a log each, and a barrier at which all agree on who belongs where and owns what."""
+"""Squads: groups of robots with one log each, which agree on membership and ownership at barriers."""

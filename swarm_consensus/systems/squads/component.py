@@ -1,4 +1,4 @@
-"""Squads as a part of one robot: in place of the log that all share."""
+"""Squads on one robot. This component replaces the single replicated log."""
 
 from __future__ import annotations
 
@@ -19,20 +19,7 @@ from swarm_consensus.systems.squads.permits import LOCK
 
 
 class SquadsComponent(LogComponent):
-    """One robot's.
-
-    Parameters
-    ----------
-    orders
-        The same for all.
-    robot
-        Which.
-
-    Raises
-    ------
-    StorageError
-        If what a disk holds can't be read.
-    """
+    """Raises `StorageError` if a stored log cannot be read."""
 
     def __init__(self, orders: SquadConfig, robot: RobotContext) -> None:
         self.squads = orders
@@ -43,17 +30,15 @@ class SquadsComponent(LogComponent):
         own, rate, machines = config.index, config.rate, cast("dict[str, CommonMachine]", self.machines)
         more = self._devices, alone, machines
         self._member = SquadMember(own, self.squads, rate, mesh, self.storage, robot.disk, *more)
-        self._changes = 0  # that were in force when the log was surely fresh last
+        self._changes = 0  # global changes in force at the last confirmed read
         self.facts = self._member.log
         self._relay.readers.append(self._member.take_in)
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         self._tick = tick
         self._member.begin(tick)
 
     def act(self, position: Array | None) -> None:
-        """Let the logs do what is due."""
         reader, value = self.reader, self._robot.parts.value
         if reader is None:
             self._member.act(value)
@@ -67,12 +52,11 @@ class SquadsComponent(LogComponent):
         ledger = self._member.log.ledger
         for change in self._member.hurried():
             reader.overhear(change.data, self._tick)
-        if ledger.changes == ledger.state.changes >= self._changes:  # else another squad knew more than this one
+        if ledger.changes == ledger.state.changes >= self._changes:  # otherwise another squad knew more than this one
             self._changes = ledger.changes
             reader.served(self.facts.reads)
 
     def switches(self) -> Mapping[str, Switch]:
-        """Let programs take locks."""
         locks = [name.removeprefix(LOCK) for name in self.squads.docks if name.startswith(LOCK)]
         return {f"lock/{name}": partial(self._switch_lock, name) for name in locks}
 
@@ -85,9 +69,8 @@ class SquadsComponent(LogComponent):
         return True, GIVEN
 
     def status(self) -> Mapping[str, Any]:
-        """Tell how the squad's log stands, and by which global state it goes."""
+        """Report the squad's log, and the global state that it follows."""
         return {**super().status(), "systems": {"squads": self._member.told()}}
 
     def close(self) -> None:
-        """Let go of the disks."""
         self._member.close()

@@ -1,4 +1,4 @@
-"""Squads of a scenario: who is in which as it begins, and what each owns."""
+"""From the world file to the initial squads, and the docks, locks and jobs that each owns."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from swarm_consensus.systems.squads.logs import AROUND, log_config
 from swarm_consensus.systems.squads.orders import SquadConfig
 from swarm_consensus.systems.squads.permits import LOCK
 
-SMALL = 5  # robots: a squad with fewer has one delegate, else one and another in its place
-FARTHEST = 4  # times as long at most as a squad's are the times of the log by which squads agree, if barriers allow
-SILENCE = 4  # elections: a voter that was not heard for so long makes room, where the scenario says nothing
+SMALL = 5  # robots; a smaller squad has one delegate, a larger one also a deputy
+FARTHEST = 4  # largest ratio of the root log's timeouts to a squad log's
+SILENCE = 4  # election timeouts after which a silent voter is replaced, by default
 
 
 def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig | None:
-    """Return what all robots are told of squads; None if the scenario has none."""
+    """Return the settings of all robots; None if the world has no squads."""
     given, log = scenario.squads, facts_of(scenario)
     if given is None or log is None:
         return None
@@ -52,7 +52,7 @@ def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig 
 
 
 def _near(scenario: Scenario, places: Array, squads: Sequence[Sequence[int]]) -> list[int]:
-    """Return the squad that owns each dock: the nearest ones, and none has two more than another."""
+    """Assign each dock to a near squad, as evenly as possible."""
     middle = np.array([places[list(squad)].mean(axis=0) for squad in squads])
     docks = np.array([dock.position_m[:2] for dock in scenario.docks], dtype=float)
     away = np.sqrt(((docks[:, None] - middle) ** 2).sum(axis=2))
@@ -62,10 +62,9 @@ def _near(scenario: Scenario, places: Array, squads: Sequence[Sequence[int]]) ->
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    """Return what a robot is told of squads."""
     config = squads_of(scenario, robots)
     if config is not None:
-        from swarm_consensus.systems.squads.component import SquadsComponent  # noqa: PLC0415 - who only checks needs none
+        from swarm_consensus.systems.squads.component import SquadsComponent  # noqa: PLC0415 - checks do not need it
 
         squad = config.first_state().squads[[each.name for each in robots].index(robot.name)]
         yield Equipment(SquadsComponent, config, founders=log_config(config, squad).config(len(robots)))
