@@ -133,7 +133,7 @@ def sound(_: Body, place: Array, velocity: Array) -> tuple[Array, Array]:
             replace(COPTER, silence=0.04),
             sound,
             30.0,
-            "the vehicle ignores commands",
+            "the vehicle does not hold",
         ),  # forgets each command before the next one
     ],
 )
