@@ -51,7 +51,7 @@ plugins:
             show_source: false
 
 nav:
-  - index.md
+  - Home: index.md
   - Tutorials:
       - tutorials/first-run.md
       - tutorials/your-world.md
@@ -74,6 +74,7 @@ nav:
       - cluster.md
   - Explanation:
       - concepts.md
+      - design.md
       - guarantees.md
       - averaging.md
       - graphs.md

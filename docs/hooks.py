@@ -66,6 +66,11 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     return markdown
 
 
+def on_page_content(content: str, **_: Any) -> str:
+    """Show the reStructuredText formulas of docstrings as code, since a formula renderer would need a CDN."""
+    return re.sub(r"<p>\.\. math::(.*?)</p>", r"<p><code>\1</code></p>", content, flags=re.S).replace(":math:", "")
+
+
 def on_post_build(config: Any) -> None:
     """Embed the theme's search worker in a script, because browsers refuse to start a worker from ``file://``."""
     site = Path(config.site_dir)
