@@ -99,8 +99,10 @@ def test_links_between_pages_lead_somewhere(page: Path) -> None:
         to = (page.parent / name).resolve() if name else page
         assert to.exists(), target
         if place:
-            headings = re.findall(r"^#+ (.*)$", to.read_text(encoding="utf-8"), re.MULTILINE)
-            assert place in {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}, target
+            text = to.read_text(encoding="utf-8")
+            headings = re.findall(r"^#+ (.*)$", text, re.MULTILINE)
+            anchors = {anchor(re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", each)) for each in headings}
+            assert place in anchors or f'<a id="{place}">' in text, target
 
 
 def test_the_site_hook_expands_the_command_line_reference() -> None:
