@@ -269,7 +269,7 @@ def test_the_task_comes_from_the_world_file(world: Path) -> None:
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        ({"connection": ""}, "parameter connection is missing: the Crazyflie's name in crazyflies.yaml, as cf231"),
+        ({"connection": ""}, "parameter connection is missing: the Crazyflie's name in crazyflies.yaml, such as cf231"),
         ({"robot": "cf5", "connection": "cf5"}, "the robot and its Crazyflie are both named 'cf5'"),
         ({"robot": "small"}, "silence_s of small's vehicle 'multirotor' is 0, must be 0.5 or more"),
         ({"robot": "rover_1"}, "rover_1 is a rover, must be a multirotor"),

@@ -81,9 +81,9 @@ def test_a_known_base_brings_its_topics_and_parameters(base: str, topics: dict[s
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        ({"driver": "mavlink"}, "connection is missing: how driver:=mavlink reaches it, as udpin:"),
-        ({"driver": "crazyflie"}, "connection is missing: how driver:=crazyflie reaches it, as cf231"),
-        ({"driver": "crazyflie", "connection": "cf231", "system": "3"}, "system:=3 is for driver:=mavlink alone"),
+        ({"driver": "mavlink"}, "connection is missing: driver:=mavlink needs one, such as udpin:"),
+        ({"driver": "crazyflie"}, "connection is missing: driver:=crazyflie needs one, such as cf231"),
+        ({"driver": "crazyflie", "connection": "cf231", "system": "3"}, "system:=3 applies only to driver:=mavlink"),
         ({"driver": "mavlnk"}, "mavlnk"),
         ({"base": "turtlebot"}, "turtlebot"),
         ({"driver": "mavlink", "connection": "tcp:127.0.0.1:5760", "system": "one"}, "system:=one: not a whole number"),

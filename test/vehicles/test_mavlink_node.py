@@ -152,7 +152,10 @@ def test_the_task_comes_from_the_world_file(world: Path) -> None:
         ({"robot": "drone_2"}, "no robot is named 'drone_2'; did you mean 'drone_1'?"),
         ({"robot": "rover_1"}, "rover_1 is a rover, must be a multirotor"),
         ({"scenario": ""}, "parameter scenario is missing"),
-        ({"connection": ""}, "parameter connection is missing: how to reach the autopilot, as udpin:0.0.0.0:14550"),
+        (
+            {"connection": ""},
+            "parameter connection is missing: how to reach the autopilot, such as udpin:0.0.0.0:14550",
+        ),
         ({"system": 300}, "parameter system is 300, must be from 1 to 255"),
     ],
 )

@@ -149,7 +149,7 @@ def test_an_interrupt_stops_the_vehicle_first(start: Callable[..., subprocess.Po
     told, said = process.communicate(timeout=BOUND_S)
     assert process.returncode == 130
     assert not told
-    assert said.splitlines()[-3:] == ["drone_1 interrupted: stops", "drone_1 stops", "swarm: interrupted"]
+    assert said.splitlines()[-3:] == ["drone_1 interrupted: stopping", "drone_1 stops", "swarm: interrupted"]
 
 
 @pytest.mark.slow
@@ -172,7 +172,7 @@ def test_a_wrong_command_type_is_reported(start: Callable[..., subprocess.Popen[
     process = calibrate(start, "--no-stamped", "--wait", "3")
     _, said = process.communicate(timeout=BOUND_S)
     assert process.returncode == 2
-    assert "swarm: nothing listens for a Twist on /drone_1/cmd_vel: give --stamped" in said
+    assert "swarm: no subscriber for Twist on /drone_1/cmd_vel: pass --stamped" in said
 
 
 @pytest.mark.slow
@@ -184,4 +184,4 @@ def test_a_vehicle_that_something_else_commands_is_left_alone(start: Callable[..
     told, said = process.communicate(timeout=BOUND_S)
     assert process.returncode == 2
     assert not told
-    assert "swarm: something else commands drone_1 on /drone_1/cmd_vel: end its robot_node or joystick first" in said
+    assert "swarm: something else commands drone_1 on /drone_1/cmd_vel: stop its robot_node or joystick first" in said
