@@ -1,4 +1,4 @@
-"""Numbers agree: averaging, biases, inputs that change, lossy links, liars. One law, one module; docs/averaging.md."""
+"""Average consensus, also with biases, changing inputs, packet loss or Byzantine robots. See docs/averaging.md."""
 
 from swarm_consensus.consensus.checks import ConsensusError
 

@@ -1,7 +1,7 @@
-r"""Plain linear averaging, x+ = W x, and the one-step mix W x that every linear law here is built on.
+"""Linear average consensus, x+ = W x, and the mixing step W x on which the other linear protocols build.
 
-A robot forms its row of W x from what it hears, `mix`; a study forms all rows at once, ``weights @ values``. Laws take
-the result and do not care which.
+A robot computes its row of W x from received values with `mix`; a study computes all rows as ``weights @ values``.
+The protocols accept either.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ from swarm_consensus.consensus.neighbourhood import heard
 
 
 def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_]) -> Array:
-    r"""How far a robot is pulled towards its neighbours, :math:`\sum_j w_{ij} (x_j - x_i)`.
+    r"""Return a robot's consensus term, :math:`\sum_j w_{ij} (x_j - x_i)`.
 
-    It is row i of (W - I) x and of -L x. A neighbour that was not heard, or whose value is not finite, does not pull.
+    It is row i of (W - I) x and of -L x. Missing and non-finite values contribute nothing.
 
     Parameters
     ----------
@@ -38,7 +38,7 @@ def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_])
     weights
         w_ij, shape (..., k).
     mask
-        Who was heard, shape (..., k).
+        Which neighbours' values were received, shape (..., k).
 
     Returns
     -------
@@ -48,7 +48,7 @@ def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_])
     Raises
     ------
     ConsensusError
-        If the sizes do not fit.
+        If the shapes do not match.
     """
     usable = heard(own, neighbours, mask)
     offset = np.where(usable[..., None], neighbours - own[..., None, :], 0.0)
@@ -56,20 +56,21 @@ def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_])
 
 
 def mix(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_]) -> Array:
-    r"""One robot's row of W x: :math:`x_i + \sum_j w_{ij} (x_j - x_i)`, which is plain averaging.
+    r"""Return one robot's row of W x, :math:`x_i + \sum_j w_{ij} (x_j - x_i)`: one round of plain averaging.
 
-    The row sums to 1 whoever is missing. The *sum over all robots* is kept only if i and j hear each other in the same
-    rounds, with the same weight; one lost message moves the average for good (see `running_sums`).
-    Parameters, result and errors as `pull`.
+    The row sums to 1 even if neighbours are missing. The *sum over all robots* is preserved only if i and j receive
+    each
+    other's values in the same rounds and use the same weight. One lost message shifts the average permanently; see
+    `running_sums`. Parameters, result and errors are as for `pull`.
     """
     return own + pull(own, neighbours, weights, mask)
 
 
 def run(weights: ArrayLike | Matrix, values: ArrayLike, rounds: int) -> Array:
-    r"""Values of a whole network after some rounds of plain averaging.
+    r"""Return the values of all nodes after `rounds` rounds of plain averaging.
 
-    The distance to the average shrinks by rho, the largest ``|eigenvalue|`` of W - 11'/n, each round:
-    :math:`|x(k) - \bar x| \le \rho^k |x(0) - \bar x|` (2-norm over the nodes). rho < 1 is the choice of weights.
+    In each round the distance to the average shrinks by rho, the spectral radius of W - 11'/n:
+    :math:`|x(k) - \bar x| \le \rho^k |x(0) - \bar x|` (2-norm over the nodes). Choose weights with rho < 1.
 
     Parameters
     ----------
@@ -78,12 +79,12 @@ def run(weights: ArrayLike | Matrix, values: ArrayLike, rounds: int) -> Array:
     values
         x(0), shape (n,) or (..., n, d).
     rounds
-        How many.
+        Number of rounds, at least 0.
 
     Raises
     ------
     ConsensusError
-        If the weights are not as said, the sizes do not fit, or a number is not finite.
+        If the weights are invalid, the shapes do not match, or a number is not finite.
 
     References
     ----------
@@ -102,12 +103,12 @@ def run(weights: ArrayLike | Matrix, values: ArrayLike, rounds: int) -> Array:
 
 
 def rounds_needed(rho: float, tolerance: float) -> int:
-    """Rounds after which rho^k is at most the tolerance.
+    """Return the number of rounds k after which rho^k is at most the tolerance.
 
     Raises
     ------
     ConsensusError
-        If the tolerance is not above 0 and at most 1, or rho not in [0, 1).
+        If the tolerance is not in (0, 1] or rho is not in [0, 1).
 
     Examples
     --------

@@ -1,23 +1,21 @@
-r"""The mean of inputs that change, for a swarm that knows its roster: everyone's newest input is passed on.
+r"""Mean of changing inputs by anti-entropy gossip, for a swarm with a known roster.
 
-Each robot keeps the newest input of each that it heard of, and tells all of them in its own messages. So an input comes
-to everybody as fast as links lead there, and the mean is that of the inputs, exactly, but for their age:
+Each robot stores the newest input of every robot and relays all of them. An input spreads as fast as the links allow,
+and the mean is exact except for the age of the inputs:
 
-.. math:: x_i(t) = \frac{1}{|K_i|} \sum_{j \in K_i} v_j(t - a_{ij}), \quad a_{ij} \text{ the age of what i knows of j}
+.. math:: x_i(t) = \frac{1}{|K_i|} \sum_{j \in K_i} v_j(t - a_{ij}), \quad a_{ij} \text{ the age of j's input at i}
 
-What is lost, late or comes twice costs time and nothing else, and no link has to be there for good. A robot that says
-nothing new for a while does not count any more. It is dropped by the age of its newest input, so that all who know
-that input drop it at the same tick.
+Loss, delay, duplication and changing links only cost time. An input that is not refreshed expires by its age, so all
+robots that know it drop it at the same tick.
 
-Mixing laws (`running_sums`) need no roster and messages as long as a robot has neighbours; this one needs messages as
-long as the swarm is large, or as many turns. For up to some hundred robots that is the better bargain: a mean that is
-mixed takes many rounds to follow, and errs wherever a link goes. It is not resilient: who lies about its own input
-shifts the mean by its share, and who alters what it passes on shifts it at will.
+Mixing protocols (`running_sums`) need no roster, and their messages grow with the number of neighbours. Here, message
+size or the number of rounds grows with the swarm. Up to a few hundred robots this is the better trade, because mixing
+follows changes slowly and is disturbed by every lost link. It is not Byzantine-resilient: a false input shifts the mean
+by its share, and a robot that alters relayed inputs can shift it arbitrarily.
 
 References
 ----------
-A. Demers et al., "Epidemic algorithms for replicated database maintenance", PODC 1987: anti-entropy, with the newest
-version winning.
+A. Demers et al., "Epidemic algorithms for replicated database maintenance", PODC 1987.
 """
 
 from __future__ import annotations
@@ -34,42 +32,35 @@ from msgspec import Meta
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import ROBOTS, Count, Index
 
-LARGEST = 1e6  # of any number of a value, in its own unit, as in a scenario: a larger one is none
-Amount: TypeAlias = Annotated[float, Meta(ge=-LARGEST, le=LARGEST)]  # bounds keep out NaN as well
+LARGEST = 1e6  # maximum magnitude of a component, in its own unit, as in a world file
+Amount: TypeAlias = Annotated[float, Meta(ge=-LARGEST, le=LARGEST)]  # the bounds also reject NaN
 
 
 class Input(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """What a robot put in, as another one tells it."""
+    """A robot's input, as relayed in a message."""
 
     robot: Index
-    age: Count  # ticks, when it is told
+    age: Count  # ticks, at the time of sending
     value: tuple[Amount, ...]
 
 
 @dataclass(slots=True)
 class Census:
-    """One robot's part in the mean.
+    """One robot's estimate of the mean.
 
-    Each round: `step` for each message heard, then `tick`, whose result is broadcast.
-
-    Parameters
-    ----------
-    own
-        The robot's roster index.
-    size
-        Numbers of a value, d.
-    robots
-        In the roster: what is said of others is not taken in.
+    In each round, call `step` for every received message, then broadcast the result of `tick`. `own` is the robot
+    index,
+    `size` the dimension d of a value and `robots` the roster size; inputs with other indices are ignored.
     """
 
     own: int
     size: int
     robots: int = ROBOTS
-    # tick and value of each input; whose was told longest ago comes first
+    # (tick, value) by robot, least recently sent first
     _known: dict[int, tuple[int, tuple[float, ...]]] = field(init=False, default_factory=dict)
 
     def step(self, tick: int, inputs: Iterable[Input]) -> None:
-        """Take in what a robot told at a tick. Nobody else knows better about the own input."""
+        """Merge the inputs that a neighbour sent at `tick`, ignoring copies of this robot's own."""
         for each in inputs:
             robot, at = each.robot, tick - each.age
             if robot == self.own or robot >= self.robots or len(each.value) != self.size:
@@ -78,32 +69,23 @@ class Census:
                 self._known[robot] = at, each.value
 
     def tick(self, tick: int, value: Array, most: int, silence: int) -> tuple[Input, ...]:
-        """Put in the own value, and return what to tell.
+        """Update this robot's input, shape (d,), at the current swarm tick, and return the inputs to broadcast.
 
-        Parameters
-        ----------
-        tick
-            The present tick of the swarm's clock.
-        value
-            Shape (d,).
-        most
-            So many inputs fit into a message; if there are more, they take turns.
-        silence
-            Ticks after which a robot that says nothing new does not count, beside those that news may take to come
-            here: two turns for each robot there is, so that all may stand in a row and lose every second message.
+        At most `most` inputs fit a message; more are sent round-robin. An input expires after `silence` ticks plus the
+        propagation time. That time is two round-robin cycles per known robot, enough for a path graph with 50 % loss.
         """
         known = self._known
         known[self.own] = tick, tuple(value.tolist())
         oldest = tick - silence - 2 * len(known) * -(-len(known) // most)
         for robot in [robot for robot, (at, _) in known.items() if at < oldest]:
             del known[robot]
-        said = []
+        outgoing = []
         for robot in list(known)[:most]:
             at, value_then = known[robot] = known.pop(robot)
-            said.append(Input(robot, max(tick - at, 0), value_then))  # a neighbour's clock may be ahead
-        return tuple(said)
+            outgoing.append(Input(robot, max(tick - at, 0), value_then))  # a neighbour's clock may be ahead
+        return tuple(outgoing)
 
     def mean(self) -> Array:
-        """Return the mean of all inputs that count, (d,): the same to the bit for all who know the same."""
+        """Return the mean of the current inputs, shape (d,). Robots with the same inputs get bit-identical results."""
         columns = zip(*[value for _, value in self._known.values()], strict=True)
         return np.array([math.fsum(column) / len(self._known) for column in columns])

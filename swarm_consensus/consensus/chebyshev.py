@@ -1,12 +1,12 @@
-r"""Chebyshev acceleration: among all rules that mix k times, the one with the smallest worst error after k rounds.
+r"""Chebyshev acceleration: the smallest worst-case error of any rule that mixes k times.
 
-With the registers of `two_register` and weights that change from round to round, x(k) - mean equals
-T_k(W / rho) / T_k(1 / rho) applied to x(0) - mean, with T_k the Chebyshev polynomial. So for symmetric W
+It uses the registers of `two_register` with a weight that depends on the round. The error x(k) - mean is then
+T_k(W / rho) / T_k(1 / rho) applied to x(0) - mean, where T_k is the Chebyshev polynomial. For symmetric W,
 
 .. math:: |x(k) - \bar x| \le |x(0) - \bar x| \,/\, T_k(1/\rho) \quad\text{at every } k
 
-and no other polynomial of degree k does better on [-rho, rho]. With q as in `two_register` it is 2 q^k / (1 + q^2k).
-Weights depend on the round's number alone: nothing else needs to be agreed on. It needs a fixed network.
+and no polynomial of degree k does better on [-rho, rho]. With q as in `two_register`, the factor is 2 q^k / (1 + q^2k).
+Robots need to agree only on the round number. The network must be fixed.
 
 References
 ----------
@@ -34,7 +34,7 @@ from swarm_consensus.consensus.two_register import rate, start, step
 
 
 def weight(rho: float, k: int) -> float:
-    r"""Weight omega of round k, counted from 0, :math:`2 T_k(1/\rho) / (\rho\, T_{k+1}(1/\rho))`; the first is 1.
+    r"""Return the weight omega of round k, :math:`2 T_k(1/\rho) / (\rho\, T_{k+1}(1/\rho))`, or 1 for k = 0.
 
     Examples
     --------
@@ -46,7 +46,7 @@ def weight(rho: float, k: int) -> float:
 
 
 def bound(rho: float, k: int) -> float:
-    """Largest error after k rounds, as a share of the first: 1 / T_k(1 / rho).
+    """Return the worst-case relative error after k rounds: 1 / T_k(1 / rho).
 
     Examples
     --------
@@ -58,12 +58,12 @@ def bound(rho: float, k: int) -> float:
 
 
 def rounds_needed(rho: float, tolerance: float) -> int:
-    """Rounds after which the bound is at most the tolerance, arcosh(1/tolerance) / arcosh(1/rho) rounded up.
+    """Return the rounds until `bound` is at most the tolerance: arcosh(1/tolerance) / arcosh(1/rho) rounded up.
 
     Raises
     ------
     ConsensusError
-        If the tolerance is not above 0 and at most 1, or rho not in [0, 1).
+        If the tolerance is not in (0, 1] or rho is not in [0, 1).
 
     Examples
     --------
@@ -75,7 +75,7 @@ def rounds_needed(rho: float, tolerance: float) -> int:
 
 
 def run(weights: ArrayLike | Matrix, values: ArrayLike, rounds: int, rho: float) -> Array:
-    """Values of a whole network after some rounds; parameters and errors as `two_register.run`."""
+    """Return the values of all nodes after `rounds` rounds. Parameters and errors are as for `two_register.run`."""
     matrix = checked_weights(weights)
     registers = start(checked_values(values, matrix.shape[-1]))
     for k in range(checked_count("rounds", rounds)):

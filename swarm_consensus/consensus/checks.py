@@ -1,4 +1,4 @@
-"""What every law asks of its input, said in one place; what is wrong is said in a sentence."""
+"""Input validation shared by the consensus protocols. Every check raises `ConsensusError`."""
 
 from __future__ import annotations
 
@@ -13,23 +13,19 @@ from swarm_consensus.errors import SwarmError
 
 Matrix: TypeAlias = "Array | sparse.csr_array[np.float64, tuple[int, int]]"
 
-_ROUNDING = 1e-9  # by how much a row may miss 1: far above rounding, far below what a mistake makes
+_ROUNDING = 1e-9  # tolerance of a row sum: far above rounding error, far below a real mistake
 
 
 class ConsensusError(SwarmError):
-    """Weights, gains or values with which no law keeps its promise."""
+    """Weights, gains or values for which a protocol's guarantee does not hold."""
 
 
 def checked_weights(weights: ArrayLike | Matrix) -> Matrix:
-    """Return the weights of a network as floats, dense or sparse as they came.
+    """Return a weight matrix as floats, dense (optionally with batch axes) or sparse as given.
 
-    A dense matrix may have leading batch axes. Negative weights are allowed: the fastest ones of some graphs are.
-
-    Raises
-    ------
-    ConsensusError
-        If they are not square, finite and symmetric with rows that sum to 1, or if they split the network: the average
-        of parts that never talk is not the average of the whole.
+    It must be square, finite, symmetric and connected, with rows summing to 1. Negative weights are allowed, because
+    the
+    fastest weights of some graphs include them.
     """
     matrix = _floats(weights)
     if matrix.ndim < 2 or matrix.shape[-1] != matrix.shape[-2]:
@@ -48,7 +44,7 @@ def checked_weights(weights: ArrayLike | Matrix) -> Matrix:
     worst = int(abs(sums - 1).argmax())
     if abs(sums[worst] - 1) > _ROUNDING:
         raise ConsensusError(f"row {worst % matrix.shape[-1]} of the weights sums to {sums[worst]:.9g}, must sum to 1")
-    _refuse_split(matrix)
+    _check_connected(matrix)
     return matrix
 
 
@@ -58,7 +54,7 @@ def _floats(weights: ArrayLike | Matrix) -> Matrix:
     return np.asarray(weights, dtype=float)
 
 
-def _refuse_split(matrix: Matrix) -> None:
+def _check_connected(matrix: Matrix) -> None:
     if isinstance(matrix, sparse.csr_array):
         every = [matrix]
     else:
@@ -71,13 +67,7 @@ def _refuse_split(matrix: Matrix) -> None:
 
 
 def product(matrix: Matrix, values: Array) -> Array:
-    """Return W x, of a dense or a sparse matrix and values (n,) or (..., n, d).
-
-    Raises
-    ------
-    ConsensusError
-        If there are several matrices, and values (n,) that could be meant for each or for all.
-    """
+    """Return W x for a dense or sparse W and values (n,) or (..., n, d). Values (n,) are ambiguous for a batch of W."""
     if values.ndim == 1 and matrix.ndim > 2:
         raise ConsensusError("weights of several networks need values of shape (..., n, d)")
     if values.ndim > 2 and isinstance(matrix, sparse.csr_array):
@@ -86,13 +76,7 @@ def product(matrix: Matrix, values: Array) -> Array:
 
 
 def checked_values(values: ArrayLike, nodes: int) -> Array:
-    """Return values of all nodes, shape (n,) or (..., n, d), as floats.
-
-    Raises
-    ------
-    ConsensusError
-        If they are not as many as the nodes or not finite.
-    """
+    """Return one finite value per node as floats, shape (n,) or (..., n, d)."""
     array = np.asarray(values, dtype=float)
     found = array.shape[-min(array.ndim, 2)] if array.ndim else 0
     if found != nodes:
@@ -103,39 +87,21 @@ def checked_values(values: ArrayLike, nodes: int) -> Array:
 
 
 def checked_rho(rho: float) -> float:
-    """Return the contraction of a network.
-
-    Raises
-    ------
-    ConsensusError
-        If it is not at least 0 and below 1.
-    """
+    """Return the convergence factor rho, which must be in [0, 1)."""
     if not 0 <= rho < 1:
         raise ConsensusError(f"rho is {rho}, must be at least 0 and below 1: with such weights nothing converges")
     return rho
 
 
 def checked_count(name: str, count: int) -> int:
-    """Return a number of rounds, liars and the like.
-
-    Raises
-    ------
-    ConsensusError
-        If it is below zero.
-    """
+    """Return a count, which must not be negative."""
     if count < 0:
         raise ConsensusError(f"{name} is {count}, must be at least 0")
     return count
 
 
 def checked_tolerance(tolerance: float) -> float:
-    """Return a share of the first error that is asked for.
-
-    Raises
-    ------
-    ConsensusError
-        If it is not above 0 and at most 1.
-    """
+    """Return a relative error tolerance, which must be in (0, 1]."""
     if not 0 < tolerance <= 1:
         raise ConsensusError(f"tolerance is {tolerance}, must be above 0 and at most 1")
     return tolerance

@@ -1,15 +1,14 @@
-r"""The exact average in a finite number of rounds, where the network and its spectrum are known.
+r"""Finite-time average consensus on a network with a known spectrum.
 
 .. math:: x(k+1) = x(k) - L x(k) / \lambda_{k+1}
 
-over the m distinct nonzero eigenvalues of the Laplacian L: each round wipes out the modes of one eigenvalue, and after
-m rounds only the mean is left. A complete network needs one round, a star two.
+runs over the m distinct nonzero eigenvalues of the Laplacian L. Each round eliminates the modes of one eigenvalue, so
+only the mean remains after m rounds. A complete graph needs one round and a star two.
 
-Limits. In exact arithmetic the order does not matter; in floating point it decides. Large eigenvalues taken one after
-the other make modes grow by many powers of ten before they are wiped out. Leja's order keeps the product of the factors
-small at every point of the spectrum throughout. Some growth is left when there are many distinct eigenvalues: what
-precision remains is measured in docs/averaging.md. One lost message, or one link more than was known, and nothing is
-exact.
+In floating point the order of the eigenvalues matters: a bad order amplifies modes by many orders of magnitude before
+eliminating them. Leja ordering keeps the partial products small over the whole spectrum. Some growth remains if there
+are many distinct eigenvalues; docs/averaging.md gives the measured precision. One lost message or one unknown link
+makes the result inexact.
 
 References
 ----------
@@ -26,19 +25,19 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import ConsensusError, checked_values
 from swarm_consensus.graph import is_connected, laplacian
 
-_FAINT = 1e-9  # of the largest eigenvalue: of smaller ones rounding leaves too little
-_SAME = 1e-11  # of the largest eigenvalue: nearer than that they are one, seen through rounding
+_SMALLEST = 1e-9  # relative to the largest eigenvalue; smaller ones are dominated by rounding
+_SAME = 1e-11  # relative to the largest eigenvalue; closer ones count as equal
 
 
 def schedule(adjacency: ArrayLike) -> Array:
-    """Distinct nonzero eigenvalues of the Laplacian, in the order in which to use them, shape (m,).
+    """Return the distinct nonzero eigenvalues of the Laplacian in order of use, shape (m,).
 
     Raises
     ------
     GraphError
-        If it is no adjacency.
+        If the adjacency matrix is invalid.
     ConsensusError
-        If the network is split, or nearly so.
+        If the network is disconnected, or nearly so.
 
     Examples
     --------
@@ -52,7 +51,7 @@ def schedule(adjacency: ArrayLike) -> Array:
     values: Array = np.linalg.eigvalsh(matrix)[1:].astype(float)
     if not len(values):
         return values
-    if values[0] < _FAINT * values[-1]:
+    if values[0] < _SMALLEST * values[-1]:
         raise ConsensusError(
             f"eigenvalues from {values[0]:.3g} to {values[-1]:.3g} are too far apart to divide by: a link is too faint"
         )
@@ -61,28 +60,28 @@ def schedule(adjacency: ArrayLike) -> Array:
 
 
 def _leja(points: Array) -> Array:
-    """Order points so that each next one is the farthest, in the product of distances, from all before."""
+    """Return the Leja ordering: each point maximises the product of its distances to the earlier ones."""
     order = [len(points) - 1]
     logs = np.zeros(len(points))
     while len(order) < len(points):
-        with np.errstate(divide="ignore"):  # a point taken is at no distance from itself, log 0
+        with np.errstate(divide="ignore"):  # log 0 excludes the points already chosen
             logs += np.log(abs(points - points[order[-1]]))
         order.append(int(logs.argmax()))
     return points[order]
 
 
 def step(values: Array, pulled: Array, eigenvalue: float) -> Array:
-    """One round: values plus the pull -L x (`average.pull` with the link weights) over this round's eigenvalue."""
+    """Run one round: add -L x (`average.pull` with the link weights) divided by this round's eigenvalue."""
     return values + pulled / eigenvalue
 
 
 def run(adjacency: ArrayLike, values: ArrayLike) -> Array:
-    """Average of a whole network's values (n,) or (n, d) at every node, after as many rounds as the schedule is long.
+    """Run the whole schedule on values (n,) or (n, d), and return the average at every node.
 
     Raises
     ------
     GraphError, ConsensusError
-        As `schedule`; if the sizes do not fit, or a value is not finite.
+        As for `schedule`, or if the shapes do not match or a value is not finite.
     """
     order = schedule(adjacency)
     matrix = laplacian(adjacency)

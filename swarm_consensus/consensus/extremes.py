@@ -1,8 +1,7 @@
-"""Agreement on the largest or the smallest value: exact after as many rounds as the network is wide.
+"""Max- and min-consensus: exact after as many rounds as the diameter of the network.
 
-Loss, delay, reordering, duplication and changing links only delay it, since hearing a value twice changes nothing.
-It never forgets: a value that was once the largest stays so when its owner is gone, and a single liar decides the
-result. Values that are not finite are passed over.
+The update is idempotent, so loss, delay, reordering, duplication and changing links only slow it down. An extreme value
+persists after its robot has left, and one Byzantine robot can dictate the result. Non-finite values are ignored.
 """
 
 from __future__ import annotations
@@ -15,18 +14,15 @@ from swarm_consensus.consensus.neighbourhood import heard
 
 
 def maximum(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> Array:
-    """Largest of the own value (..., d) and those heard (..., k, d) with mask (..., k), each coordinate by itself.
+    """Return the componentwise maximum of a robot's value (..., d) and its neighbours' (..., k, d) in `mask` (..., k).
 
-    Raises
-    ------
-    ConsensusError
-        If the sizes do not fit.
+    Raises `ConsensusError` if the shapes do not match.
     """
     usable = heard(own, neighbours, mask)
-    said = np.where(usable[..., None], neighbours, own[..., None, :])
-    return np.maximum(own, np.maximum.reduce(said, axis=-2, initial=-np.inf))
+    received = np.where(usable[..., None], neighbours, own[..., None, :])
+    return np.maximum(own, np.maximum.reduce(received, axis=-2, initial=-np.inf))
 
 
 def minimum(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> Array:
-    """Smallest of the own value and those heard; otherwise as `maximum`."""
+    """Return the componentwise minimum; see `maximum`."""
     return -maximum(-own, -neighbours, mask)

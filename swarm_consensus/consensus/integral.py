@@ -1,29 +1,28 @@
-r"""Consensus under constant unknown biases: integral action, the internal model of a constant.
+r"""Proportional-integral consensus, which rejects constant unknown disturbances.
 
-Each robot moves its value at a rate that it commands and that an unknown constant d_i offsets (a clock's skew, wind, a
-sensor off by a constant in an outer loop). With e_i the pull towards the neighbours, in sum e = -L x:
+Each robot commands the rate of its value, and an unknown constant d_i offsets that rate (clock skew, wind, or a sensor
+bias in an outer loop). With the consensus error e = -L x:
 
 .. math:: x(k+1) = x(k) + h\,(k_p e + k_i y + \gamma (r - x) + d), \quad y(k+1) = y(k) + h\, e
 
-*What it restores is consensus, not the mean.* The differences of the values go to zero exactly. In the steady state k_i
-y equals minus d up to a common number: the bias is learnt. The mean still drifts, because no exchange among the robots
-can tell a bias they all share from a motion they all want:
+*Integral action restores consensus, not the mean.* The differences converge to zero, and in steady state k_i y equals
+-d up to a common constant. The mean still drifts, because relative measurements cannot reveal a common bias:
 
-- alone: the mean moves on at 1'd/n per second, for ever;
-- with a **leak**, gamma > 0 towards each robot's own reference r_i: the drift becomes an offset, the mean settles at
-  mean(r) + mean(d)/gamma, and consensus stays exact;
-- with an **anchor**, one robot or more that has a neighbour who never moves and knows the truth (put it among the
-  neighbours, with a weight of its own): all values settle on it, exactly, whatever the biases. L becomes L + G with G
-  the diagonal of the anchors' weights, and the conditions below need the largest eigenvalue of that.
+- By default, the mean drifts at 1'd/n per second indefinitely.
+- A **leak** gamma > 0 towards each robot's reference r_i turns the drift into an offset. The mean converges to
+  mean(r) + mean(d)/gamma, and consensus stays exact.
+- An **anchor** is a fixed, correct value that one or more robots treat as an extra weighted neighbour. All values
+  converge to it for any biases. L becomes L + G, with G the diagonal matrix of anchor weights, and the stability
+  conditions use the largest eigenvalue of L + G.
 
-Without the integral (k_i = 0) the differences settle at (1/k_p) L^+ d. A bias in what neighbours *tell* of their values
-is not this case: nobody can see it.
+Without integral action (k_i = 0) the differences converge to (1/k_p) L^+ d. A bias in the values that neighbours
+*report* is a different problem, and is unobservable.
 
 References
 ----------
 M. Andreasson, D. Dimarogonas, H. Sandberg, K. H. Johansson, "Distributed control of networked dynamical systems: static
-feedback, integral action and consensus", IEEE Trans. Autom. Control 59, 2014. The conditions of the Euler step are
-derived at `objection`.
+feedback, integral action and consensus", IEEE Trans. Autom. Control 59, 2014. `objection` derives the stability
+conditions of the Euler step.
 """
 
 from __future__ import annotations
@@ -38,33 +37,26 @@ from swarm_consensus.consensus.checks import ConsensusError
 
 @dataclass(frozen=True, slots=True)
 class Gains:
-    """Gains of the law."""
-
     proportional: float  # k_p, 1/s for links of weight 1, above 0
-    integral: float  # k_i, 1/s^2, at least 0; 0 leaves the proportional rule
+    integral: float  # k_i, 1/s^2, at least 0; 0 gives proportional consensus
     step: float  # h, s, above 0
     leak: float = 0.0  # gamma, 1/s, at least 0
 
 
 def objection(gains: Gains, largest: float) -> str | None:
-    r"""Tell which condition of stability the gains break, or None if they are stable.
+    r"""Return the stability condition that the gains violate, or None if they are stable.
 
-    On the mode of an eigenvalue l the step is [[1 - h (k_p l + gamma), h k_i], [-h l, 1]], with trace
+    On the mode with eigenvalue l the step is [[1 - h (k_p l + gamma), h k_i], [-h l, 1]], with trace
     t = 2 - h (k_p l + gamma) and determinant D = 1 - h (k_p l + gamma) + h^2 k_i l. Both its eigenvalues lie inside the
-    unit circle if and only if D < 1 and 1 + t + D > 0 (1 - t + D = h^2 k_i l is positive), which is
+    unit circle if and only if D < 1 and 1 + t + D > 0 (1 - t + D = h^2 k_i l is positive), that is
 
     .. math:: h k_i l < k_p l + \gamma, \qquad h\,\bigl(l (k_p - h k_i / 2) + \gamma\bigr) < 2.
 
-    Both are linear in l, so that they hold on all modes if and only if they hold at both ends, l = largest and l = 0,
-    where h gamma < 2 remains. Without leak they are h k_i < k_p and h l (k_p - h k_i / 2) < 2.
+    Both are linear in l, so they hold for all modes if and only if they hold at l = `largest` and at l = 0, where
+    h gamma < 2 remains. Without a leak they are h k_i < k_p and h l (k_p - h k_i / 2) < 2.
 
-    Parameters
-    ----------
-    gains
-        The gains.
-    largest
-        l_n, the largest eigenvalue of L (of L + G with anchors), or any bound above it, such as twice the largest
-        degree. With a bound the conditions are sufficient; with the eigenvalue they are exact.
+    If `largest` is l_n, the largest eigenvalue of L (of L + G with anchors), the conditions are exact. If it is an
+    upper bound, such as twice the maximum degree, they are sufficient.
     """
     kp, ki, h, leak = gains.proportional, gains.integral, gains.step, gains.leak
     if not (np.isfinite([kp, ki, h, leak, largest]).all() and min(kp, h, largest) > 0 and min(ki, leak) >= 0):
@@ -83,13 +75,7 @@ def objection(gains: Gains, largest: float) -> str | None:
 
 
 def checked_gains(gains: Gains, largest: float) -> Gains:
-    """Return gains with which the law is stable on a network.
-
-    Raises
-    ------
-    ConsensusError
-        Names the inequality that fails, with both sides; parameters as `objection`.
-    """
+    """Return stable gains (see `objection`), or raise `ConsensusError` with the violated inequality."""
     problem = objection(gains, largest)
     if problem is not None:
         raise ConsensusError(problem)
@@ -97,25 +83,19 @@ def checked_gains(gains: Gains, largest: float) -> Gains:
 
 
 def command(gains: Gains, pulled: Array, learnt: Array) -> Array:
-    """Rate to command, k_p e + k_i y, shape (..., d), unit of the values per second.
+    """Return the commanded rate k_p e + k_i y, shape (..., d), in the unit of the values per second.
 
-    Parameters
-    ----------
-    gains
-        Gains that passed `checked_gains`.
-    pulled
-        e, from `average.pull` with the link weights, shape (..., d).
-    learnt
-        y, the state of the integrator, shape (..., d); begins at zero.
+    `pulled` is e, from `average.pull` with the link weights. `learnt` is the integrator state y, which starts at zero.
+    The gains must have passed `checked_gains`.
     """
     return gains.proportional * pulled + gains.integral * learnt
 
 
 def leak(gains: Gains, values: Array, reference: Array) -> Array:
-    """Rate to add to the command so that the mean does not drift, gamma (r - x), shape (..., d)."""
+    """Return the rate gamma (r - x), shape (..., d), to add to the command so that the mean does not drift."""
     return gains.leak * (reference - values)
 
 
 def learn(gains: Gains, pulled: Array, learnt: Array) -> Array:
-    """Return the integrator's next state, y + h e, from the same pull as the command's."""
+    """Return the next integrator state y + h e, with the same e as in `command`."""
     return learnt + gains.step * pulled

@@ -1,4 +1,4 @@
-"""One robot's neighbours as arrays, and those of a whole network side by side: the same laws run on both."""
+"""Neighbour lists as padded arrays, so that the same protocol code runs on one robot or on a whole network."""
 
 from __future__ import annotations
 
@@ -14,28 +14,20 @@ from swarm_consensus.consensus.checks import ConsensusError, Matrix
 
 @dataclass(frozen=True, slots=True)
 class Neighbourhoods:
-    """The neighbours of every node, padded to the largest number k.
+    """The neighbours of every node, padded to the maximum degree k.
 
-    ``values[index]`` has shape (n, k, d), as laws take it for one robot with n as a batch axis.
+    ``values[index]`` has shape (n, k, d): the input of a single-robot protocol, with n as a batch axis.
     """
 
-    index: NDArray[np.intp]  # (n, k), node numbers; a node's own where there is no more neighbour
-    mask: NDArray[np.bool_]  # (n, k), whether there is one
-    weight: Array  # (n, k), of the link, 0 where there is none
+    index: NDArray[np.intp]  # (n, k), node indices; padded with the node's own
+    mask: NDArray[np.bool_]  # (n, k), False for padding
+    weight: Array  # (n, k), link weights; 0 for padding
 
 
 def neighbourhoods(weights: ArrayLike | Matrix) -> Neighbourhoods:
-    """Neighbours of every node of a network.
+    """Return the neighbours of every node from a dense or sparse matrix (n, n), ignoring its diagonal.
 
-    Parameters
-    ----------
-    weights
-        Weights or adjacency, shape (n, n), dense or sparse; what stands on the diagonal is left out.
-
-    Raises
-    ------
-    ConsensusError
-        If it is not square.
+    Raises `ConsensusError` if the matrix is not square.
 
     Examples
     --------
@@ -61,12 +53,9 @@ def neighbourhoods(weights: ArrayLike | Matrix) -> Neighbourhoods:
 
 
 def heard(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> NDArray[np.bool_]:
-    """Tell whose values can be used: those in the mask of which every number is finite, shape (..., k).
+    """Return which neighbours are in the mask and sent only finite numbers, shape (..., k).
 
-    Raises
-    ------
-    ConsensusError
-        If the sizes do not fit: own (..., d), neighbours (..., k, d), mask (..., k).
+    Raises `ConsensusError` unless the shapes are own (..., d), neighbours (..., k, d) and mask (..., k).
     """
     if neighbours.shape[-1] != own.shape[-1] or neighbours.shape[-2] != mask.shape[-1]:
         raise ConsensusError(

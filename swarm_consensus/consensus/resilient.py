@@ -1,23 +1,22 @@
-r"""Consensus with liars among the neighbours: W-MSR (weighted mean subsequence reduced).
+"""Byzantine-resilient consensus: W-MSR (weighted mean subsequence reduced).
 
-Each round a robot puts aside the F largest of the values above its own and the F smallest of those below (all of
-them, if they are fewer), and moves to the mean of its own value and the rest.
+In each round a robot discards the F largest values above its own and the F smallest below it (all of them, if there
+are fewer), and moves to the mean of its own value and the rest.
 
-*Safety* needs no assumption on the network: with at most F liars among the neighbours of each honest robot, whatever
-they say, to whom, or not at all, no honest value leaves the interval spanned by the honest values at the start. A value
-that is kept lies between two honest ones or is one. *Agreement* needs the network to be (F+1, F+1)-robust for F liars
-in all (who tell all neighbours the same), (2F+1)-robust for F in each neighbourhood. High connectivity is not enough:
-two K4 joined by a perfect matching have connectivity 4, and with F = 1 nobody ever believes the one neighbour on the
-other side: they freeze with no liar at all.
+*Safety* holds on any network. If each honest robot has at most F Byzantine neighbours, no honest value leaves the
+interval of the initial honest values, because every retained value is honest or lies between two honest ones.
+*Agreement* needs an (F+1, F+1)-robust network for F faulty robots in total that send the same value to all neighbours,
+and a (2F+1)-robust network for F per neighbourhood. High connectivity is not enough. Two K4 joined by a perfect
+matching have connectivity 4, but with F = 1 each robot discards its only neighbour in the other clique, so the cliques
+never agree, even without a fault.
 
-*Vectors* are treated one coordinate at a time. What holds then is the *box*: each honest coordinate stays between the
-smallest and the largest honest one. That is larger than the convex hull of the honest points: a liar can pull the
-others to a corner of the box where nobody was.
+*Vectors* are filtered per coordinate. Honest values therefore stay in the bounding box of the initial honest points,
+not in their convex hull: a Byzantine robot can pull the others to a corner of the box.
 
-*A value that is not finite* proves its sender a liar: it takes one of the F places at both ends, since so many fewer
-liars can be among the others. If there are more of them than F, the assumption is void and the robot stays where it is.
-*Silence* proves nothing on a radio that loses frames: who is not heard is left out, and F stays. It can cost agreement
-where the network is no more robust than it must be; who knows that a neighbour is silent on purpose says NaN for it.
+*A non-finite value* proves that its sender is faulty, and reduces F by one for the other neighbours. If there are more
+than F such values, the assumption is violated and the robot keeps its value. *A missing value* may be packet loss, so
+it is left out and F is unchanged. That can prevent agreement on a network that is only just robust enough. Pass NaN
+for a neighbour that is known to withhold its value.
 
 References
 ----------
@@ -38,62 +37,62 @@ from swarm_consensus.consensus.neighbourhood import heard
 
 
 def step(own: Array, neighbours: Array, mask: NDArray[np.bool_], liars: int) -> Array:
-    r"""One round of W-MSR, with equal weights.
+    """Run one round of W-MSR with equal weights.
 
     Parameters
     ----------
     own
         x_i, shape (..., d).
     neighbours
-        What each neighbour says, shape (..., k, d); anything at all.
+        Received values, shape (..., k, d); untrusted.
     mask
-        Who was heard, shape (..., k).
+        Which neighbours' values were received, shape (..., k).
     liars
-        F, at least 0. With 0 it is the mean of all that was heard.
+        F, the number of Byzantine neighbours to tolerate. With 0 the result is the plain mean.
 
     Returns
     -------
     Array
-        Shape (..., d), never outside the kept values, not by a rounding either.
+        Shape (..., d), always within the range of the retained values, even after rounding.
 
     Raises
     ------
     ConsensusError
-        If F is below 0 or the sizes do not fit.
+        If F is negative or the shapes do not match.
     """
     checked_count("the number of liars F", liars)
     usable = heard(own, neighbours, mask)
     if np.logical_and.reduce(usable, axis=None):
         return _trimmed(own, neighbours, usable.shape[-1], liars)
-    said = np.where(usable[..., None], neighbours, own[..., None, :])
+    received = np.where(usable[..., None], neighbours, own[..., None, :])
     count = np.add.reduce(usable, axis=-1)
     if np.count_nonzero(usable) == np.count_nonzero(mask):
-        return _trimmed(own, said, count, liars)
-    known = np.add.reduce(mask, axis=-1) - count  # who said what is no number
+        return _trimmed(own, received, count, liars)
+    known = np.add.reduce(mask, axis=-1) - count  # neighbours that sent a non-finite value
     result = own
     for fewer in range(liars + 1):
-        result = np.where((known == fewer)[..., None], _trimmed(own, said, count, liars - fewer), result)
+        result = np.where((known == fewer)[..., None], _trimmed(own, received, count, liars - fewer), result)
     return result
 
 
-def _trimmed(own: Array, said: Array, count: NDArray[np.int_] | int, liars: int) -> Array:
-    """Mean of the own value and of what is kept; in `said` the own value stands for whoever was not heard."""
+def _trimmed(own: Array, received: Array, count: NDArray[np.int_] | int, liars: int) -> Array:
+    """Return the trimmed mean. In `received`, the robot's own value replaces the missing ones."""
     centre = own[..., None, :]
-    ranked = np.concatenate((said, centre), axis=-2)  # the own value is neither above nor below itself: no rank moves
+    ranked = np.concatenate((received, centre), axis=-2)  # own value is never trimmed, so no rank changes
     ranked.sort(axis=-2)
     least, most, aside = _limits(ranked.shape[-2], liars)
     offset = ranked - centre
-    kept = np.minimum(np.maximum(offset, least), most)  # 0 for who is put aside
+    kept = np.minimum(np.maximum(offset, least), most)  # 0 for discarded values
     dropped = np.add.reduce(kept != offset, axis=-2)
     counted = count[..., None] if isinstance(count, np.ndarray) else count
     moved = own + np.add.reduce(kept, axis=-2) / (1 + counted - dropped)
     lowest, highest = np.minimum(ranked[..., aside, :], own), np.maximum(ranked[..., -1 - aside, :], own)
-    return np.asarray(np.minimum(np.maximum(moved, lowest), highest))  # the last bit too
+    return np.asarray(np.minimum(np.maximum(moved, lowest), highest))  # guard against rounding
 
 
 @lru_cache(maxsize=1024)
 def _limits(count: int, liars: int) -> tuple[Array, Array, int]:
-    """Between which offsets from the own value each rank is kept, (count, 1) each, and how many ranks are at an end."""
+    """Return the lowest and highest retained offset for each rank, (count, 1) each, and the ranks trimmed per end."""
     least, most = np.full((2, count, 1), np.inf)
     least *= -1.0
     least[:liars] = most[max(count - liars, 0) :] = 0.0

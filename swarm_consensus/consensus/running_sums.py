@@ -1,33 +1,30 @@
-r"""The exact average over links that lose, delay, reorder and duplicate, in a network that changes: running sums.
+r"""Exact average consensus despite loss, delay, reordering, duplication and changing links: push-sum with running sums.
 
-Push-sum: each robot holds a mass, in the beginning its value, and a weight, in the beginning 1; each round it splits
-both evenly among itself and its neighbours, and mass over weight tends to the average at every robot. A lost message
-would take its share along. So a robot does not send shares but, for each neighbour, the *running sum* of all shares it
-ever gave to it. The receiver adds by how much the sum has grown since it last heard it: whatever was lost comes with
-the next message that arrives, what comes twice or late adds nothing.
+In push-sum, each robot holds a mass (initially its value) and a weight (initially 1), and in each round splits both
+evenly between itself and its neighbours. Mass over weight converges to the average at every robot, but a lost message
+loses its share. So a robot sends each neighbour the *running sum* of all shares given to it, and the receiver adds the
+increase since the last message. The next message recovers any lost share, and late or duplicate ones add nothing.
 
-What a robot holds is always :math:`m_i = v_i - \sum_j g_{ij} + \sum_j r_{ij}`, g_ij given to j in all and r_ij received
-from j in all, and what is on its way from i to j is g_ij - r_ji. So the masses held and on their way sum to the values,
-whatever happens. A link that is cleared by both ends (g = r = 0) takes nothing out of that sum, which is what makes
-crashes and joins work:
+Robot i always holds :math:`m_i = v_i - \sum_j g_{ij} + \sum_j r_{ij}`, where g_ij is the total given to j and r_ij the
+total received from j. The mass in transit from i to j is g_ij - r_ji, so mass held plus mass in transit always equals
+the sum of the values. Resetting a link at both ends (g = r = 0) preserves this invariant, which allows crashes and
+joins:
 
-- `RunningSums.forget` clears the link to a robot that is gone. What it had been given comes back, what it had given
-  goes back. When all its neighbours have done so, the average is that of the rest, exactly. If it lives and returns,
-  the link begins anew.
-- Each link has a *session*; the end that hears a higher one clears the link and takes it over. A robot that restarts
-  with nothing in memory begins its links at the present tick, above every session before.
-- Until both ends have cleared a link the sum is off by what went over it. A robot that died and was not forgotten keeps
-  its mass, and what was on its way to it: the others settle beside the average.
+- `RunningSums.forget` resets the link to a lost robot, undoing all transfers in both directions. Once all its
+  neighbours have done so, the result is the exact average of the remaining robots. If it returns, the link restarts.
+- Each link has a *session* number. A robot that receives a higher one resets the link and adopts it. A robot that
+  restarts without state uses the current tick, which exceeds all earlier sessions.
+- Until both ends have reset a link, the sum is off by the mass that crossed it. A failed robot that is never forgotten
+  keeps its mass and the mass in transit to it, so the others converge to a biased value.
 
-**Numbers.** All masses are integers, in units of the resolution, so that splitting and adding are exact: nothing leaks,
-not by one rounding in a million rounds. Sums grow without end; on the air they are taken modulo 2^64, and as long as
-the growth between two messages that arrive is below 2^63 its difference is exact all the same. It can't be more than
-all mass in the swarm: n |v| < 2^63 resolution. Splitting leaves a remainder below one unit per neighbour, which keeps
-the estimates from the average by about as many units as there are rounds to converge. It is exact, not resilient: a
-liar shifts the result at will.
+**Arithmetic.** Masses are integers in units of the resolution, so splitting and adding are exact and no mass leaks.
+Running sums are sent modulo 2^64. Their differences are exact if the increase between two received messages is below
+2^63, which holds if n |v| < 2^63 resolution, as it cannot exceed the total mass. Splitting leaves a remainder below
+one unit per neighbour, which limits accuracy to about as many units as there are rounds to convergence. The protocol
+is not Byzantine-resilient: one faulty robot can shift the result arbitrarily.
 
-Convergence needs that the links which work over and over connect the swarm, and that links work both ways sooner or
-later. It is geometric if they do so within a bounded time.
+Convergence requires that the links that work infinitely often connect the swarm, and that links eventually work in
+both directions. It is geometric if both happen within a bounded time.
 
 References
 ----------
@@ -50,62 +47,62 @@ from swarm_consensus.consensus.checks import ConsensusError
 from swarm_consensus.network.frame import Count, Index
 
 _MODULUS = 1 << 64
-_ROUND = _MODULUS - 1  # masks what goes on the air
+_MASK = _MODULUS - 1  # reduces a sum modulo 2^64
 _HALF = 1 << 63
-_WEIGHT = 1 << 50  # units of one robot's weight: 2^8 robots stay below 2^63
+_WEIGHT = 1 << 50  # initial weight; the total of 2^8 robots stays below 2^63
 _ROBOTS = 256
-_LEAST = _WEIGHT >> 8  # with less weight in hand than that, mass over weight is mostly rounding
+_LEAST = _WEIGHT >> 8  # below this weight, mass over weight is dominated by rounding
 
 
 class Given(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """All that the sender gave to one robot in one session of their link."""
+    """The total that the sender has given to one robot in one session of their link."""
 
     robot: Index
     session: Count
-    sums: tuple[int, ...]  # of each coordinate, then of the weight; modulo 2^64
+    sums: tuple[int, ...]  # one per coordinate, then the weight; modulo 2^64
 
 
 class Sums(msgspec.Struct, array_like=True, frozen=True, tag="sums"):
     """A robot's running sums, one entry for each neighbour."""
 
-    tick: Count  # of the sender; grows from message to message
+    tick: Count  # sender's tick; increases with each message
     entries: tuple[Given, ...]
 
 
 @dataclass(slots=True)
 class _Link:
     session: int
-    given: list[int]  # in all, this session
+    given: list[int]  # total in this session
     received: list[int]
-    tick: int = -1  # of the newest message that counted
+    tick: int = -1  # of the last accepted message
 
 
 @dataclass(slots=True)
 class RunningSums:
-    """One robot's part in averaging a value with the whole swarm.
+    """One robot's state in push-sum averaging with running sums.
 
-    Each round: `step` for each message heard, then `tick`, whose result is broadcast.
+    In each round, call `step` for every received message, then broadcast the result of `tick`.
 
     Parameters
     ----------
     own
-        The robot's roster index.
+        Robot index.
     value
-        Its value, shape (d,).
+        This robot's input, shape (d,).
     resolution
-        Unit in which masses are counted, in the unit of the values; the same in the whole swarm. The default, about
-        2e-13, lets values be up to 8,000 in a swarm of 256.
+        Unit of the integer masses, in the unit of the values; the same on all robots. The default, about 2e-13, allows
+        values up to 8,000 in a swarm of 256.
 
     Raises
     ------
     ConsensusError
-        If a value is not finite or too large for the resolution, or the resolution not above 0.
+        If a value is not finite or too large for the resolution, or the resolution is not positive.
     """
 
     own: int
     value: Array
     resolution: float = 2.0**-42
-    estimate: Array = field(init=False)  # (d,), of the average: the newest that rests on enough weight
+    estimate: Array = field(init=False)  # (d,), the latest estimate of the average with enough weight
     _units: list[int] = field(init=False)
     _held: list[int] = field(init=False)
     _links: dict[int, _Link] = field(init=False, default_factory=dict)
@@ -119,7 +116,7 @@ class RunningSums:
         self.estimate = self._ratio()
 
     def step(self, sender: int, message: Sums) -> None:
-        """Take in a message. One that is old, damaged or of a stranger changes nothing."""
+        """Process a message. Stale and malformed messages, and those from unknown senders, are ignored."""
         link = self._links.get(sender)
         if link is None:
             return
@@ -130,58 +127,58 @@ class RunningSums:
                 return
 
     def tick(self, tick: int, neighbours: Iterable[int]) -> Sums:
-        """Give each neighbour its share, and return what to broadcast.
+        """Give each neighbour its share, and return the message to broadcast.
 
-        One that has not been heard in this session of the link yet is told the session, and given nothing: it may not
-        hear this robot at all.
+        A neighbour that has not answered in this session gets the session number but no share, because the link may be
+        one-way.
 
         Parameters
         ----------
         tick
-            The present tick of the swarm's clock; grows from call to call, also across restarts.
+            Current swarm tick; must increase with each call, also across restarts.
         neighbours
-            Roster indexes of those the robot has links with: it heard them of late. An unknown one becomes known.
+            Indices of the robots received from recently. A new index opens a link.
         """
         links = self._links
         receivers = [(robot, links.get(robot) or self._link(robot, tick)) for robot in neighbours]
         self.estimate = self._ratio()
         answered = [link.given for _, link in receivers if link.tick >= 0]
         shares = [mass // (len(answered) + 1) for mass in self._held]
-        for place, share in enumerate(shares):
-            self._held[place] -= len(answered) * share
+        for axis, share in enumerate(shares):
+            self._held[axis] -= len(answered) * share
         for given in answered:
-            for place, share in enumerate(shares):
-                given[place] += share
+            for axis, share in enumerate(shares):
+                given[axis] += share
         entries = []
         for robot, link in receivers:
             given = link.given
-            entries.append(Given(robot, link.session, tuple([total & _ROUND for total in given])))
+            entries.append(Given(robot, link.session, tuple([total & _MASK for total in given])))
         return Sums(tick, tuple(entries))
 
     def update(self, value: ArrayLike) -> None:
-        """Replace the robot's own value: the swarm's average follows, which tracks inputs that change.
+        """Replace this robot's input, so that the estimates track the average of changing inputs.
 
         Raises
         ------
         ConsensusError
-            As the constructor; if the shape is another.
+            As for the constructor, or if the shape changes.
         """
         changed = np.asarray(value, dtype=float)
         if changed.shape != self.value.shape:
             raise ConsensusError(f"value has shape {changed.shape}, was {self.value.shape}")
         units = self._counted(changed)
-        for place, (new, old) in enumerate(zip(units, self._units, strict=True)):
-            self._held[place] += new - old
+        for axis, (new, old) in enumerate(zip(units, self._units, strict=True)):
+            self._held[axis] += new - old
         self.value, self._units = changed, units
 
     def forget(self, robot: int) -> None:
-        """Clear the link to a robot that is gone; one that is not known is none."""
+        """Reset the link to a lost robot. Unknown robots are ignored."""
         link = self._links.pop(robot, None)
         if link is not None:
             self._clear(link)
 
     def _link(self, robot: int, tick: int) -> _Link:
-        """Begin a link."""
+        """Open a link with a new session number."""
         self._session = max(tick, self._session + 1)
         size = len(self._held)
         link = self._links[robot] = _Link(self._session, [0] * size, [0] * size)
@@ -192,7 +189,7 @@ class RunningSums:
         if len(entry.sums) != len(held):
             return
         if entry.session != link.session:
-            # sessions begin at the tick or follow each other: one far ahead of it would use up the numbers there are
+            # Reject sessions far ahead of the tick, which could exhaust the number range.
             if not link.session < entry.session <= tick + _ROBOTS:
                 return
             self._clear(link)
@@ -202,10 +199,10 @@ class RunningSums:
         if tick <= link.tick:
             return
         link.tick = tick
-        for place, total in enumerate(entry.sums):
-            grown = ((total - received[place] + _HALF) & _ROUND) - _HALF
-            received[place] += grown
-            held[place] += grown
+        for axis, total in enumerate(entry.sums):
+            grown = ((total - received[axis] + _HALF) & _MASK) - _HALF
+            received[axis] += grown
+            held[axis] += grown
 
     def _clear(self, link: _Link) -> None:
         self._held = [m + g - r for m, g, r in zip(self._held, link.given, link.received, strict=True)]

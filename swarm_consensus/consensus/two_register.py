@@ -1,11 +1,11 @@
-r"""Averaging with two registers: the second-order scheme, at its best constant parameter.
+r"""Second-order (two-register) averaging with the optimal constant parameter.
 
 .. math:: x(k+1) = \omega\, W x(k) + (1 - \omega)\, x(k-1), \quad x(1) = W x(0), \quad
           \omega = \frac{2}{1 + \sqrt{1 - \rho^2}}
 
-shrinks the error by q = rho / (1 + sqrt(1 - rho^2)) a round in the long run, where plain averaging shrinks it by rho:
-about the square root of the rounds. It needs a fixed network and symmetric W; lost messages break it as they do the
-plain rule. Chebyshev weights (`chebyshev`) use the same registers and are never worse.
+has the asymptotic convergence factor q = rho / (1 + sqrt(1 - rho^2)) instead of rho, so it needs about the square root
+of the rounds of plain averaging. It requires a fixed network, symmetric W and no packet loss. `chebyshev` uses the same
+registers and is never worse.
 
 References
 ----------
@@ -34,25 +34,25 @@ from swarm_consensus.consensus.checks import (
 
 @dataclass(frozen=True, slots=True)
 class Registers:
-    """What a node, or a whole network, remembers between rounds."""
+    """The state of a node, or of a whole network, between rounds."""
 
     current: Array  # x(k), (..., d) or (..., n, d)
     previous: Array  # x(k-1), same shape; x(0) before the first round
 
 
 def start(values: ArrayLike) -> Registers:
-    """Registers before the first round, both x(0)."""
+    """Return the initial registers, both x(0)."""
     array = np.asarray(values, dtype=float)
     return Registers(array, array)
 
 
 def step(registers: Registers, mixed: Array, omega: float) -> Registers:
-    """One round: the next registers from the mix W x(k) and the weight of this round."""
+    """Return the next registers from W x(k) and this round's weight omega."""
     return Registers(omega * mixed + (1.0 - omega) * registers.previous, registers.current)
 
 
 def rate(rho: float) -> float:
-    """Factor q by which the error shrinks each round in the long run.
+    """Return the asymptotic convergence factor q.
 
     Examples
     --------
@@ -63,33 +63,33 @@ def rate(rho: float) -> float:
 
 
 def weight(rho: float, k: int) -> float:
-    """Weight omega of round k, counted from 0; the first is a plain one."""
+    """Return the weight omega of round k. Round 0 is plain averaging."""
     return 2.0 / (1.0 + math.sqrt(1.0 - checked_rho(rho) ** 2)) if k else 1.0
 
 
 def bound(rho: float, k: int) -> float:
-    r"""Largest error after k rounds, as a share of the first: :math:`(1 + k \sqrt{1 - \rho^2})\, q^k`.
+    r"""Return the worst-case relative error after k rounds: :math:`(1 + k \sqrt{1 - \rho^2})\, q^k`.
 
-    Reached by the mode whose eigenvalue is rho, a double root of the recurrence; modes in between turn with a
-    smaller amplitude.
+    The mode with eigenvalue rho, a double root of the recurrence, attains it. The other modes oscillate with a smaller
+    amplitude.
     """
     return (1.0 + k * math.sqrt(1.0 - rho * rho)) * rate(rho) ** k
 
 
 def run(weights: ArrayLike | Matrix, values: ArrayLike, rounds: int, rho: float) -> Array:
-    """Values of a whole network after some rounds.
+    """Return the values of all nodes after `rounds` rounds.
 
     Parameters
     ----------
     weights, values, rounds
-        As `average.run`.
+        As for `average.run`.
     rho
-        Largest ``|eigenvalue|`` of W - 11'/n, or a bound above it; below it the promise is void.
+        Spectral radius of W - 11'/n, or an upper bound. With a smaller value, `bound` does not hold.
 
     Raises
     ------
     ConsensusError
-        As `average.run`, and if rho is not in [0, 1).
+        As for `average.run`, or if rho is not in [0, 1).
     """
     matrix = checked_weights(weights)
     registers = start(checked_values(values, matrix.shape[-1]))

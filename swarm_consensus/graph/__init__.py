@@ -1,4 +1,4 @@
-"""Who can hear whom: topology, Laplacian, spectrum, averaging weights, robustness. Arrays in, arrays out."""
+"""Communication graphs as NumPy arrays: topology, Laplacian, spectrum, averaging weights and robustness."""
 
 from swarm_consensus.graph.laplacian import algebraic_connectivity, laplacian
 from swarm_consensus.graph.robustness import Robustness, robustness

@@ -1,7 +1,6 @@
-"""Graphs whose spectrum and robustness are known: for tests, for examples, and to compare a swarm with.
+"""Standard graphs with known spectrum and robustness, for tests, examples and comparisons.
 
-Every function returns an adjacency (n, n) of zeros and ones, symmetric, with a zero diagonal. Sizes are counted in
-nodes.
+Every function returns a symmetric 0/1 adjacency matrix of shape (n, n) with a zero diagonal. Sizes count nodes.
 """
 
 from __future__ import annotations
@@ -11,11 +10,11 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph.topology import GraphError, is_connected, proximity
 
-_DRAWS = 200  # random graphs looked at for a connected one
+_DRAWS = 200  # attempts to draw a connected random graph
 
 
 def path(count: int) -> Array:
-    """A line of nodes, each linked to the next.
+    """Return the path graph.
 
     Examples
     --------
@@ -29,7 +28,7 @@ def path(count: int) -> Array:
 
 
 def cycle(count: int) -> Array:
-    """A ring of nodes; of two it is one link, of one it is nothing."""
+    """Return the cycle graph; for one or two nodes, the path graph."""
     links = path(count)
     if count > 2:
         links[0, -1] = links[-1, 0] = 1.0
@@ -37,7 +36,7 @@ def cycle(count: int) -> Array:
 
 
 def star(count: int) -> Array:
-    """Node 0 linked to each of the others, which have no other link."""
+    """Return the star graph with node 0 at the centre."""
     _at_least(0, count=count)
     links = np.zeros((count, count))
     links[:1, 1:] = links[1:, :1] = 1.0
@@ -45,53 +44,39 @@ def star(count: int) -> Array:
 
 
 def complete(count: int) -> Array:
-    """Everybody linked to everybody."""
+    """Return the complete graph."""
     _at_least(0, count=count)
     return np.ones((count, count)) - np.eye(count)
 
 
 def grid(rows: int, columns: int) -> Array:
-    """Nodes in rows and columns, each linked to those beside it; node ``row * columns + column``."""
+    """Return the four-connected grid graph, with node index ``row * columns + column``."""
     _at_least(0, rows=rows, columns=columns)
     return np.kron(np.eye(rows), path(columns)) + np.kron(path(rows), np.eye(columns))
 
 
 def petersen() -> Array:
-    """Petersen's graph: ten nodes of degree three, Laplacian eigenvalues 0, 2 and 5.
-
-    A ring of five, a pentagram of five, and a spoke from each node of the one to one of the other.
-    """
+    """Return the Petersen graph: ten nodes of degree three, with Laplacian eigenvalues 0, 2 and 5."""
     ring = cycle(5)
     return np.block([[ring, np.eye(5)], [np.eye(5), complete(5) - ring]])
 
 
 def twin_cliques(size: int) -> Array:
-    """Two complete graphs, each node linked to one of the other: well connected, and yet only 1-robust.
+    """Return two complete graphs joined by a perfect matching: highly connected, but only 1-robust.
 
-    With ``size`` 4 this is the standard trap of resilient consensus: four nodes must be removed to split it, but a
-    filter that drops the most extreme value on either side cuts it in two, since nobody hears more than one of the
-    other clique. See `swarm_consensus.graph.robustness`.
+    With ``size`` 4 this is the standard counterexample of resilient consensus. Its vertex connectivity is 4, but a
+    filter
+    that discards the largest and smallest value splits it, because each node has only one neighbour in the other
+    clique.
     """
     whole = complete(size)
     return np.block([[whole, np.eye(size)], [np.eye(size), whole]])
 
 
 def random_geometric(count: int, radius: float, rng: np.random.Generator) -> Array:
-    """Nodes thrown uniformly into the unit square, linked within a radius, drawn anew until they are one network.
+    """Return a connected random geometric graph: uniform points in the unit square, linked within `radius`.
 
-    Parameters
-    ----------
-    count
-        Number of nodes.
-    radius
-        Of a link, in sides of the square.
-    rng
-        Source of the positions.
-
-    Raises
-    ------
-    GraphError
-        If the size or the radius is negative, or no connected graph was found.
+    Raises `GraphError` if the size or the radius is negative, or if repeated draws give no connected graph.
     """
     _at_least(0, count=count)
     for _ in range(_DRAWS):

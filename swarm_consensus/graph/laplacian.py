@@ -1,4 +1,4 @@
-"""The graph Laplacian and what its second eigenvalue says."""
+"""The graph Laplacian and the algebraic connectivity."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from numpy.typing import ArrayLike
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph.topology import checked, components
 
-_FAINTEST = float(np.finfo(float).tiny)  # rounding may hide a faint link from the eigenvalues, not from the components
+_TINY = float(np.finfo(float).tiny)  # floor for connected graphs: rounding can hide a very weak link
 
 
 def laplacian(adjacency: ArrayLike) -> Array:
-    """Laplacian of a network, L = D - A with D the diagonal of the row sums of A.
+    """Return the graph Laplacian L = D - A, where D is the diagonal matrix of the row sums of A.
 
     Parameters
     ----------
@@ -27,7 +27,7 @@ def laplacian(adjacency: ArrayLike) -> Array:
     Raises
     ------
     GraphError
-        If the matrix is not square, not symmetric, or has a negative or non-finite weight or one on its diagonal.
+        If the matrix is not square, not symmetric, or has a negative or non-finite weight or a nonzero diagonal.
 
     References
     ----------
@@ -44,7 +44,7 @@ def laplacian(adjacency: ArrayLike) -> Array:
 
 
 def algebraic_connectivity(adjacency: ArrayLike) -> float:
-    """Second-smallest eigenvalue of the graph Laplacian, lambda_2(L).
+    """Return the second-smallest eigenvalue of the graph Laplacian, lambda_2(L).
 
     The network is connected if and only if this is positive; the larger it is, the faster averaging converges and
     the more links can fail.
@@ -57,8 +57,8 @@ def algebraic_connectivity(adjacency: ArrayLike) -> float:
     Returns
     -------
     float
-        lambda_2 in the unit of the weights; exactly 0.0 for a split network and for fewer than two nodes, and never
-        so for a connected one, however faint its links.
+        lambda_2 in the unit of the weights; exactly 0.0 for a disconnected graph or fewer than two nodes, and
+        positive for any other graph, however weak its links.
 
     Raises
     ------
@@ -78,4 +78,4 @@ def algebraic_connectivity(adjacency: ArrayLike) -> float:
     matrix = laplacian(adjacency)
     if components(adjacency).any() or len(matrix) < 2:
         return 0.0
-    return max(float(np.linalg.eigvalsh(matrix)[1]), _FAINTEST)
+    return max(float(np.linalg.eigvalsh(matrix)[1]), _TINY)

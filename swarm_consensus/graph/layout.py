@@ -1,4 +1,4 @@
-"""Where to draw the nodes of a graph that have no place of their own."""
+"""Layout for drawing graphs whose nodes have no positions."""
 
 from __future__ import annotations
 
@@ -13,20 +13,10 @@ _ROUNDS = 200
 
 
 def layout(adjacency: ArrayLike) -> Array:
-    """Return places whose distances are near to the number of links between nodes.
+    """Return 2-D positions, shape (n, 2), whose distances approximate the hop distances of a connected graph.
 
-    Majorises the stress, sum (|x_i - x_j| - d_ij)^2 / d_ij^2, from nodes on a circle; the same graph always gives the
-    same picture.
-
-    Parameters
-    ----------
-    adjacency
-        Shape (n, n), connected.
-
-    Returns
-    -------
-    Array
-        Shape (n, 2), unit: one link.
+    Minimises the stress, sum (|x_i - x_j| - d_ij)^2 / d_ij^2, by majorisation from a circle. The result is
+    deterministic.
 
     References
     ----------
@@ -39,13 +29,13 @@ def layout(adjacency: ArrayLike) -> Array:
     hops = np.asarray(shortest_path(matrix > 0.0, unweighted=True))
     np.fill_diagonal(hops, 1.0)
     angle = 2.0 * np.pi * np.arange(count) / count
-    place = hops.max() / 2.0 * np.stack([np.cos(angle), np.sin(angle)], axis=1)
+    position = hops.max() / 2.0 * np.stack([np.cos(angle), np.sin(angle)], axis=1)
     weight = 1.0 / hops**2
     np.fill_diagonal(weight, 0.0)
     inverse = np.linalg.pinv(np.diag(weight.sum(axis=1)) - weight)
     for _ in range(_ROUNDS):
-        offset = place[:, None] - place[None]
+        offset = position[:, None] - position[None]
         pull = weight * hops / np.maximum(np.sqrt((offset**2).sum(axis=-1)), 1e-9)
         np.fill_diagonal(pull, 0.0)
-        place = inverse @ (np.diag(pull.sum(axis=1)) - pull) @ place
-    return np.asarray(place)
+        position = inverse @ (np.diag(pull.sum(axis=1)) - pull) @ position
+    return np.asarray(position)

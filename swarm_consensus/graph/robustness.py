@@ -1,8 +1,7 @@
-"""How many liars a graph bears: (r, s)-robustness, exactly where that can be counted, else between bounds.
+"""(r, s)-robustness: how many Byzantine nodes a graph tolerates. Exact for small graphs, bounded for large ones.
 
-Resilient consensus (W-MSR) needs more than connectivity: of any two groups of nodes at least one must have a node, or
-enough of them, with enough neighbours *outside* its group, since those are the only ones that can move it when the
-extremes are dropped.
+Resilient consensus (W-MSR) needs more than connectivity. Of any two disjoint node sets, one must have nodes with enough
+neighbours *outside* the set, because only those can influence the set after extreme values are discarded.
 """
 
 from __future__ import annotations
@@ -17,68 +16,66 @@ from swarm_consensus.graph.laplacian import laplacian
 from swarm_consensus.graph.subsets import Groups, SubsetCounts
 from swarm_consensus.graph.topology import GraphError, checked, components
 
-EXACT_UP_TO = 20  # nodes: 2^20 subsets take about half a second; each node more doubles that
+EXACT_UP_TO = 20  # nodes; 2^20 subsets take about 0.5 s, and each further node doubles that
 
 _ROUNDING = 1e-9
-_STARTS = 100  # nodes, at least, by the distance from which they are looked for there
-_VECTORS = 6  # eigenvectors along which groups are looked for in a large graph
+_STARTS = 100  # minimum number of start nodes in the search for weak groups
+_VECTORS = 6  # eigenvectors used in that search
 
 
 @dataclass(frozen=True, slots=True)
 class Robustness:
-    """What is proved of a graph.
+    """The proven robustness of a graph.
 
-    W-MSR with parameter F keeps honest values within their initial interval always; it also brings them together if
-    the graph is (F + 1, F + 1)-robust and at most F nodes lie, or if it is (2 F + 1)-robust and at most F neighbours
-    of each node lie.
+    W-MSR with parameter F keeps the honest values within their initial interval on any graph. They also converge if the
+    graph is (F + 1, F + 1)-robust and at most F nodes are Byzantine, or if it is (2 F + 1)-robust and at most F
+    neighbours of each node are.
     """
 
-    r: int  # the graph is r-robust; the greatest such r if `r_at_most` says the same
+    r: int  # the graph is r-robust; this is the largest such r if it equals `r_at_most`
     r_at_most: int  # it is not (r_at_most + 1)-robust
-    s: tuple[int, ...]  # s[k - 1]: it is (k, s)-robust, for k from 1 to r; the greatest such s if `exact`
-    exact: bool  # every number here is the true one, and not only a bound
-    weakest: (
-        Groups | None
-    )  # two groups that show `r_at_most`: each of their nodes has at most so many neighbours outside its own
+    s: tuple[int, ...]  # it is (k, s[k - 1])-robust for k from 1 to r; the largest such s if `exact`
+    exact: bool  # all numbers are exact values, not bounds
+    weakest: Groups | None  # witness for `r_at_most`: two groups whose nodes have at most that many outside neighbours
 
     @property
     def liars(self) -> int:
-        """Most liars F in the whole swarm that are proved to be borne: (F + 1, F + 1)-robust."""
+        """The largest total number F of Byzantine nodes that is provably tolerated: (F + 1, F + 1)-robust."""
         return max((k - 1 for k, s in enumerate(self.s, start=1) if s >= k), default=0)
 
     @property
     def liars_per_neighbourhood(self) -> int:
-        """Most liars F among each node's neighbours that are proved to be borne: (2 F + 1)-robust."""
+        """The largest number F of Byzantine neighbours per node that is provably tolerated: (2 F + 1)-robust."""
         return max((self.r - 1) // 2, 0)
 
 
 def robustness(adjacency: ArrayLike) -> Robustness:
-    r"""Return how robust a graph is against nodes that lie.
+    r"""Return the (r, s)-robustness of a graph, which bounds the Byzantine nodes that it tolerates.
 
     A node set S is *r-reachable* if one of its nodes has at least r neighbours outside S. A graph is r-robust if of
     any two disjoint non-empty sets one is r-reachable. It is (r, s)-robust if for any two such sets S and T, with
     X(S) those nodes of S that have at least r neighbours outside S, one of these holds: X(S) = S, X(T) = T, or
     ``|X(S)| + |X(T)| >= s``. So r-robust is (r, 1)-robust.
 
-    Exact up to 20 nodes, over all 2^n subsets. Beyond, r is a lower bound: a set of k <= n/2 nodes has a node with at
-    least ``max(lambda_2 (n - k) / n, d_min - k + 1)`` neighbours outside, by the cut inequality and by counting; and
-    s comes from the fact that (r + s - 1)-robust implies (r, s)-robust. `r_at_most` comes from two groups that were
-    found.
+    Up to 20 nodes, all 2^n subsets are enumerated and the result is exact. For larger graphs r is a lower bound: by the
+    cut inequality and by counting, a set of k <= n/2 nodes has a node with at least
+    ``max(lambda_2 (n - k) / n, d_min - k + 1)`` outside neighbours. s follows because (r + s - 1)-robust implies
+    (r, s)-robust, and `r_at_most` comes from a heuristic search for two weakly linked groups.
 
     Parameters
     ----------
     adjacency
-        Shape (n, n), symmetric, non-negative, zero diagonal. A link is a positive entry; its size does not matter.
+        Shape (n, n), symmetric, non-negative, zero diagonal. Any positive entry is a link; weights are ignored.
 
     Returns
     -------
     Robustness
-        A split graph is 0-robust, a single node by convention (1, 1)-robust.
+        A disconnected graph is 0-robust. A single node is (1, 1)-robust by convention.
 
     Raises
     ------
     GraphError
-        If it is no adjacency of one graph.
+        If the adjacency matrix is invalid or has batch axes.
 
     References
     ----------
@@ -88,9 +85,9 @@ def robustness(adjacency: ArrayLike) -> Robustness:
     Examples
     --------
     >>> from swarm_consensus.graph.families import complete, twin_cliques
-    >>> robustness(complete(5)).s  # (3, 5)-robust: bears two liars in all
+    >>> robustness(complete(5)).s  # (3, 5)-robust: tolerates two Byzantine nodes
     (5, 5, 5)
-    >>> robustness(twin_cliques(4)).r  # although it takes four nodes to split it
+    >>> robustness(twin_cliques(4)).r  # although its vertex connectivity is 4
     1
     """
     matrix = checked(adjacency)
@@ -120,29 +117,28 @@ def _bounded(linked: NDArray[np.bool_]) -> Robustness:
     by_cut = np.ceil(float(eigenvalues[1]) * (count - size) / count - _ROUNDING)
     low = max(int(np.maximum(by_cut, degree - size + 1).min()), 1)
     high, weakest = _weak_groups(linked, vectors[:, 1 : 1 + _VECTORS])
-    whole = degree - half + 1  # up to here every node of the smaller set has enough neighbours outside: X(S) = S
+    whole = degree - half + 1  # for k up to this, X(S) = S for the smaller set
     s = tuple(count if k <= whole else low - k + 1 for k in range(1, low + 1))
     return Robustness(low, high, s, False, weakest)
 
 
 def _weak_groups(linked: NDArray[np.bool_], vectors: Array) -> tuple[int, Groups]:
-    """Look for two groups whose nodes have few neighbours outside their own; return how few, and the groups.
+    """Search for two groups whose nodes have few outside neighbours; return the maximum of that number, and the groups.
 
-    Along an eigenvector, and by the distance from each node, nodes come in an order; it is cut in two in every place,
-    and each half is peeled: nodes with more neighbours outside are dropped until none is left. What stays is the
-    largest such group of that half.
+    Nodes are sorted along each eigenvector and by hop distance from each start node. Each order is cut at every
+    position, and each half is reduced to its largest subset whose nodes have few enough outside neighbours.
     """
     count, links = len(linked), linked.astype(np.float32)
-    lonely = int(linked.sum(axis=1).argmin())
-    most = int(linked[lonely].sum())
-    found: Groups = ((lonely,), tuple(node for node in range(count) if node != lonely))
+    sparsest = int(linked.sum(axis=1).argmin())
+    most = int(linked[sparsest].sum())
+    found: Groups = ((sparsest,), tuple(node for node in range(count) if node != sparsest))
     for order in [
         *np.argsort(vectors, axis=0, kind="stable").T,
         *np.argsort(_distances(linked)[:: max(1, count // _STARTS)], axis=1, kind="stable"),
     ]:
-        place = np.empty(count, dtype=int)
-        place[order] = np.arange(count)
-        halves = place < np.arange(1, count)[:, None]  # (n - 1, n), a row for every place to cut
+        rank = np.empty(count, dtype=int)
+        rank[order] = np.arange(count)
+        halves = rank < np.arange(1, count)[:, None]  # (n - 1, n), one row per cut
         while most > 1:
             first, second = _peeled(links, halves, most - 1), _peeled(links, ~halves, most - 1)
             both = first.any(axis=1) & second.any(axis=1)
@@ -154,7 +150,7 @@ def _weak_groups(linked: NDArray[np.bool_], vectors: Array) -> tuple[int, Groups
 
 
 def _peeled(links: NDArray[np.float32], groups: NDArray[np.bool_], most: int) -> NDArray[np.bool_]:
-    """Return the largest part of each group (..., n) whose nodes have at most so many neighbours outside that part."""
+    """Return the largest subset of each group (..., n) whose nodes have at most `most` neighbours outside it."""
     while True:
         kept = groups & ((~groups).astype(np.float32) @ links <= most)
         if np.array_equal(kept, groups):
@@ -163,7 +159,7 @@ def _peeled(links: NDArray[np.float32], groups: NDArray[np.bool_], most: int) ->
 
 
 def _distances(linked: NDArray[np.bool_]) -> NDArray[np.int_]:
-    """Return how many links apart all nodes of a connected graph are, shape (n, n)."""
+    """Return the hop distances of a connected graph, shape (n, n)."""
     links = linked.astype(np.float32)
     reached = np.eye(len(linked), dtype=bool)
     distance = np.zeros(linked.shape, dtype=int)

@@ -1,4 +1,4 @@
-"""What the spectrum of a graph says: how fast averaging converges under each rule, and which link is missing most."""
+"""Spectral analysis of a graph: the convergence rate of averaging for each weight rule, and the best link to add."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ RULES: dict[str, Callable[[ArrayLike], Array]] = {
     "fastest": fastest,
 }
 
-_NEVER = 1e-12  # a factor nearer to 1 is 1 but for rounding
-_NO_GAIN = 1e-9  # of lambda_n: what rounding makes of an eigenvalue that stays
-_CHUNK = 2000  # candidates for a link looked at together
+_NEVER = 1e-12  # a convergence factor this close to 1 counts as 1
+_NO_GAIN = 1e-9  # relative to lambda_n; a smaller gain is rounding error
+_CHUNK = 2000  # candidate links per batch
 _HALVINGS = 60
 
 
 @dataclass(frozen=True, slots=True)
 class Convergence:
-    """How fast averaging with some weights W converges; None where it never does."""
+    """Rounds that averaging with weights W needs to reach a tolerance; None if it does not converge."""
 
     rule: str
-    rho: float  # |W - 11'/n|, the factor by which the error shrinks in each round
+    rho: float  # |W - 11'/n|, the convergence factor per round
     plain: int | None  # rounds of x(k+1) = W x(k)
     two_register: (
         int | None
@@ -44,11 +44,11 @@ class Convergence:
 
 @dataclass(frozen=True, slots=True)
 class AddedLink:
-    """A link that is not there, and what the graph would be with it."""
+    """A link that could be added, and the resulting algebraic connectivity."""
 
     first: int
     second: int
-    connectivity: float  # lambda_2 with this link, of weight 1, in the unit of the weights
+    connectivity: float  # lambda_2 after adding the link with weight 1, in the unit of the weights
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class Spectrum:
 
     eigenvalues: Array  # (n,) of the Laplacian, ascending, in the unit of the link weights
     links: int
-    tolerance: float  # of the initial error, that the rounds are for
+    tolerance: float  # target error, as a fraction of the initial error
     convergence: tuple[Convergence, ...]  # for each weight rule
     best_link: AddedLink | None  # None: no single link would raise lambda_2
 
@@ -73,47 +73,47 @@ class Spectrum:
 
     @property
     def condition(self) -> float:
-        """Condition number lambda_n / lambda_2; the nearer to 1, the faster averaging. 1 for fewer than two nodes."""
+        """Condition number lambda_n / lambda_2; averaging is fastest near 1. It is 1 for fewer than two nodes."""
         return float(self.eigenvalues[-1]) / self.connectivity if self.nodes > 1 else 1.0
 
 
 def spectrum(adjacency: ArrayLike, tolerance: float = 1e-3) -> Spectrum:
-    """Report on a graph.
+    """Return the eigenvalues of a graph, the convergence rate of each weight rule and the best link to add.
 
     Parameters
     ----------
     adjacency
         Link weights, shape (n, n), symmetric, non-negative, zero diagonal, connected. The eigenvalues are those of
-        the weighted graph; the averaging rules only look at which links there are.
+        the weighted graph; the averaging rules ignore the weights.
     tolerance
-        What is left of the initial error when averaging is called done, in (0, 1).
+        Target error as a fraction of the initial error, in (0, 1).
 
     Raises
     ------
     GraphError
-        If it is no adjacency, the graph is split, or the tolerance is not between 0 and 1.
+        If the adjacency matrix is invalid, the graph is disconnected, or the tolerance is not in (0, 1).
     """
     if not 0.0 < tolerance < 1.0:
         raise GraphError(f"tolerance is {tolerance:g}, must be between 0 and 1")
     links = connected_links(adjacency)
     reports = tuple(convergence(name, rule(adjacency), tolerance) for name, rule in RULES.items())
     eigenvalues = np.asarray(np.linalg.eigvalsh(laplacian(adjacency)), dtype=float)
-    eigenvalues[:1] = 0.0  # but for rounding
-    eigenvalues[1:2] = algebraic_connectivity(adjacency)  # positive, however faint a link
+    eigenvalues[:1] = 0.0  # remove rounding error
+    eigenvalues[1:2] = algebraic_connectivity(adjacency)  # positive even if a link is very weak
     return Spectrum(eigenvalues, len(links.first), tolerance, reports, best_added_link(adjacency))
 
 
 def convergence(rule: str, weights: Array, tolerance: float) -> Convergence:
-    """Return how many rounds of averaging shrink the error (2-norm, from the mean) to a part of what it was.
+    """Return the rounds of averaging needed to reduce the error (2-norm distance from the mean) by a factor.
 
     Parameters
     ----------
     rule
-        Name of the weights.
+        Name of the weight rule, for the report.
     weights
-        W, shape (n, n), symmetric, rows that sum to one.
+        W, shape (n, n), symmetric, rows summing to 1.
     tolerance
-        That part, in (0, 1).
+        Target error as a fraction of the initial error, in (0, 1).
 
     References
     ----------
@@ -145,18 +145,13 @@ def _two_register(rho: float, tolerance: float) -> float:
 
 
 def best_added_link(adjacency: ArrayLike) -> AddedLink | None:
-    r"""Return the link that would raise lambda_2 most; the first of several, None if none would.
+    """Return the link that would increase lambda_2 most (the first, in a tie), or None if no link would.
 
-    With v the eigenvector of lambda_2 (Fiedler's), a link (i, j) of weight 1 raises lambda_2 by at most ``(v_i -
-    v_j)^2``: this is what it adds to the Rayleigh quotient of v. Candidates are looked at in the order of that bound,
-    until it is below the best gain found; the answer is exact. With the link, lambda_2 is the root between lambda_2
-    and lambda_3 of ``1 + sum_k c_k^2 / (lambda_k - x)``, where c_k is the difference of the k-th eigenvector across
-    the link. If lambda_2 is a double eigenvalue no single link raises it.
-
-    Parameters
-    ----------
-    adjacency
-        As for `spectrum`.
+    With v the Fiedler vector, a link (i, j) of weight 1 increases lambda_2 by at most ``(v_i - v_j)^2``, its
+    contribution to the Rayleigh quotient of v. Candidates are tested in order of this bound until it falls below the
+    best gain, so the result is exact. The new lambda_2 is the root between lambda_2 and lambda_3 of the secular
+    equation ``1 + sum_k c_k^2 / (lambda_k - x)``, where c_k is the difference of eigenvector k across the link. No
+    single link increases a repeated lambda_2. `adjacency` is as for `spectrum`.
 
     References
     ----------
@@ -187,7 +182,7 @@ def best_added_link(adjacency: ArrayLike) -> AddedLink | None:
 
 
 def _raised(eigenvalues: Array, across: Array) -> NDArray[np.float64]:
-    """Return by how much links raise lambda_2, (c,), from the differences (c, n) of the eigenvectors across them."""
+    """Return each link's gain in lambda_2, shape (c,), from the eigenvector differences across the links, (c, n)."""
     square = across[:, 1:] ** 2
     poles = eigenvalues[1:] - eigenvalues[1]
     low, high = np.zeros(len(across)), np.full(len(across), poles[1])

@@ -1,8 +1,8 @@
-"""Counting over all subsets of a small graph's nodes: the exact half of `swarm_consensus.graph.robustness`.
+"""Exact robustness of a small graph by enumerating all node subsets, for `swarm_consensus.graph.robustness`.
 
-A subset is a bit mask, bit i for node i, and a count of every subset is an array (2^n,) of bytes. Two passes do all
-the work: doubling, which counts each node's neighbours outside of every subset, and the minimum over all subsets of a
-subset, n halvings of the array. So both measures take time n 2^n, and not the 3^n of all pairs of disjoint sets.
+A subset is a bit mask with bit i for node i, and a count per subset is a byte array of shape (2^n,). One pass counts a
+node's neighbours outside every subset by doubling; another takes the minimum over all subsets of each subset in n
+steps. Both measures therefore take time n 2^n, instead of 3^n for all pairs of disjoint sets.
 """
 
 from __future__ import annotations
@@ -15,27 +15,21 @@ from numpy.typing import NDArray
 Bytes: TypeAlias = NDArray[np.uint8]
 Groups: TypeAlias = tuple[tuple[int, ...], tuple[int, ...]]
 
-_NONE = 255  # more than any count: the subset does not matter
+_NONE = 255  # sentinel above every count: ignore this subset
 
 
 class SubsetCounts:
-    """Neighbours outside, for every node of every subset.
-
-    Parameters
-    ----------
-    linked
-        Which nodes are neighbours, shape (n, n), 2 <= n < 128.
-    """
+    """Counts outside neighbours for all subsets of a Boolean adjacency matrix, shape (n, n), 2 <= n < 128."""
 
     def __init__(self, linked: NDArray[np.bool_]) -> None:
         self._linked = linked
         self._count = len(linked)
 
     def reachability(self) -> tuple[int, Groups]:
-        """Return the greatest r for which the graph is r-robust, and two groups that show that it is not more so.
+        """Return the largest r for which the graph is r-robust, and two groups that witness this.
 
-        With reach(S) the most neighbours outside S that a node of S has, r is the least over all divisions in two of
-        the larger of the least reach within each side.
+        Let reach(S) be the largest number of neighbours outside S that a node of S has. Take the minimum reach within
+        each side of a bipartition, and the larger of the two. r is the minimum of that over all bipartitions.
         """
         reach = np.zeros(1 << self._count, dtype=np.uint8)
         for node in range(self._count):
@@ -43,13 +37,13 @@ class SubsetCounts:
             np.maximum(with_it, _halves(self._outside(node), node)[:, 1], out=with_it)
         reach[0] = _NONE
         least = _least_within(reach)
-        worse = np.maximum(least, least[::-1])  # the complement of a mask stands at its mirrored place
+        worse = np.maximum(least, least[::-1])  # reversing the array complements the masks
         side = int(worse.argmin())
         first, second = (_first_within(reach, int(least[mask]), mask) for mask in (side, len(reach) - 1 - side))
         return int(worse[side]), (self._nodes(first), self._nodes(second))
 
     def most_s(self, r: int) -> int:
-        """Return the greatest s, at most n, for which the graph is (r, s)-robust; 0 if it is not r-robust."""
+        """Return the largest s <= n for which the graph is (r, s)-robust, or 0 if it is not r-robust."""
         able = np.zeros(1 << self._count, dtype=np.uint8)  # |X(S)|, nodes of S with at least r neighbours outside
         size = np.zeros(1 << self._count, dtype=np.uint8)
         for node in range(self._count):
@@ -61,7 +55,7 @@ class SubsetCounts:
         return min(int(both.min()), self._count)
 
     def _outside(self, node: int) -> Bytes:
-        """Return how many neighbours a node has outside of each subset."""
+        """Return the number of a node's neighbours outside each subset."""
         outside = np.empty(1 << self._count, dtype=np.uint8)
         outside[0] = self._linked[node].sum()
         for other in range(self._count):
@@ -74,12 +68,12 @@ class SubsetCounts:
 
 
 def _halves(counts: Bytes, node: int) -> Bytes:
-    """View counts so that index 0 of axis 1 is without the node, index 1 with it."""
+    """Return a view in which index 0 of axis 1 selects subsets without the node, and index 1 those with it."""
     return counts.reshape(-1, 2, 1 << node)
 
 
 def _least_within(counts: Bytes) -> Bytes:
-    """Return for every subset the least count of its subsets."""
+    """Return, for every subset, the minimum count over its subsets."""
     least = counts.copy()
     for node in range(len(counts).bit_length() - 1):
         halves = _halves(least, node)
@@ -88,6 +82,6 @@ def _least_within(counts: Bytes) -> Bytes:
 
 
 def _first_within(counts: Bytes, value: int, mask: int) -> int:
-    """Return the first subset of a mask that has a count."""
+    """Return the first subset of `mask` whose count is `value`."""
     matching = np.flatnonzero(counts == value)
     return int(matching[(matching & ~mask) == 0][0])

@@ -1,4 +1,4 @@
-"""Which robots are neighbours, and which networks hang together."""
+"""Proximity graphs, connected components and cut nodes."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from swarm_consensus.errors import SwarmError
 
 
 class GraphError(SwarmError):
-    """A matrix that is no adjacency of an undirected network."""
+    """The input is not a valid undirected graph for this operation."""
 
 
 def proximity(position: ArrayLike, radius: float) -> Array:
-    r"""Adjacency of the disc graph, a_ij = 1 if ``|x_i - x_j| <= r`` and i != j, else 0.
+    r"""Return the adjacency matrix of the disc graph: a_ij = 1 if ``|x_i - x_j| <= r`` and i != j, else 0.
 
     Parameters
     ----------
     position
-        Shape (..., n, d), m; batch axes may lead.
+        Shape (..., n, d), m; leading axes are batch axes.
     radius
         r, m, at least zero.
 
@@ -31,7 +31,7 @@ def proximity(position: ArrayLike, radius: float) -> Array:
     Raises
     ------
     GraphError
-        If the positions have no axes n and d, or the radius is negative or not a number.
+        If the positions have fewer than two axes, or the radius is negative or NaN.
 
     Examples
     --------
@@ -52,12 +52,9 @@ def proximity(position: ArrayLike, radius: float) -> Array:
 
 
 def checked(adjacency: ArrayLike) -> Array:
-    """Return an adjacency (..., n, n) as floats.
+    """Return an adjacency matrix (..., n, n) as floats.
 
-    Raises
-    ------
-    GraphError
-        If it is not square or not symmetric, or has a negative or non-finite weight, or a weight on its diagonal.
+    Raises `GraphError` unless it is square, symmetric, finite and non-negative, with a zero diagonal.
     """
     matrix = np.asarray(adjacency, dtype=float)
     if matrix.ndim < 2 or matrix.shape[-1] != matrix.shape[-2]:
@@ -74,10 +71,10 @@ def checked(adjacency: ArrayLike) -> Array:
 
 
 def components(adjacency: ArrayLike) -> NDArray[np.int_]:
-    """Label the connected parts of a network, breadth first.
+    """Label the connected components of a graph by breadth-first search.
 
-    On a dense matrix this is several times faster than `scipy.sparse.csgraph.connected_components`, which also takes
-    weights below 1e-8 for none.
+    On a dense matrix this is several times faster than `scipy.sparse.csgraph.connected_components`, which also treats
+    weights below 1e-8 as missing links.
 
     Parameters
     ----------
@@ -87,12 +84,12 @@ def components(adjacency: ArrayLike) -> NDArray[np.int_]:
     Returns
     -------
     Array
-        Shape (n,), the number of each node's part, counted from 0 in the order of the nodes.
+        Shape (n,): each node's component, numbered from 0 in node order.
 
     Raises
     ------
     GraphError
-        If it is no adjacency, or several.
+        If the adjacency matrix is invalid or has batch axes.
     """
     matrix = checked(adjacency)
     if matrix.ndim != 2:
@@ -108,7 +105,7 @@ def components(adjacency: ArrayLike) -> NDArray[np.int_]:
 
 
 def _reached(linked: NDArray[np.bool_], start: int) -> NDArray[np.bool_]:
-    """Tell which nodes can be reached from one, shape (n,)."""
+    """Return which nodes are reachable from `start`, shape (n,)."""
     reached = np.zeros(len(linked), dtype=bool)
     reached[start] = True
     front = reached
@@ -119,14 +116,14 @@ def _reached(linked: NDArray[np.bool_], start: int) -> NDArray[np.bool_]:
 
 
 def is_connected(adjacency: ArrayLike) -> bool:
-    """Tell whether every node reaches every other; True for none and for one."""
+    """Return whether the graph is connected. Graphs with zero or one node are."""
     return bool((components(adjacency) == 0).all())
 
 
 def cut_nodes(adjacency: ArrayLike) -> list[int]:
-    """Return the nodes without any one of which the others fall into parts, in the order of the nodes.
+    """Return the cut nodes (articulation points) in ascending order: those whose removal disconnects the graph.
 
-    A network stays whole when any one node dies if and only if it is connected and has none.
+    A network survives the failure of any one node if and only if it is connected and has no cut node.
 
     Parameters
     ----------

@@ -1,6 +1,6 @@
-"""A bundle on its way, on disk: chunks in the order in which they came. A tail that a crash cut off is left out.
+"""On-disk store for a bundle in transfer: chunks in order of arrival. A tail truncated by a crash is discarded.
 
-Nothing in the file is trusted: `spreading.Transfer` verifies each chunk anew when it starts.
+The file is not trusted: `gossip.Transfer` verifies every chunk again when it starts.
 """
 
 from __future__ import annotations
@@ -12,52 +12,40 @@ from pathlib import Path
 from swarm_consensus.network.gossip import FileChunk, pack, unpack
 from swarm_consensus.network.manifest import BundleFault
 
-_LENGTH = 4  # bytes before each chunk
-_LARGEST = 4096  # bytes of one record: more is no chunk
+_LENGTH = 4  # bytes of the length prefix of each record
+_LARGEST = 4096  # bytes; a longer record cannot be a chunk
 
 
 class BundleFile:
-    """Where the chunks of one bundle are kept.
-
-    Parameters
-    ----------
-    path
-        Of the file; named after the bundle's root, so that no two bundles share one.
-    """
+    """The chunks of one bundle. Name `path` after the bundle's Merkle root, so that no two bundles share a file."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
 
     def load(self) -> Iterator[FileChunk]:
-        """Return the chunks up to the first that can't be read; what comes after is cut off."""
+        """Yield the chunks up to the first unreadable record, and truncate the file there."""
         if not self._path.exists():
             return
         data = self._path.read_bytes()
-        place = 0
-        while place + _LENGTH <= len(data):
-            size = int.from_bytes(data[place : place + _LENGTH], "big")
-            end = place + _LENGTH + size
+        offset = 0
+        while offset + _LENGTH <= len(data):
+            size = int.from_bytes(data[offset : offset + _LENGTH], "big")
+            end = offset + _LENGTH + size
             try:
                 if size > _LARGEST or end > len(data):
                     break
-                chunk = unpack(data[place + _LENGTH : end])
+                chunk = unpack(data[offset + _LENGTH : end])
             except BundleFault:
                 break
             if not isinstance(chunk, FileChunk):
                 break
             yield chunk
-            place = end
-        if place < len(data):
-            os.truncate(self._path, place)
+            offset = end
+        if offset < len(data):
+            os.truncate(self._path, offset)
 
     def keep(self, chunk: FileChunk) -> None:
-        """Append a chunk.
-
-        Raises
-        ------
-        BundleFault
-            If the disk refuses.
-        """
+        """Append a chunk; raise `BundleFault` if the write fails."""
         data = pack(chunk)
         try:
             with self._path.open("ab") as file:

@@ -1,7 +1,7 @@
-"""The radio channel: who hears which frame, and when.
+"""The simulated radio channel: range, line of sight, packet loss, latency, duplication and reordering.
 
-Frames are sent once a tick by all robots at once. For every ordered pair of robots the same number of random values is
-drawn every tick, whether a frame goes there or not, so that two runs of one seed differ only where their robots do.
+All robots send one frame per tick, at the same time. Every tick consumes the same number of random values for each
+ordered pair of robots, whether or not a frame is sent, so two runs with one seed differ only where their robots do.
 """
 
 from __future__ import annotations
@@ -17,99 +17,82 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.walls import Wall, cut_by_walls
 
-REORDER_PERIODS = 3.0  # a frame that is held back comes up to so many periods later, so that later ones overtake it
-_ROUNDED = 1e-6  # periods, by which an arrival may be rounded
-_NOBODY_ASKS = np.ones((1, 1))  # in the place of chances on which nothing depends
+REORDER_PERIODS = 3.0  # maximum extra delay of a reordered frame, in periods
+_ROUNDED = 1e-6  # periods; rounding tolerance of an arrival time
+_UNUSED = np.ones((1, 1))  # placeholder for random values that the model does not use
 _CAUSES = ("sent", "delivered", "duplicated", "reordered", "lost", "out_of_range", "walls", "partition", "dead")
 
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """A partition for a while: frames pass only between robots of one group."""
+    """A temporary network partition: frames pass only between robots of the same group."""
 
     start: float  # s
     end: float  # s
-    group: NDArray[np.int_]  # (n,) number of each robot's group
+    group: NDArray[np.int_]  # (n,) group index of each robot
 
 
 @dataclass(frozen=True, slots=True)
 class ChannelModel:
-    """What the radio does to frames."""
+    """Parameters of the radio channel."""
 
     range: float  # m
-    period: float  # s, between two ticks
-    walls: tuple[Wall, ...] = ()  # that block it
-    loss: float = 0.0  # share of frames lost, each receiver on its own
+    period: float  # s per tick
+    walls: tuple[Wall, ...] = ()  # obstacles that block line of sight
+    loss: float = 0.0  # packet loss probability, independent for each receiver
     delay: float = 0.0  # s
-    jitter: float = 0.0  # s, further delay, uniform in [0, jitter]
-    duplicate: float = 0.0  # share of frames heard twice, the second a period later and with its own jitter
-    reorder: float = 0.0  # share of frames held back by up to `REORDER_PERIODS`
+    jitter: float = 0.0  # s, extra delay, uniform in [0, jitter]
+    duplicate: float = 0.0  # probability of a second copy, one period later and with its own jitter
+    reorder: float = 0.0  # probability of an extra delay of up to `REORDER_PERIODS`
     partitions: tuple[Outage, ...] = field(default=())
 
 
 class _Arrivals(NamedTuple):
-    """Frames that are due at one tick, by receiver and then by sender."""
+    """The frames due at one tick, sorted by receiver and then by sender."""
 
-    time: Array | float  # (m,) s, or that of all
+    time: Array | float  # (m,) s, or one time for all
     sender: NDArray[np.intp]  # (m,)
     receiver: NDArray[np.intp]  # (m,)
-    frames: Sequence[bytes | None]  # of the tick at which they were sent, by sender
+    frames: Sequence[bytes | None]  # all frames of the sending tick, indexed by sender
 
 
 class Channel:
-    """All the air between the robots.
-
-    Parameters
-    ----------
-    model
-        What it does to frames.
-    rng
-        Its own source of randomness.
-    """
+    """The radio medium shared by all robots. `rng` must not be used for anything else."""
 
     def __init__(self, model: ChannelModel, rng: np.random.Generator) -> None:
         self._model = model
         self._rng = rng
         self._due: dict[int, list[_Arrivals]] = {}
         self._counts = dict.fromkeys(_CAUSES, 0)
-        self._pass_over: Callable[[int], object] = getattr(rng.bit_generator, "advance", rng.random)
+        self._skip: Callable[[int], object] = getattr(rng.bit_generator, "advance", rng.random)
         twice, late = model.duplicate > 0.0, model.reorder > 0.0
-        self._asked = (model.loss > 0.0, model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
-        self.pairs: NDArray[np.intp] = np.zeros((2, 0), dtype=np.intp)  # senders and hearers of the last `deliver`
+        self._used = (model.loss > 0.0, model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
+        self.pairs: NDArray[np.intp] = np.zeros((2, 0), dtype=np.intp)  # senders and receivers of the last `deliver`
 
     @property
     def counts(self) -> dict[str, int]:
-        """Frames so far, each receiver counted on its own.
+        """Frame counts so far, one per frame and receiver.
 
-        sent + duplicated = delivered + lost + out_of_range + walls + partition + dead + those still on their way.
+        sent + duplicated = delivered + lost + out_of_range + walls + partition + dead + `in_flight`.
         """
         return dict(self._counts)
 
     @property
     def in_flight(self) -> int:
-        """Frames still on their way."""
         return sum(len(arrivals.sender) for due in self._due.values() for arrivals in due)
 
     def send(self, now: float, frames: Sequence[bytes | None], position: Array, alive: NDArray[np.bool_]) -> None:
-        """Put this tick's frames on the air.
+        """Transmit the frames of the tick at time `now` (s), one per robot or None.
 
-        Parameters
-        ----------
-        now
-            s.
-        frames
-            One for each robot; None where it sends nothing.
-        position
-            True positions, shape (n, 3), m.
-        alive
-            Shape (n,): a robot without power neither sends nor hears.
+        `position` is the ground truth, shape (n, 3), m. A robot that is not `alive`, shape (n,), neither sends nor
+        receives.
         """
         count, model, counts = len(frames), self._model, self._counts
-        lost, jitter, twice, jitter2, held_back, back = self._chances(count)
+        lost, jitter, twice, jitter2, held_back, back = self._draw(count)
         sends = np.array([frame is not None for frame in frames], dtype=bool) & alive
         senders, living = int(np.count_nonzero(sends)), int(np.count_nonzero(alive))
         open_ = self._in_range(position) & sends[:, None] & alive
-        open_.reshape(-1)[:: count + 1] = False  # nobody hears itself
+        open_.reshape(-1)[:: count + 1] = False  # a robot does not receive its own frame
         counts["sent"] += senders * (count - 1)
         counts["dead"] += senders * (count - living)
         counts["out_of_range"] += senders * (living - 1) - int(np.count_nonzero(open_))
@@ -137,14 +120,9 @@ class Channel:
             self._post(now, frames, again, second)
 
     def deliver(self, now: float, alive: NDArray[np.bool_]) -> list[list[bytes]]:
-        """Return what each robot hears at this tick, in order of arrival.
+        """Return the frames that each robot receives at this tick, in order of arrival.
 
-        Parameters
-        ----------
-        now
-            s, not earlier than the last call's.
-        alive
-            Shape (n,): what reaches a robot without power is gone.
+        `now` (s) must not decrease between calls. Frames for a robot that is not `alive`, shape (n,), are dropped.
         """
         tick, count = round(now / self._model.period), len(alive)
         due = [arrivals for key in sorted(self._due) if key <= tick for arrivals in self._due.pop(key)]
@@ -152,7 +130,7 @@ class Channel:
             self.pairs = self.pairs[:, :0]
             return [[] for _ in range(count)]
         frames, sender, receiver = due[0].frames, due[0].sender, due[0].receiver
-        which = sender  # of those frames
+        which = sender  # indices into `frames`
         if len(due) > 1 or isinstance(due[0].time, np.ndarray):
             frames = [frame for arrivals in due for frame in arrivals.frames]
             sizes = [len(arrivals.sender) for arrivals in due]
@@ -164,46 +142,46 @@ class Channel:
             which = batch[order] * count + sender
         ends = np.searchsorted(receiver, np.arange(count + 1)).tolist()
         source = np.array(frames, dtype=object)[which].tolist()
-        heard = [source[a:b] if lives else [] for a, b, lives in zip(ends, ends[1:], alive.tolist(), strict=False)]
-        delivered = sum(map(len, heard))
+        received = [source[a:b] if lives else [] for a, b, lives in zip(ends, ends[1:], alive.tolist(), strict=False)]
+        delivered = sum(map(len, received))
         self.pairs = np.stack((sender, receiver))
         if delivered < len(source):
             self.pairs = self.pairs[:, alive[receiver]]
         self._counts["delivered"] += delivered
         self._counts["dead"] += len(source) - delivered
-        return heard
+        return received
 
-    def _chances(self, count: int) -> list[Array]:
-        """Return six numbers for every pair, (n, n) each; those on which nothing depends are passed over, not drawn."""
+    def _draw(self, count: int) -> list[Array]:
+        """Return six (n, n) arrays of random values. The generator skips those that the model does not use."""
         found, over = [], 0
-        for asked in self._asked:
-            if not asked:
-                found.append(_NOBODY_ASKS)
+        for used in self._used:
+            if not used:
+                found.append(_UNUSED)
                 over += count * count
                 continue
             if over:
-                self._pass_over(over)
+                self._skip(over)
             found.append(self._rng.random((count, count)))
             over = 0
         if over:
-            self._pass_over(over)
+            self._skip(over)
         return found
 
     def _keep(self, open_: NDArray[np.bool_], passes: NDArray[np.bool_], cause: str) -> NDArray[np.bool_]:
-        """Close the pairs that do not pass, and count them."""
+        """Remove the pairs that do not pass, and count them under `cause`."""
         kept = open_ & passes
         self._counts[cause] += int(np.count_nonzero(open_)) - int(np.count_nonzero(kept))
         return kept
 
     def _in_range(self, position: Array) -> NDArray[np.bool_]:
-        along = np.ascontiguousarray(position.T)  # in half the time of an inner product
+        along = np.ascontiguousarray(position.T)  # twice as fast as an inner product
         apart = along[:, :, None] - along[:, None]
         apart *= apart
         return np.asarray(apart.sum(axis=0) <= self._model.range**2)
 
     def _in_sight(self, open_: NDArray[np.bool_], position: Array) -> NDArray[np.bool_]:
         sight = np.ones_like(open_)
-        first, second = np.nonzero(np.triu(open_ | open_.T))  # sight is mutual
+        first, second = np.nonzero(np.triu(open_ | open_.T))  # line of sight is symmetric
         seen = ~cut_by_walls(position[first], position[second], self._model.walls)
         sight[first, second] = sight[second, first] = seen
         return sight
@@ -211,8 +189,8 @@ class Channel:
     def _post(
         self, now: float, frames: Sequence[bytes | None], pairs: NDArray[np.bool_], arrival: Array | float
     ) -> None:
-        """File frames by the tick at which they are heard: the first one after they arrive, never the present one."""
-        receiver, sender = np.divmod(np.flatnonzero(pairs.T), len(pairs))  # in half the time of `nonzero`
+        """Queue frames for the first tick at or after their arrival time, but no earlier than the next tick."""
+        receiver, sender = np.divmod(np.flatnonzero(pairs.T), len(pairs))  # twice as fast as `nonzero`
         if not len(sender):
             return
         period = self._model.period

@@ -1,6 +1,6 @@
-"""What one frame says, in plain numbers: what a robot reads a hundred times a second.
+"""A decoded frame as plain numbers, because a robot reads about a hundred frames per second.
 
-Nobody changes it once it is read, so that robots of one process can hear the same one.
+Treat these objects as immutable once decoded: robots in the same process share them.
 """
 
 from __future__ import annotations
@@ -15,47 +15,47 @@ from swarm_consensus.network.frame import Anchor, Heard, LinkClaims, Message, No
 
 @mypyc_attr(acyclic=True)
 class RelayedState:
-    """Where the sender of a frame knew a robot to be, itself or another one."""
+    """The position of a robot, the sender or another one, as known to the sender of a frame."""
 
     __slots__ = ("adrift", "robot", "room", "tick", "trails", "u", "v", "w", "x", "y", "z")
 
     def __init__(self, robot: i64, tick: i64, trails: bool) -> None:
-        self.robot: i64 = robot  # place in the roster
-        self.tick: i64 = tick  # at which it was there
-        self.x = self.y = self.z = 0.0  # m, its reference
-        self.trails = trails  # its body has inertia, and trails at
+        self.robot: i64 = robot  # robot index
+        self.tick: i64 = tick  # tick at which the position was valid
+        self.x = self.y = self.z = 0.0  # m, setpoint
+        self.trails = trails  # the vehicle has inertia, and (u, v, w) is its tail
         self.u = self.v = self.w = 0.0  # m
-        self.room = 0.0  # m, by which it strays farther than it should
-        self.adrift = False  # its vehicle does not do what it is told
+        self.room = 0.0  # m, tracking error beyond the bound
+        self.adrift = False  # the vehicle is not following its commands
 
 
 @mypyc_attr(acyclic=True)
 class Anchored:
-    """Whose links a robot holds in an epoch, and where its reference was as that began.
+    """A robot's maintained links in an epoch, and its anchor: its setpoint at the start of that epoch.
 
-    In plain numbers: most of them are no news.
+    Stored as plain numbers, because most advertisements repeat known data and are discarded.
     """
 
     __slots__ = ("_links", "at_x", "at_y", "at_z", "has_anchor", "held")
 
     def __init__(self) -> None:
-        self.held = b""  # as a bitmap
+        self.held = b""  # maintained links, as a bitmap
         self._links: frozenset[int] | None = None
-        self.has_anchor = False  # whether that was said
+        self.has_anchor = False
         self.at_x: i64 = 0  # mm
         self.at_y: i64 = 0
         self.at_z: i64 = 0
 
     @property
     def links(self) -> frozenset[int]:
-        """The same as places in the roster; all who heard it share them."""
+        """The maintained links as robot indices, cached for all receivers."""
         if self._links is None:
             self._links = unpack_ids(self.held)
         return self._links
 
     @property
     def anchor(self) -> Anchor | None:
-        """The same as three numbers, or None."""
+        """The anchor in mm, or None if none was sent."""
         return (int(self.at_x), int(self.at_y), int(self.at_z)) if self.has_anchor else None
 
     @anchor.setter
@@ -65,7 +65,7 @@ class Anchored:
             self.at_x, self.at_y, self.at_z = anchor
 
     def is_at(self, other: Anchored) -> bool:
-        """Tell whether another one says the same."""
+        """Return whether `other` has the same anchor."""
         if not (self.has_anchor and other.has_anchor):
             return self.has_anchor == other.has_anchor
         return self.at_x == other.at_x and self.at_y == other.at_y and self.at_z == other.at_z
@@ -73,7 +73,7 @@ class Anchored:
 
 @mypyc_attr(acyclic=True)
 class LinkAdvertisement(Anchored):
-    """Whose links a robot held in an epoch, as itself or another one said."""
+    """The links that a robot maintained in an epoch, reported by that robot or relayed by another."""
 
     __slots__ = ("epoch", "packed", "robot")
 
@@ -82,25 +82,25 @@ class LinkAdvertisement(Anchored):
         self.robot: i64 = robot
         self.epoch: i64 = epoch
         self.held = held
-        self.packed = b""  # as it was read; b'': it was not
+        self.packed = b""  # the encoded form; empty if this was not read from a frame
         if anchor is not None:
             self.anchor = anchor
 
 
 @mypyc_attr(acyclic=True)
 class DecodedMessage:
-    """Another message of a frame."""
+    """Any message other than relayed states and link advertisements."""
 
     __slots__ = ("_message", "meaning", "topic", "words")
 
     def __init__(self, topic: str, words: Raw | None, message: Message | None = None) -> None:
-        self.topic = topic  # of a note; else ''
-        self.words = words  # of a note
+        self.topic = topic  # empty unless the message is a `Note`
+        self.words = words  # payload of a `Note`
         self._message = message
-        self.meaning: Any = None  # what its first reader made of the words
+        self.meaning: Any = None  # the decoded payload, cached by its first reader
 
     def message(self) -> Any:
-        """Return it as it came."""
+        """Return the message as its msgspec type."""
         if self._message is None:
             assert self.words is not None
             self._message = Note(self.topic, self.words)
@@ -109,8 +109,6 @@ class DecodedMessage:
 
 @mypyc_attr(acyclic=True, free_list_len=1)
 class DecodedFrame(Anchored):
-    """One frame."""
-
     def __init__(self) -> None:
         super().__init__()
         self.sender: i64 = 0
@@ -122,28 +120,28 @@ class DecodedFrame(Anchored):
         self.stays: i64 = 0
         self.sighted: list[RelayedState] = []
         self.claims: list[LinkAdvertisement] = []
-        self.remarks: list[DecodedMessage] = []  # all other messages that this version can read
+        self.remarks: list[DecodedMessage] = []  # all other messages that this version can decode
 
 
-def said_by(heard: Heard) -> DecodedFrame:
-    """Return what a frame says that was decoded."""
-    said = DecodedFrame()
-    said.sender, said.sequence, said.tick = heard.sender, heard.sequence, heard.tick
-    said.position, said.velocity = heard.position, heard.velocity
-    said.held, said.pushing, said.anchor, said.stays = heard.held, heard.pushing, heard.anchor, heard.stays
-    for message in heard.messages:
+def said_by(frame: Heard) -> DecodedFrame:
+    """Convert a frame decoded by msgspec into a `DecodedFrame`."""
+    decoded = DecodedFrame()
+    decoded.sender, decoded.sequence, decoded.tick = frame.sender, frame.sequence, frame.tick
+    decoded.position, decoded.velocity = frame.position, frame.velocity
+    decoded.held, decoded.pushing, decoded.anchor, decoded.stays = frame.held, frame.pushing, frame.anchor, frame.stays
+    for message in frame.messages:
         if isinstance(message, Sightings | Trails):
-            said.sighted += [_sighted(entry, isinstance(message, Trails)) for entry in message.entries]
+            decoded.sighted += [_relayed_state(entry, isinstance(message, Trails)) for entry in message.entries]
         elif isinstance(message, LinkClaims):
-            said.claims += [LinkAdvertisement(one.robot, one.epoch, one.held, one.anchor) for one in message.entries]
+            decoded.claims += [LinkAdvertisement(one.robot, one.epoch, one.held, one.anchor) for one in message.entries]
         elif isinstance(message, Note):
-            said.remarks.append(DecodedMessage(message.topic, message.words, message))
+            decoded.remarks.append(DecodedMessage(message.topic, message.words, message))
         else:
-            said.remarks.append(DecodedMessage("", None, message))
-    return said
+            decoded.remarks.append(DecodedMessage("", None, message))
+    return decoded
 
 
-def _sighted(entry: Any, trails: bool) -> RelayedState:
+def _relayed_state(entry: Any, trails: bool) -> RelayedState:
     one = RelayedState(entry.robot, entry.tick, trails)
     one.x, one.y, one.z = entry.x, entry.y, entry.z
     if trails:

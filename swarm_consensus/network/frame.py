@@ -1,7 +1,7 @@
-"""The frame: everything a robot says in one tick, in at most one radio packet. Bytes in docs/frames.md.
+"""The frame: everything that a robot broadcasts in one tick, in one radio packet. docs/frames.md has the wire format.
 
-A five-byte header (magic, version, length) stands before a msgpack array. Decoding gives a `Frame` or raises
-`FrameError` with a reason, and nothing else, whatever the bytes are.
+A five-byte header (magic, version, length) precedes a MessagePack array. For any input, decoding either returns a
+`Frame` or raises `FrameError` with a reason.
 """
 
 from __future__ import annotations
@@ -20,31 +20,31 @@ from swarm_consensus.network.kinds import FRAME
 
 MAGIC = FRAME
 VERSION = 1
-MTU = 1400  # bytes of a sealed frame that is taken in, as robots of version 0.1.0 send it
-HEADERS = 176  # bytes of IP, UDP and RTPS before and in a packet with a frame
-SEAL = 81  # bytes that may be put around a frame: who it is from, and the proof (`network.seal`)
-LONGEST = MTU - SEAL  # bytes of a frame that is read, header included
-ROOM = 1500 - HEADERS - SEAL  # bytes of one that a robot says, so that it is one packet of an ordinary network
-SMALLEST_NETWORK, LARGEST_NETWORK = 1280, MTU + HEADERS  # bytes of a packet, for `room_in`
-FARTHEST = 1e7  # m, in each axis; a position beyond it is no position
-FASTEST = 1e4  # m/s, in each axis
+MTU = 1400  # bytes; the largest authenticated frame accepted, as sent by version 0.1.0
+HEADERS = 176  # bytes of IP, UDP and RTPS overhead per packet
+SEAL = 81  # bytes reserved for authentication: sender and signature (`network.seal`)
+LONGEST = MTU - SEAL  # bytes; the largest frame accepted, header included
+ROOM = 1500 - HEADERS - SEAL  # bytes; the largest frame sent, so that it fits one packet at an MTU of 1500
+SMALLEST_NETWORK, LARGEST_NETWORK = 1280, MTU + HEADERS  # range of network MTUs for `room_in`, bytes
+FARTHEST = 1e7  # m per axis; a larger coordinate is invalid
+FASTEST = 1e4  # m/s per axis
 _HEADER = struct.Struct(">2sBH")
-HEADER = _HEADER.size  # bytes before a payload
+HEADER = _HEADER.size  # bytes before the payload
 
 Reason = Literal["garbage", "truncated", "oversized", "version", "value"]
-ROBOTS = 256  # in a roster, at most
-Index: TypeAlias = Annotated[int, Meta(ge=0, lt=ROBOTS)]  # place in it
+ROBOTS = 256  # maximum roster size
+Index: TypeAlias = Annotated[int, Meta(ge=0, lt=ROBOTS)]  # robot index
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
-Metres: TypeAlias = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]  # bounds keep out NaN as well
+Metres: TypeAlias = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]  # the bounds also reject NaN
 Millimetres: TypeAlias = Annotated[int, Meta(ge=-(10**10), le=10**10)]
 Speed: TypeAlias = Annotated[float, Meta(ge=-FASTEST, le=FASTEST)]  # m/s
-Bitmap: TypeAlias = Annotated[bytes, Meta(max_length=32)]  # of roster indexes, least significant bit first
-Stay: TypeAlias = Annotated[int, Meta(ge=0, le=1000)]  # ticks after its own for which the sender stays at `position`
-Anchor: TypeAlias = tuple[Millimetres, Millimetres, Millimetres]  # world frame: a reference as an epoch of links began
+Bitmap: TypeAlias = Annotated[bytes, Meta(max_length=32)]  # robot indices, least significant bit first
+Stay: TypeAlias = Annotated[int, Meta(ge=0, le=1000)]  # further ticks for which the sender stays at `position`
+Anchor: TypeAlias = tuple[Millimetres, Millimetres, Millimetres]  # world frame: setpoint at the start of a link epoch
 
 
 class FrameError(Exception):
-    """Bytes that are no frame; `reason` says why, and is what an inbox counts by."""
+    """Bytes that are not a valid frame. An inbox counts them by `reason`."""
 
     def __init__(self, reason: Reason) -> None:
         self.reason: Reason = reason
@@ -52,108 +52,108 @@ class FrameError(Exception):
 
 
 class Sighting(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """Second-hand news: where the sender last knew a third robot's reference."""
+    """Relayed state: the setpoint of a third robot, as last known to the sender."""
 
     robot: Index
-    tick: Count  # at which the position held
+    tick: Count  # at which the position was valid
     x: Metres  # world frame
     y: Metres
     z: Metres
 
 
 class Sightings(msgspec.Struct, array_like=True, frozen=True, tag="sightings"):
-    """Second-hand news of a few robots."""
+    """Relayed states of a few robots."""
 
     entries: tuple[Sighting, ...]
 
 
 class Trail(Sighting, array_like=True, frozen=True, gc=False):
-    """Where a robot's reference and the tail of its body are, of itself or second-hand: for those that have inertia."""
+    """Own or relayed state of a robot with inertia: the segment from its tail to its setpoint."""
 
     tail: tuple[Metres, Metres, Metres]  # world frame, at `tick`
-    room: Annotated[float, Meta(ge=0.0, le=FARTHEST)] = 0.0  # m, by which its body strays farther than it should
-    adrift: bool = False  # its vehicle does not do what it is told: no link to it is kept
+    room: Annotated[float, Meta(ge=0.0, le=FARTHEST)] = 0.0  # m, tracking error beyond the bound
+    adrift: bool = False  # the vehicle is not following its commands; no link to it is maintained
 
 
 class Trails(msgspec.Struct, array_like=True, frozen=True, tag="trails"):
-    """The sender's own trail, and second-hand ones of a few others."""
+    """The sender's own trail, and relayed trails of a few other robots."""
 
     entries: tuple[Trail, ...]
 
 
 class LinkClaim(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """Second-hand news: whose links a third robot said it holds in an epoch."""
+    """Relayed link advertisement: the links that a third robot maintains in an epoch."""
 
     robot: Index
-    epoch: Count  # `control.max_age_s` long, counted from tick 0
+    epoch: Count  # epochs last `control.max_age_s` and count from tick 0
     held: Bitmap
-    anchor: Anchor | None = None  # its own, of that epoch; told where there are obstacles
+    anchor: Anchor | None = None  # that robot's anchor in that epoch; sent only if there are obstacles
 
 
 class LinkClaims(msgspec.Struct, array_like=True, frozen=True, tag="claims"):
-    """What a few robots said that they hold."""
+    """Link advertisements of a few robots."""
 
     entries: tuple[LinkClaim, ...]
 
 
 class Note(msgspec.Struct, array_like=True, frozen=True, tag="note"):
-    """What a behaviour or a protocol says to its like on other robots; only these read the words."""
+    """A message from a behaviour or protocol to its peers on other robots. Only they decode the payload, `words`."""
 
     topic: Annotated[str, Meta(max_length=16)]
     words: Raw
 
 
 class Values(msgspec.Struct, array_like=True, frozen=True, tag="values"):
-    """What the sender says of each quantity on which the swarm agrees, in the order of the scenario."""
+    """The sender's consensus message for each estimated quantity, in scenario order."""
 
-    entries: tuple[Raw, ...]  # `swarm_consensus.systems.estimates.quantities` reads them; a damaged one harms no other
+    entries: tuple[Raw, ...]  # decoded one by one in `systems.estimates.quantities`, which isolates corrupt ones
 
 
 class Choices(msgspec.Struct, array_like=True, frozen=True, tag="choices"):
-    """What the sender says of each choice that the swarm makes, in the order of the scenario."""
+    """The sender's optimisation message for each choice, in scenario order."""
 
-    entries: tuple[Raw, ...]  # `swarm_consensus.systems.choices.choices` reads them; a damaged one harms no other
+    entries: tuple[Raw, ...]  # decoded one by one in `systems.choices.choices`, which isolates corrupt ones
 
 
 class Parcels(msgspec.Struct, array_like=True, frozen=True, tag="mesh"):
-    """Parts of messages that travel from robot to robot, to some who are not neighbours."""
+    """Fragments of multi-hop messages."""
 
-    entries: tuple[Raw, ...]  # `swarm_consensus.network.mesh` reads them; a damaged one harms no other
+    entries: tuple[Raw, ...]  # decoded one by one in `network.mesh`, which isolates corrupt ones
 
 
-# later capabilities add to it: each message has its own tag
+# Extensible: each message type has its own tag.
 Message: TypeAlias = Sightings | Trails | LinkClaims | Note | Values | Choices | Parcels
 
 
 class Beacon(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """What every frame begins with."""
+    """The fields at the start of every frame."""
 
     sender: Index
-    sequence: Count  # grows with every frame of the sender, also across its restarts; never above `tick`
-    tick: Count  # of the swarm's clock, at which the position holds: the end of the sender's present period
-    position: tuple[Metres, Metres, Metres]  # world frame: the sender's reference
-    velocity: tuple[Speed, Speed, Speed]  # world frame: of the reference in the present period
-    held: Bitmap  # robots whose link the sender holds
-    pushing: bool  # the sender is blocked, far from its goal: who has arrived makes way
+    sequence: Count  # increases with every frame, also across restarts; never above `tick`
+    tick: Count  # swarm tick at which the position is valid: the end of the sender's current period
+    position: tuple[Metres, Metres, Metres]  # world frame: the sender's setpoint
+    velocity: tuple[Speed, Speed, Speed]  # world frame: of the setpoint in the current period
+    held: Bitmap  # robots to which the sender maintains a link
+    pushing: bool  # the sender is blocked far from its goal; robots that have arrived yield to it
 
 
 class Frame(Beacon, array_like=True, frozen=True, gc=False):
-    """A beacon and the messages that ride on it, as they are written."""
+    """A beacon with its messages still encoded."""
 
     messages: tuple[Raw, ...] = ()  # see `messages_of`
-    anchor: Anchor | None = None  # the sender's, of the present epoch
+    anchor: Anchor | None = None  # the sender's anchor in the current epoch
     stays: Stay = 0
 
 
 class Heard(Beacon, array_like=True, frozen=True, gc=False):
-    """A frame as its hearers use it, with those messages that this version can read."""
+    """A received frame, with the messages that this version can decode."""
 
     messages: tuple[Message, ...] = ()
     anchor: Anchor | None = None
     stays: Stay = 0
 
 
-KEPT = 1024  # frames that a process remembers, where all its robots read them once
+KEPT = 1024  # size of the cache of decoded frames that the robots of one process share
 _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(Frame)
 _heard_decoder = msgspec.msgpack.Decoder(Heard)
@@ -161,30 +161,24 @@ _message_decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Mes
 
 
 def room_in(packet: int) -> int:
-    """Return the bytes of a frame that is one packet of a network whose packets have so many bytes, its MTU."""
+    """Return the largest frame size, in bytes, that fits one packet on a network with the MTU `packet`."""
     return packet - HEADERS - SEAL
 
 
 def encode(frame: Frame) -> bytes:
-    """Return the bytes of a frame.
-
-    Raises
-    ------
-    FrameError
-        'oversized' if there are more than `LONGEST`.
-    """
+    """Encode a frame; raise `FrameError` ('oversized') if it exceeds `LONGEST` bytes."""
     return wrap(MAGIC, VERSION, _encoder.encode(frame), LONGEST)
 
 
 def decode(data: bytes | memoryview) -> Frame:
-    """Return the frame in the bytes.
+    """Decode a frame, leaving its messages encoded.
 
     Raises
     ------
     FrameError
-        'garbage': not our format. 'truncated': shorter than it says. 'oversized': longer than that, or than `LONGEST`.
-        'version': of another version. 'value': a number that is not finite or out of its range, or a sequence above the
-        tick: believed once, it would make every later frame of the true sender look replayed.
+        'garbage': not this format. 'truncated': shorter than its header states. 'oversized': longer than that, or than
+        `LONGEST`. 'version': another protocol version. 'value': a number is not finite or out of range, or the sequence
+        exceeds the tick; accepting that once would make every later frame of the real sender look like a replay.
     """
     payload = unwrap(MAGIC, VERSION, data, LONGEST)
     try:
@@ -199,16 +193,10 @@ def decode(data: bytes | memoryview) -> Frame:
 
 
 def read(data: bytes) -> Heard:
-    """Return the frame in the bytes with those of its messages that this version can read.
-
-    Raises
-    ------
-    FrameError
-        As `decode` does.
-    """
+    """Decode a frame and the messages that this version understands; raise `FrameError` as `decode` does."""
     payload = unwrap(MAGIC, VERSION, data, LONGEST)
     try:
-        heard = _heard_decoder.decode(payload)  # all at once, since nearly always all messages can be read
+        heard = _heard_decoder.decode(payload)  # fast path: almost always, every message is valid
     except UNREADABLE:
         frame = decode(data)
         return Heard(**{**asdict(frame), "messages": messages_of(frame)})
@@ -219,17 +207,14 @@ def read(data: bytes) -> Heard:
 
 @lru_cache(maxsize=KEPT)
 def read_once(data: bytes) -> Heard:
-    """Do as `read`; the same object for the same bytes, which robots of one process hear one after the other."""
+    """Cached `read`, for robots in one process that receive the same bytes."""
     return read(data)
 
 
 def wrap(magic: bytes, version: int, payload: bytes, most: int) -> bytes:
-    """Return a payload behind a header: magic, two bytes; version, one; length, two.
+    """Prefix a payload with a header: magic (2 bytes), version (1) and length (2).
 
-    Raises
-    ------
-    FrameError
-        'oversized' if there are more than `most` bytes, header included.
+    Raises `FrameError` ('oversized') if the result exceeds `most` bytes.
     """
     if len(payload) + HEADER > most:
         raise FrameError("oversized")
@@ -237,13 +222,7 @@ def wrap(magic: bytes, version: int, payload: bytes, most: int) -> bytes:
 
 
 def unwrap(magic: bytes, version: int, data: bytes | memoryview, most: int) -> bytes | memoryview:
-    """Return the payload behind a header, whatever the bytes are.
-
-    Raises
-    ------
-    FrameError
-        'garbage', 'truncated', 'oversized' or 'version', as in `decode`.
-    """
+    """Check the header of untrusted bytes and return the payload; raise `FrameError` as `decode` does."""
     size = len(data)
     if HEADER <= size <= most and data[:HEADER] == _HEADER.pack(magic, version, size - HEADER):
         return data[HEADER:]
@@ -251,7 +230,7 @@ def unwrap(magic: bytes, version: int, data: bytes | memoryview, most: int) -> b
 
 
 def _fault(magic: bytes, version: int, data: bytes, most: int) -> Reason:
-    """Say what is wrong with bytes that are not what a header says."""
+    """Return the reason why bytes fail the header check."""
     size = len(data)
     if size > most:
         return "oversized"
@@ -266,21 +245,20 @@ def _fault(magic: bytes, version: int, data: bytes, most: int) -> Reason:
 
 
 def packed(message: Message) -> Raw:
-    """Return a message as it rides on a frame."""
+    """Encode a message for inclusion in a frame."""
     return Raw(_encoder.encode(message))
 
 
 def messages_of(frame: Frame) -> tuple[Message, ...]:
-    """Return the messages that this version can read.
+    """Return the messages that this version can decode.
 
-    One of a tag it does not know comes from a newer version and is passed over, as is a damaged one: the beacon is
-    worth hearing all the same.
+    Corrupt messages and unknown tags (from a newer version) are skipped, because the beacon is still useful.
     """
     return tuple([message for message in map(message_in, frame.messages) if message is not None])
 
 
 def message_in(raw: Raw | bytes) -> Message | None:
-    """Return a message, if this version can read it."""
+    """Decode a message, or return None if it is corrupt or unknown."""
     try:
         return _message_decoder.decode(raw)
     except UNREADABLE:
@@ -288,7 +266,7 @@ def message_in(raw: Raw | bytes) -> Message | None:
 
 
 def pack_ids(ids: Iterable[int]) -> bytes:
-    """Return roster indexes as a bitmap, as short as it can be."""
+    """Encode robot indices as the shortest possible bitmap."""
     bits = 0
     for index in ids:
         bits |= 1 << index
@@ -297,11 +275,11 @@ def pack_ids(ids: Iterable[int]) -> bytes:
 
 @lru_cache(maxsize=4096)
 def unpack_ids(bitmap: bytes) -> frozenset[int]:
-    """Return the roster indexes in a bitmap."""
+    """Return the robot indices in a bitmap."""
     bits = int.from_bytes(bitmap, "little")
     return frozenset(index for index in range(bits.bit_length()) if bits >> index & 1)
 
 
 def notes_of(frame: Frame, topic: str) -> list[Note]:
-    """Return what a frame says of a topic."""
+    """Return a frame's notes on a topic."""
     return [each for each in messages_of(frame) if isinstance(each, Note) and each.topic == topic]

@@ -1,7 +1,7 @@
-"""The ordinary frame, read without making objects of it: a robot hears some hundred a second.
+"""Fast parser for frames in the usual encoding, without intermediate objects: a robot receives hundreds per second.
 
-What `read` can't make out, or finds out of its range, may still be a frame (of a newer version, or with numbers in
-another form) or none: `swarm_consensus.network.frame` decides that. Bytes in docs/frames.md.
+Input that this parser rejects may still be a valid frame, from a newer version or with numbers in another encoding.
+The general decoder, `swarm_consensus.network.frame`, decides. docs/frames.md has the wire format.
 """
 
 from __future__ import annotations
@@ -35,78 +35,78 @@ from swarm_consensus.network.frame import (
     read,
 )
 
-_VERSION: Final[i64] = i64(VERSION)  # these need no look into a dictionary
-_BEFORE: Final[i64] = i64(HEADER)
+_VERSION: Final[i64] = i64(VERSION)  # native constants avoid a dictionary lookup
+_HEADER: Final[i64] = i64(HEADER)
 _LONGEST: Final[i64] = i64(LONGEST)
-_FARTHEST: Final = 1e7  # m; this and what follows as in `frame`
+_FARTHEST: Final = 1e7  # m; this bound and the next two match `frame`
 _FASTEST: Final = 1e4  # m/s
 _LARGEST: Final = 2**53
-_PLACES: Final = 1  # kinds of messages
+_SIGHTINGS: Final = 1  # message kinds
 _TRAILS: Final = 2
 _CLAIMS: Final = 3
 _NOTE: Final = 4
-_MANY: Final = 256  # topics that are known by their bytes
-_topics: Final[dict[bytes, str]] = {}  # of notes that were read before
-_FAST: Final = compiled.RUNS  # reading without making objects of a frame first pays only then
-_lately: Final[dict[bytes, DecodedFrame]] = {}  # frames that `said_once` read
-_claims: Final = [LinkAdvertisement(0, 0, b"")] * 256  # that were read last: each comes from many, several times
+_MAX_TOPICS: Final = 256  # capacity of `_topics`
+_topics: Final[dict[bytes, str]] = {}  # known note topics, by their encoding
+_FAST: Final = compiled.RUNS  # this parser beats msgspec only when compiled
+_recent: Final[dict[bytes, DecodedFrame]] = {}  # cache of `said_once`
+_claims: Final = [LinkAdvertisement(0, 0, b"")] * 256  # last advertisement per robot: each arrives many times
 
 
 @mypyc_attr(free_list_len=1)
 class FrameReader:
-    """Reads one frame."""
+    """Parses one frame."""
 
     def __init__(self, data: bytes) -> None:
         self._data = data
         self._size: i64 = len(data)
-        self._at: i64 = _BEFORE + 1
-        self._fits = True
+        self._at: i64 = _HEADER + 1
+        self._valid = True
 
     def read(self) -> DecodedFrame | None:
-        """Return what it says, header included; None: it is no ordinary frame."""
+        """Parse the frame, header included; return None if it needs the general decoder."""
         data = self._data
         size: i64 = len(data)
         if size < 40 or size > _LONGEST or data[0] != 0x53 or data[1] != 0x43 or i64(data[2]) != _VERSION:
             return None
-        if i64(data[3]) * 256 + i64(data[4]) != size - _BEFORE or data[5] != 0x9A:  # an array of ten
+        if i64(data[3]) * 256 + i64(data[4]) != size - _HEADER or data[5] != 0x9A:  # an array of ten
             return None
-        said = DecodedFrame()
-        said.sender = self._whole(255)
-        said.sequence = self._whole(_LARGEST)
-        said.tick = self._whole(_LARGEST)
-        said.position = self._vector(_FARTHEST)
-        said.velocity = self._vector(_FASTEST)
-        said.held = self._bitmap()
-        said.pushing = self._truth()
-        self._read_messages(said)
-        self._read_anchor(said)
-        said.stays = self._whole(1000)
-        return said if self._fits and self._at == size and said.sequence <= said.tick else None
+        frame = DecodedFrame()
+        frame.sender = self._integer(255)
+        frame.sequence = self._integer(_LARGEST)
+        frame.tick = self._integer(_LARGEST)
+        frame.position = self._vector(_FARTHEST)
+        frame.velocity = self._vector(_FASTEST)
+        frame.held = self._bitmap()
+        frame.pushing = self._boolean()
+        self._read_messages(frame)
+        self._read_anchor(frame)
+        frame.stays = self._integer(1000)
+        return frame if self._valid and self._at == size and frame.sequence <= frame.tick else None
 
-    def _read_messages(self, said: DecodedFrame) -> None:
+    def _read_messages(self, frame: DecodedFrame) -> None:
         left = self._length()
         while left > 0:
             left -= 1
-            if not self._fits:
+            if not self._valid:
                 return
             start = self._at
-            sort = self._sort()
-            if sort == _CLAIMS:
-                self._read_claims(said)
-            elif sort == _NOTE or not sort:
-                self._read_other(said, start, sort == _NOTE)
+            kind = self._message_kind()
+            if kind == _CLAIMS:
+                self._read_claims(frame)
+            elif kind == _NOTE or not kind:
+                self._read_other(frame, start, kind == _NOTE)
             else:
-                self._read_places(said, sort == _TRAILS)
+                self._read_states(frame, kind == _TRAILS)
 
-    def _sort(self) -> i64:
-        """Tell what kind of message comes, and go on behind its name; 0: another one."""
+    def _message_kind(self) -> i64:
+        """Return the kind of the next message and skip its tag; return 0 for any other kind."""
         data, at = self._data, self._at
         if at + 11 > len(data):
             return 0
         letter: i64 = data[at + 2]
         if letter == 0x73 and data[at : at + 11] == b"\x92\xa9sightings":
             self._at = at + 11
-            return _PLACES
+            return _SIGHTINGS
         if letter == 0x63 and data[at : at + 8] == b"\x92\xa6claims":
             self._at = at + 8
             return _CLAIMS
@@ -118,50 +118,50 @@ class FrameReader:
             return _NOTE
         return 0
 
-    def _read_places(self, said: DecodedFrame, trails: bool) -> None:
+    def _read_states(self, frame: DecodedFrame, trails: bool) -> None:
         left = self._length()
         while left > 0:
             left -= 1
-            if not self._fits or self._byte() != (0x98 if trails else 0x95):
-                self._fits = False
+            if not self._valid or self._byte() != (0x98 if trails else 0x95):
+                self._valid = False
                 return
-            robot = self._whole(255)
-            one = RelayedState(robot, self._whole(_LARGEST), trails)
+            robot = self._integer(255)
+            one = RelayedState(robot, self._integer(_LARGEST), trails)
             one.x, one.y, one.z = self._number(_FARTHEST), self._number(_FARTHEST), self._number(_FARTHEST)
             if trails:
                 one.u, one.v, one.w = self._vector(_FARTHEST)
                 one.room = self._number(_FARTHEST)
                 if one.room < 0.0:
-                    self._fits = False
-                one.adrift = self._truth()
-            said.sighted.append(one)
+                    self._valid = False
+                one.adrift = self._boolean()
+            frame.sighted.append(one)
 
-    def _read_claims(self, said: DecodedFrame) -> None:
+    def _read_claims(self, frame: DecodedFrame) -> None:
         left = self._length()
         while left > 0:
             left -= 1
             start, data = self._at, self._data
             if start + 2 < self._size:
-                known = _claims[data[start + 1]]  # of the same robot, but for numbers of two bytes
+                known = _claims[data[start + 1]]  # cached by the first byte of the robot index
                 end = start + len(known.packed)
                 if end > start and data[start:end] == known.packed:
                     self._at = end
-                    said.claims.append(known)
+                    frame.claims.append(known)
                     continue
-            if not self._fits or self._byte() != 0x94:
-                self._fits = False
+            if not self._valid or self._byte() != 0x94:
+                self._valid = False
                 return
-            robot = self._whole(255)
-            epoch = self._whole(_LARGEST)
+            robot = self._integer(255)
+            epoch = self._integer(_LARGEST)
             claim = LinkAdvertisement(robot, epoch, self._bitmap())
             self._read_anchor(claim)
-            said.claims.append(claim)
-            if self._fits:
+            frame.claims.append(claim)
+            if self._valid:
                 claim.packed = data[start : self._at]
                 _claims[data[start + 1]] = claim
 
-    def _read_other(self, said: DecodedFrame, start: i64, is_note: bool) -> None:
-        """Read a message of which this knows no more than that it may be a note."""
+    def _read_other(self, frame: DecodedFrame, start: i64, is_note: bool) -> None:
+        """Read a note, or a message of a kind that has no fast path."""
         data = self._data
         if is_note:
             at = self._at
@@ -170,33 +170,33 @@ class FrameReader:
             if topic is not None:
                 at = self._at
                 self._skip()
-                if self._fits:
-                    said.remarks.append(DecodedMessage(topic, Raw(data[at : self._at])))
+                if self._valid:
+                    frame.remarks.append(DecodedMessage(topic, Raw(data[at : self._at])))
                 return
         self._at = start
         self._skip()
-        message = message_in(data[start : self._at]) if self._fits else None
+        message = message_in(data[start : self._at]) if self._valid else None
         if isinstance(message, Note):
-            if len(_topics) < _MANY:
+            if len(_topics) < _MAX_TOPICS:
                 _topics[msgspec.msgpack.encode(message.topic)] = message.topic
-            said.remarks.append(DecodedMessage(message.topic, message.words, message))
+            frame.remarks.append(DecodedMessage(message.topic, message.words, message))
         elif isinstance(message, (LinkClaims, Sightings, Trails)):
-            self._fits = False  # a known message in an unusual encoding: leave the frame to msgspec
+            self._valid = False  # a known message in an unusual encoding: leave the frame to msgspec
         elif message is not None:
-            said.remarks.append(DecodedMessage("", None, message))
+            frame.remarks.append(DecodedMessage("", None, message))
 
-    # values, each behind the one before; past the end nothing fits
+    # MessagePack values. Reading past the end marks the frame as invalid.
 
     def _byte(self) -> i64:
         at = self._at
         if at >= self._size:
-            self._fits = False
+            self._valid = False
             return 0
         self._at = at + 1
         return self._data[at]
 
-    def _whole(self, most: i64) -> i64:
-        """Read a whole number from 0 to the greatest that is allowed."""
+    def _integer(self, most: i64) -> i64:
+        """Read an integer from 0 to `most`."""
         data, at = self._data, self._at + 1
         kind: i64 = 0xC1
         if at <= self._size:
@@ -208,7 +208,7 @@ class FrameReader:
         if 0xCC <= kind <= 0xCF:
             width = 1 << (kind - 0xCC)
         if width == 0 or at + width > self._size:
-            self._fits = False
+            self._valid = False
             return 0
         self._at = at + width
         value: i64 = 0
@@ -221,39 +221,39 @@ class FrameReader:
         else:
             value = read_i64_be(data, at)
         if value < 0 or value > most:
-            self._fits = False
+            self._valid = False
         return value
 
     def _number(self, most: float) -> float:
-        """Read a number of at most a size."""
+        """Read a float64 whose magnitude is at most `most`."""
         data, at = self._data, self._at
         if at + 9 > self._size or data[at] != 0xCB:
-            self._fits = False
+            self._valid = False
             return 0.0
         self._at = at + 9
         value = read_f64_be(data, at + 1)
         if not (-most <= value <= most):
-            self._fits = False
+            self._valid = False
         return value
 
     def _vector(self, most: float) -> tuple[float, float, float]:
         if self._byte() != 0x93:
-            self._fits = False
+            self._valid = False
         return self._number(most), self._number(most), self._number(most)
 
-    def _truth(self) -> bool:
+    def _boolean(self) -> bool:
         kind = self._byte()
         if not 0xC2 <= kind <= 0xC3:
-            self._fits = False
+            self._valid = False
         return kind == 0xC3
 
     def _bitmap(self) -> bytes:
         if self._byte() != 0xC4:
-            self._fits = False
+            self._valid = False
             return b""
         size, at = self._byte(), self._at
         if size > 32 or at + size > self._size:
-            self._fits = False
+            self._valid = False
             return b""
         self._at = at + size
         return self._data[at : self._at]
@@ -264,16 +264,16 @@ class FrameReader:
             to.has_anchor = True
             to.at_x, to.at_y, to.at_z = self._millimetres(), self._millimetres(), self._millimetres()
         elif kind != 0xC0:
-            self._fits = False
+            self._valid = False
 
     def _millimetres(self) -> i64:
-        """Read a whole number that may be negative."""
+        """Read a signed integer."""
         data, at = self._data, self._at
         kind: i64 = 0
         if at < self._size:
             kind = data[at]
         if kind < 0xD0:
-            return self._whole(10**10)
+            return self._integer(10**10)
         self._at = at + 1
         if kind >= 0xE0:
             return kind - 0x100
@@ -281,7 +281,7 @@ class FrameReader:
         if kind <= 0xD3:
             width = 1 << (kind - 0xD0)
         if width == 0 or at + 1 + width > self._size:
-            self._fits = False
+            self._valid = False
             return 0
         self._at = at + 1 + width
         value: i64 = 0
@@ -296,24 +296,24 @@ class FrameReader:
         else:
             value = read_i64_be(data, at + 1)
         if value < -(10**10) or value > 10**10:
-            self._fits = False
+            self._valid = False
         return value
 
     def _length(self) -> i64:
-        """Read how many things a list has."""
+        """Read an array header and return the length."""
         kind = self._byte()
         if 0x90 <= kind <= 0x9F:
             return kind - 0x90
         if kind == 0xDC and self._at + 2 <= self._size:
             self._at += 2
             return i64(read_i16_be(self._data, self._at - 2)) & 0xFFFF
-        self._fits = False
+        self._valid = False
         return 0
 
-    def _skip(self) -> None:  # noqa: PLR0912 - a table, which would be slower
-        """Go on to what comes after a value of any kind."""
+    def _skip(self) -> None:  # noqa: PLR0912 - a lookup table would be slower
+        """Skip one value of any type."""
         left: i64 = 1
-        while left > 0 and self._fits:
+        while left > 0 and self._valid:
             left -= 1
             kind = self._byte()
             size: i64 = 0
@@ -325,7 +325,7 @@ class FrameReader:
                 left += kind - 0x90
             elif kind <= 0x8F:
                 left += 2 * (kind - 0x80)
-            elif kind == 0xC4 or kind == 0xD9:  # noqa: PLR1714 - a set is made each time, compiled
+            elif kind == 0xC4 or kind == 0xD9:  # noqa: PLR1714 - compiled code would build the set each time
                 size = self._byte()
             elif kind == 0xC5 or kind == 0xDA:  # noqa: PLR1714
                 size = self._byte() * 256 + self._byte()
@@ -339,31 +339,25 @@ class FrameReader:
                 size = 8
             elif kind == 0xDC:
                 left += self._byte() * 256 + self._byte()
-            else:  # longer than a frame, or of no use in one
-                self._fits = False
+            else:  # too long for a frame, or a type that frames do not use
+                self._valid = False
             self._at += size
             if self._at > self._size:
-                self._fits = False
+                self._valid = False
 
 
 def said_in(data: bytes) -> DecodedFrame:
-    """Return what a frame says.
-
-    Raises
-    ------
-    FrameError
-        As `swarm_consensus.network.frame.read` does.
-    """
-    said = FrameReader(data).read() if _FAST else None
-    return said_by(read(data)) if said is None else said
+    """Decode a frame; raise `FrameError` as `swarm_consensus.network.frame.read` does."""
+    frame = FrameReader(data).read() if _FAST else None
+    return said_by(read(data)) if frame is None else frame
 
 
 def said_once(data: bytes) -> DecodedFrame:
-    """Do as `said_in`; the same object for the same bytes, which robots of one process hear one after the other."""
-    said = _lately.get(data)
-    if said is None:
-        said = said_in(data)
-        if len(_lately) == KEPT:
-            _lately.clear()
-        _lately[data] = said
-    return said
+    """Cached `said_in`, for robots in one process that receive the same bytes."""
+    frame = _recent.get(data)
+    if frame is None:
+        frame = said_in(data)
+        if len(_recent) == KEPT:
+            _recent.clear()
+        _recent[data] = frame
+    return frame

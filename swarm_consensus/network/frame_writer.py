@@ -1,4 +1,4 @@
-"""What an ordinary frame says, written without making objects of it; the same bytes as by the types of `frame`."""
+"""Fast frame encoder without intermediate objects. It produces the same bytes as the msgspec types in `frame`."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from swarm_consensus.network.decoded_frame import Anchored, LinkAdvertisement
 from swarm_consensus.network.frame import HEADER, MAGIC, VERSION
 
 _HEAD: Final[bytes] = MAGIC + bytes((VERSION, 0, 0))
-_BEFORE: Final[i64] = i64(HEADER)
-MOST: Final = 15  # entries of a list whose length takes one byte, and of a message that it writes
+_HEADER: Final[i64] = i64(HEADER)
+MOST: Final = 15  # longest array with a one-byte header, and the most entries per message
 
 
 @mypyc_attr(free_list_len=1)
 class FrameWriter:
-    """Values of msgpack, one behind the other."""
+    """Appends MessagePack values to a buffer."""
 
     def __init__(self) -> None:
         self._bytes = BytesWriter()
@@ -26,17 +26,17 @@ class FrameWriter:
         return len(self._bytes)
 
     def head(self) -> None:
-        """Write what a frame begins with; `frame` says how many bytes follow."""
+        """Write the frame header; `frame` fills in the length."""
         self._bytes.write(_HEAD)
 
     def frame(self, place: i64, count: i64, last: bytes) -> bytes:
-        """Return the frame so far, with what it ends with, and the length of the list that begins at a place."""
+        """Return the frame so far, followed by `last`, with `count` as the length of the array at offset `place`."""
         to, end = self._bytes, len(self._bytes)
         to.write(last)
         longer: i64 = 2 if count > MOST else 0
-        size = len(to) - _BEFORE + longer
-        to[_BEFORE - 2] = u8(size >> 8)
-        to[_BEFORE - 1] = u8(size & 0xFF)
+        size = len(to) - _HEADER + longer
+        to[_HEADER - 2] = u8(size >> 8)
+        to[_HEADER - 1] = u8(size & 0xFF)
         if not longer:
             to[place] = u8(0x90 + count)
         whole = to.getvalue()
@@ -48,18 +48,17 @@ class FrameWriter:
         return whole[:place] + many.written() + whole[place + 1 :]
 
     def written(self) -> bytes:
-        """Return all bytes so far."""
         return self._bytes.getvalue()
 
     def begin(self, kind: bytes, count: i64) -> None:
-        """Begin a message that is a list of at most `MOST` entries, by its kind."""
+        """Start a message with the tag `kind` and at most `MOST` entries."""
         self._bytes.append(0x92)
         self._bytes.append(u8(0xA0 + len(kind)))
         self._bytes.write(kind)
         self.many(count)
 
     def sighting(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
-        """Write where a robot without inertia was."""
+        """Write the state of a robot without inertia."""
         self._bytes.append(0x95)
         self.whole(robot)
         self.whole(tick)
@@ -74,7 +73,7 @@ class FrameWriter:
         room: float,
         adrift: bool,
     ) -> None:
-        """Write where one with inertia was."""
+        """Write the state of a robot with inertia."""
         self._bytes.append(0x98)
         self.whole(robot)
         self.whole(tick)
@@ -84,17 +83,16 @@ class FrameWriter:
         self.truth(adrift)
 
     def claim(self, claim: LinkAdvertisement) -> None:
-        """Write whose links a robot held in an epoch."""
         self._bytes.append(0x94)
         self.whole(claim.robot)
         self.whole(claim.epoch)
         self.bitmap(claim.held)
         self.anchor(claim)
 
-    # single values
+    # MessagePack values
 
     def many(self, count: i64) -> None:
-        """Begin a list of so many."""
+        """Write an array header."""
         if count < 16:
             self._bytes.append(u8(0x90 + count))
         else:
@@ -102,20 +100,17 @@ class FrameWriter:
             write_i16_be(self._bytes, i16(count))
 
     def add(self, packed: bytes) -> None:
-        """Write what is packed already."""
+        """Append bytes that are already encoded."""
         self._bytes.write(packed)
 
     def number(self, value: float) -> None:
-        """Write a number that may be a fraction."""
         self._bytes.append(0xCB)
         write_f64_be(self._bytes, value)
 
     def truth(self, value: bool) -> None:
-        """Write true or false."""
         self._bytes.append(0xC3 if value else 0xC2)
 
     def vector(self, value: tuple[float, float, float]) -> None:
-        """Write a place or a velocity."""
         self._bytes.append(0x93)
         self._three(value[0], value[1], value[2])
 
@@ -126,7 +121,7 @@ class FrameWriter:
         self._bytes.write(value)
 
     def anchor(self, value: Anchored) -> None:
-        """Write where a reference was, mm, or that this is not known."""
+        """Write an anchor in mm, or nil if there is none."""
         if not value.has_anchor:
             self._bytes.append(0xC0)
             return
@@ -136,7 +131,7 @@ class FrameWriter:
         self.whole(value.at_z)
 
     def whole(self, value: i64) -> None:
-        """Write a whole number in as few bytes as it takes."""
+        """Write an integer in its shortest encoding."""
         to = self._bytes
         if -0x20 <= value < 0x80:
             to.append(u8(value & 0xFF))
@@ -146,7 +141,7 @@ class FrameWriter:
                 to.append(u8(value))
             elif value < 0x10000:
                 to.append(0xCD)
-                if value >= 0x8000:  # there is none without a sign
+                if value >= 0x8000:  # the writer has no unsigned functions
                     value -= 0x10000
                 write_i16_be(to, i16(value))
             elif value < 0x100000000:

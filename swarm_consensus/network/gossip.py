@@ -1,15 +1,15 @@
-"""A bundle spreads from neighbour to neighbour: offers, requests, chunks; who hands on a false one is named.
+"""Gossip protocol that distributes a bundle between neighbours and identifies robots that forward forged chunks.
 
-Each robot *offers* what it has: the manifest, how many chunks from the first on, and what is missing among the next.
-Who lacks some *wants* them of one neighbour, a few at a time, in order. Chunks go over the air for all to hear: whoever
-can verify one takes it, so that a relay with four listeners sends it once.
+Each robot *offers* what it has: the manifest, the length of its contiguous prefix of chunks, and a bitmap of later
+ones. A robot requests (`Want`) missing chunks from one neighbour, a few at a time and in order. Chunks are broadcast
+and any robot that can verify one keeps it, so a relay with four listeners sends it once.
 
-A neighbour serves in the order in which it was asked. So a chunk that did not come before the next one was lost, and is
-wanted again at once; only where nothing comes any more does anybody wait.
+A neighbour serves requests in order. If a later chunk arrives first, the earlier one was lost and is requested again
+at once; a timeout is needed only when nothing arrives.
 
-An honest robot hands on only what it has verified. So a chunk that fails convicts the neighbour it came from, if
-frames are signed by identity: it is **named**, never asked again, and its chunks are not looked at any more. Who only
-keeps silent is asked last: radios lose, too.
+An honest robot forwards only verified chunks. With per-robot signatures, a chunk that fails verification therefore
+proves that its sender is faulty: the sender is reported and never asked again, and its chunks are ignored. A neighbour
+that does not answer is only asked last, because the cause may be packet loss.
 """
 
 from __future__ import annotations
@@ -25,31 +25,31 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.manifest import LARGEST_CHUNK, BundleFault, Manifest, Nodes, split
 from swarm_consensus.network.merkle import MerkleTree
 
-NEWS = 4  # times as often it is said what is here while that grows
-MAP = 32  # bytes of a map of chunks, at most
+NEWS = 4  # offers are this many times more frequent while new chunks arrive
+MAP = 32  # maximum size of a chunk bitmap, bytes
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
 Identifier: TypeAlias = Annotated[bytes, Meta(min_length=8, max_length=8)]
 Hash: TypeAlias = Annotated[bytes, Meta(min_length=32, max_length=32)]
 
 
 class FileOffer(msgspec.Struct, array_like=True, frozen=True, tag="mo"):
-    """What the sender has."""
+    """Announces the chunks that the sender has."""
 
     manifest: Manifest
-    upto: Count  # chunks from the first on, without a gap
-    beyond: Annotated[bytes, Meta(max_length=MAP)] = b""  # of the next ones a bit each, the lowest first: 1, it is here
+    upto: Count  # length of the contiguous prefix of chunks
+    beyond: Annotated[bytes, Meta(max_length=MAP)] = b""  # bitmap of the chunks from `upto` on, lowest bit first
 
 
 class Want(msgspec.Struct, array_like=True, frozen=True, tag="mw"):
-    """What the sender lacks of somebody."""
+    """Requests chunks from the robot `of`."""
 
     bundle: Identifier
     of: Annotated[int, Meta(ge=0, le=255)]
-    chunks: Annotated[tuple[tuple[Count, Count], ...], Meta(max_length=64)]  # index, and hashes of its path
+    chunks: Annotated[tuple[tuple[Count, Count], ...], Meta(max_length=64)]  # (index, number of proof hashes)
 
 
 class FileChunk(msgspec.Struct, array_like=True, frozen=True, tag="mc"):
-    """A piece, with as much of its path as was asked for."""
+    """A chunk with the requested part of its Merkle proof."""
 
     bundle: Identifier
     index: Count
@@ -63,37 +63,36 @@ _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
 class ChunkShelf(Protocol):
-    """Where chunks survive a crash; those written last may be lost."""
+    """Persistent storage for chunks. A crash may lose the most recent ones."""
 
     def load(self) -> Iterable[FileChunk]:
-        """Return the chunks, in the order in which they were kept."""
+        """Return the chunks in the order in which they were stored."""
 
     def keep(self, chunk: FileChunk) -> None:
-        """Keep a chunk."""
+        """Store a chunk."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """Ticks and numbers of a transfer."""
+    """Flow control and timeouts of a transfer."""
 
-    window: int = 16  # chunks that are wanted at a time
-    patience: int = 8  # ticks after which a chunk is wanted again
-    quiet: int = 12  # the same where nothing at all came of who was asked
+    window: int = 16  # maximum outstanding requests, in chunks
+    patience: int = 8  # ticks after which a chunk is requested again
+    quiet: int = 12  # the same, if the neighbour has sent nothing at all
     offer: int = 20  # ticks between offers
-    serve: int = 1  # chunks sent in one tick: one frame holds one
+    serve: int = 1  # chunks sent per tick; a frame holds one
 
 
 @dataclass(slots=True)
 class FilePeer:
-    """What is known of a neighbour."""
+    """The known state of a neighbour."""
 
     upto: int = 0
-    beyond: frozenset[int] = frozenset()  # further ones that it has
-    strikes: int = 0  # requests in a row that were not answered in time
+    beyond: frozenset[int] = frozenset()  # chunks that it has beyond `upto`
+    strikes: int = 0  # consecutive requests that timed out
     heard: int = 0  # tick of its last chunk
 
     def has(self, index: int) -> bool:
-        """Tell whether it is known to have a chunk."""
         return index < self.upto or index in self.beyond
 
 
@@ -105,33 +104,26 @@ class _Request:
 
 @dataclass(slots=True)
 class Counters:
-    """What happened."""
+    """Statistics of a transfer."""
 
     false_chunks: int = 0
-    doubles: int = 0  # chunks heard that were there already
+    doubles: int = 0  # duplicate chunks received
     repeats: int = 0  # requests that had to be repeated
-    kept_false: int = 0  # chunks on the shelf that are not true
-    faults: dict[int, str] = field(default_factory=dict)  # who handed on something false, and what, in a sentence
+    kept_false: int = 0  # stored chunks that failed verification
+    faults: dict[int, str] = field(default_factory=dict)  # by robot index: description of its forgery
 
 
 def identifier(manifest: Manifest) -> bytes:
-    """Return the name of a bundle in messages: the beginning of its root."""
+    """Return the ID of a bundle in messages: the first 8 bytes of its Merkle root."""
     return manifest.root[:8]
 
 
 def pack(message: Message) -> bytes:
-    """Return the bytes of a message."""
     return _encoder.encode(message)
 
 
 def unpack(data: bytes) -> Message:
-    """Return the message in the bytes.
-
-    Raises
-    ------
-    BundleFault
-        If there is none.
-    """
+    """Decode a message; raise `BundleFault` if the bytes are invalid."""
     try:
         return _decoder.decode(data)
     except UNREADABLE:
@@ -139,25 +131,20 @@ def unpack(data: bytes) -> Message:
 
 
 class Transfer:
-    """One robot's side of the spreading of one bundle.
+    """One robot's state in the distribution of one bundle.
 
     Parameters
     ----------
     own
-        Its place in the roster.
+        Robot index.
     manifest
-        Checked already: see `manifest.check`.
+        Already verified with `manifest.check`.
     pace
-        The same for all.
+        Must be the same on all robots.
     shelf
-        What it had before a crash is there, and verified anew.
+        Storage from which chunks are restored, and verified again, after a crash.
     data
-        The whole bundle, on the robot where it comes from.
-
-    Raises
-    ------
-    BundleFault
-        If the data are not those of the manifest.
+        The complete bundle, on the source robot. `BundleFault` is raised if it does not match the manifest.
     """
 
     def __init__(
@@ -177,11 +164,11 @@ class Transfer:
         self._nodes = Nodes(manifest.chunks, manifest.root)
         self._peers: dict[int, FilePeer] = {}
         self._requests: dict[int, _Request] = {}
-        self._serving: dict[int, tuple[int, int]] = {}  # wanted by others: index, hashes of its path, and who asked
+        self._serving: dict[int, tuple[int, int]] = {}  # pending requests: index -> (proof hashes, requester)
         self._now = 0
-        self._offered = 0  # how many chunks were here when that was said last
+        self._offered = 0  # number of chunks at the last offer
         self._favourite: int | None = None
-        self._lost = False  # something that was asked for did not come: it is wanted at once
+        self._lost = False  # a requested chunk was lost: request it again at once
         if data is not None:
             self._fill(data)
         for chunk in shelf.load() if shelf and data is None else ():
@@ -192,31 +179,25 @@ class Transfer:
 
     @property
     def is_whole(self) -> bool:
-        """Tell whether everything is there."""
+        """Whether all chunks have arrived."""
         return self.upto == self.manifest.chunks
 
     def data(self) -> bytes:
-        """Return the bundle.
-
-        Raises
-        ------
-        BundleFault
-            If it is not whole: there is no half of a bundle.
-        """
+        """Return the bundle; raise `BundleFault` if it is incomplete."""
         if not self.is_whole:
             raise BundleFault(f"bundle '{self.manifest.name}' has {len(self._chunks)} of {self.manifest.chunks} chunks")
         return b"".join(self._chunks[index] for index in range(self.manifest.chunks))
 
     def step(self, peer: int, message: Message) -> None:
-        """Take in a message of a neighbour whom the seal has proven."""
+        """Handle a message from an authenticated neighbour."""
         if peer == self._own or (peer in self.counters.faults and not isinstance(message, Want)):
-            return  # who was named is believed nothing, and served all the same: it may be one of those who need it
+            return  # ignore a faulty robot's data, but serve its requests: it may still need the bundle
         if isinstance(message, FileOffer):
             if identifier(message.manifest) == self._id:
                 known = self._peers.setdefault(peer, FilePeer())
                 known.upto = max(known.upto, min(message.upto, self.manifest.chunks))
                 bits = int.from_bytes(message.beyond, "little")
-                more = {message.upto + place for place in range(8 * len(message.beyond)) if bits >> place & 1}
+                more = {message.upto + bit for bit in range(8 * len(message.beyond)) if bits >> bit & 1}
                 known.beyond |= {index for index in more if index < self.manifest.chunks}
         elif message.bundle != self._id:
             return
@@ -226,22 +207,19 @@ class Transfer:
             self._on_chunk(peer, message)
 
     def forget(self, peer: int) -> None:
-        """Let go of a neighbour that is out of reach."""
+        """Forget a neighbour that is out of range."""
         self._peers.pop(peer, None)
         self._requests = {index: each for index, each in self._requests.items() if each.peer != peer}
 
     @property
     def chunks(self) -> int:
-        """How many chunks are here."""
+        """Number of chunks stored."""
         return len(self._chunks)
 
     def tick(self, serves: bool = True) -> list[Message]:
-        """Let a tick pass; return what is to be sent for all neighbours to hear.
+        """Advance one tick and return the messages to broadcast.
 
-        Parameters
-        ----------
-        serves
-            False: there is no room for chunks now; who waits for one waits on.
+        If `serves` is false, the frame has no space for chunks and requests stay pending.
         """
         self._now += 1
         out: list[Message] = []
@@ -256,20 +234,20 @@ class Transfer:
         return [*out, want] if want else out
 
     def _beyond(self) -> bytes:
-        """Return a map of the chunks behind the first gap."""
+        """Return the bitmap of the chunks after the first gap."""
         most = min(max(self._chunks, default=0) + 1 - self.upto, 8 * MAP)
-        bits = sum(1 << place for place in range(most) if self.upto + place in self._chunks)
+        bits = sum(1 << bit for bit in range(most) if self.upto + bit in self._chunks)
         return bits.to_bytes((bits.bit_length() + 7) // 8, "little")
 
-    # asking
+    # Requesting chunks
 
     def _want(self) -> Want | None:
-        self._give_up()
+        self._expire_requests()
         peer = self._choose()
         if peer is None:
             return None
         free = self._pace.window - len(self._requests)
-        # half a window at a time: a request for each chunk by itself would cost a header for each
+        # Request half a window at a time, to save a header per chunk.
         if free < self._pace.window // 2 and self._requests and not self._lost:
             return None
         known, end = self._peers[peer], min(self.manifest.chunks, self.upto + 4 * self._pace.window)
@@ -282,12 +260,12 @@ class Transfer:
             self._requests[index] = _Request(peer, self._now)
         return Want(self._id, peer, tuple((index, self._nodes.depth(index)) for index in missing))
 
-    def _give_up(self) -> None:
-        """Forget requests that were not answered."""
+    def _expire_requests(self) -> None:
+        """Drop requests that have timed out."""
         for index, request in list(self._requests.items()):
             waited, peer = self._now - request.since, self._peers.get(request.peer)
             silent = peer is not None and self._now - max(request.since, peer.heard) > self._pace.quiet
-            # who serves one chunk a tick takes a window to serve a window
+            # Allow for the time that it takes to serve a full window.
             if silent or waited > self._pace.patience + self._pace.window // self._pace.serve:
                 del self._requests[index]
                 self.counters.repeats += 1
@@ -295,22 +273,22 @@ class Transfer:
                     self._peers[request.peer].strikes += 1
 
     def _choose(self) -> int | None:
-        """Return whom to ask: the last one as long as it serves, else who has failed least and has most to give."""
+        """Return the neighbour to ask: the previous one while it answers, else the one with the fewest timeouts."""
         useful = {
             number: peer for number, peer in self._peers.items()
             if number not in self.counters.faults and (peer.upto > self.upto or peer.beyond - self._chunks.keys())
         }  # fmt: skip
         if self._favourite in useful and useful[self._favourite].strikes < 2 * self._pace.window:
             return self._favourite
-        # The lowest number of several: so neighbours ask the same one, and hear each other's chunks.
+        # Break ties by index, so that neighbours ask the same robot and overhear each other's chunks.
         rank = {number: (peer.strikes // self._pace.window, number) for number, peer in useful.items()}
         self._favourite = min(rank, key=lambda number: rank[number], default=None)
         return self._favourite
 
-    # answering
+    # Serving and receiving chunks
 
     def _on_want(self, peer: int, want: Want) -> None:
-        """Take note of what a neighbour wants, a window of each, so that none keeps the others from being served."""
+        """Queue at most one window of requests per neighbour, so that none can starve the others."""
         if want.of != self._own:
             return
         free = self._pace.window - sum(asked == peer for _, asked in self._serving.values())
@@ -323,7 +301,7 @@ class Transfer:
                 free -= 1
 
     def _note_served(self, peer: int, index: int) -> None:
-        """Take what was asked of a neighbour before a chunk that came for lost: it serves in the order of asking."""
+        """Treat earlier requests to this neighbour as lost, because it serves requests in order."""
         if peer not in self._peers:
             return
         self._peers[peer].heard = self._now
@@ -337,14 +315,14 @@ class Transfer:
         self._note_served(peer, chunk.index)
         if chunk.index in self._chunks:
             self.counters.doubles += 1
-            if chunk.data != self._chunks[chunk.index]:  # what is here was verified
-                self._name(peer, chunk)
+            if chunk.data != self._chunks[chunk.index]:  # the stored chunk is verified
+                self._report_forgery(peer, chunk)
             return
         verdict = self._nodes.verify(chunk.index, chunk.data, chunk.path) if self._is_right(chunk) else False
         if verdict is None:
             return
         if not verdict:
-            self._name(peer, chunk)
+            self._report_forgery(peer, chunk)
             return
         self._take(chunk)
         if peer in self._peers:
@@ -355,10 +333,10 @@ class Transfer:
     def _is_right(self, chunk: FileChunk) -> bool:
         return chunk.index < self.manifest.chunks and len(chunk.data) == self.manifest.length(chunk.index)
 
-    def _name(self, peer: int, chunk: FileChunk) -> None:
+    def _report_forgery(self, peer: int, chunk: FileChunk) -> None:
         self.counters.false_chunks += 1
-        words = f"robot {peer} handed on chunk {chunk.index} of bundle '{self.manifest.name}' altered"
-        self.counters.faults[peer] = words
+        description = f"robot {peer} handed on chunk {chunk.index} of bundle '{self.manifest.name}' altered"
+        self.counters.faults[peer] = description
         self.forget(peer)
 
     def _take(self, chunk: FileChunk) -> None:

@@ -1,4 +1,4 @@
-"""The inbox: what a robot believes of what it hears. Everything else is dropped and counted by cause."""
+"""The inbox: validates received frames, and counts the dropped ones by cause."""
 
 from __future__ import annotations
 
@@ -24,29 +24,25 @@ CAUSES: Final = (
     "stale",
     "forged",
 )
-_ALWAYS: Final = 2**60  # sequence: nothing that this robot, or one that there is not, seems to say is new
+_ALWAYS: Final = 2**60  # sequence number that blocks all frames from this robot itself and from unknown indices
 
 
 class Inbox:
-    """One robot's filter for frames.
+    """Rejects invalid, replayed and stale frames.
 
-    A sender's sequence must grow from frame to frame. It begins at the tick at which the sender was switched on and
-    grows by one a tick, so that a restarted robot, which forgot its number, is above it all the same.
+    A sender's sequence number must increase. It starts at the tick at which the sender was switched on and increases by
+    one per tick, so it keeps increasing after a restart without being stored.
 
     Parameters
     ----------
-    own
-        The robot's own roster index: on a shared medium it hears itself.
-    roster_size
-        Senders from this index on are strangers.
-    future_ticks
-        Frames whose position holds later than so many ticks from now are refused: a clock is off.
-    oldest_ticks
-        Frames whose position held longer ago are refused.
+    own, roster_size
+        The robot's index (on a shared medium it receives its own frames) and the number of valid indices.
+    future_ticks, oldest_ticks
+        A frame is rejected if its tick is further ahead than this (a clock is wrong) or further behind.
     """
 
     def __init__(self, own: int, roster_size: int, future_ticks: int, oldest_ticks: int) -> None:
-        self.shares = False  # each frame is read once, together with other robots of this process
+        self.shares = False  # share decoded frames with the other robots in this process
         self.counts = dict.fromkeys(CAUSES, 0)
         self.dropped = 0
         self._own = own
@@ -57,32 +53,25 @@ class Inbox:
         self._last[own] = _ALWAYS
 
     def take(self, data: bytes, tick: int, sender: int | None = None) -> DecodedFrame | None:
-        """Return what is heard if it is worth believing.
+        """Decode untrusted bytes at the current tick; return None if the frame is dropped.
 
-        Parameters
-        ----------
-        data
-            Bytes as they came from the radio: anything at all.
-        tick
-            The present tick.
-        sender
-            Who it is proven to be from: a frame that names another is refused. None: nothing is proven.
+        `sender` is the authenticated sender, if there is one. A frame that names another sender is rejected.
         """
         try:
-            said = said_once(data) if self.shares else said_in(data)
+            frame = said_once(data) if self.shares else said_in(data)
         except FrameError as error:
             self._drop(error.reason)
             return None
-        robot = said.sender
-        proven, new = sender is None or sender == robot, said.sequence > self._last[robot]
-        if proven and new and tick - self._oldest <= said.tick <= tick + self._future:
-            self._last[robot] = said.sequence
-            return said
-        self._drop(self._objection(said, tick) if proven else "forged")
+        robot = frame.sender
+        proven, new = sender is None or sender == robot, frame.sequence > self._last[robot]
+        if proven and new and tick - self._oldest <= frame.tick <= tick + self._future:
+            self._last[robot] = frame.sequence
+            return frame
+        self._drop(self._rejection_cause(frame, tick) if proven else "forged")
         return None
 
-    def _objection(self, frame: DecodedFrame, tick: int) -> str:
-        """Say why a frame is not believed."""
+    def _rejection_cause(self, frame: DecodedFrame, tick: int) -> str:
+        """Return the reason for rejecting a frame."""
         if frame.sender == self._own:
             return "own"
         if frame.sender >= self._size:

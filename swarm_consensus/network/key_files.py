@@ -1,7 +1,7 @@
-"""Files of keys, of the epoch and of replay marks: small texts with a checksum, written whole or not at all.
+"""Key, epoch and replay-mark files: short text files with a checksum.
 
-A private key is a regular file of its owner that nobody else may read (0600); anything else is refused before it is
-read. The checks are made on the open file, so that it can't be swapped between looking and reading.
+A private key must be a regular file that only its owner can read (0600); anything else is rejected unread. The checks
+use the open file descriptor, so the file cannot be swapped between the check and the read.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from swarm_consensus.network.seal import LARGEST_EPOCH, Identity
 
 PRIVATE, PUBLIC, GROUP, EPOCH, MARKS = ".key", ".pub", ".group", ".epoch", ".marks"
 LARGEST = 1_000_000  # bytes; 10,000 marks
-_LAST_DATED = LARGEST_EPOCH - 2**24  # epoch; a clock that is far ahead leaves millions of starts all the same
+_LAST_DATED = LARGEST_EPOCH - 2**24  # cap on clock-derived epochs: a wrong clock still leaves millions of starts
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{0,63}")
 
 
 def folder(given: str | None) -> Path:
-    """Return where keys are: as given, else `$SWARM_KEYS`, else `~/.swarm/keys`."""
+    """Return the key directory: `given`, else `$SWARM_KEYS`, else `~/.swarm/keys`."""
     return Path(given or os.environ.get("SWARM_KEYS") or Path.home() / ".swarm" / "keys")
 
 
@@ -39,26 +39,15 @@ class Listed:
 
 
 def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
-    """Make a key: `name.key` (0600), `name.pub` and `name.epoch`.
+    """Create `name.key` (0600), `name.pub` and `name.epoch` for a robot or an operator.
 
-    Parameters
-    ----------
-    folder
-        Made (0700) if it does not exist.
-    name
-        Of a robot or an operator.
-    expires
-        s since 1970, from which on others refuse it; 0: never.
-
-    Raises
-    ------
-    KeyFault
-        If there is one of this name: a key is never written over.
+    The folder is created (0700) if necessary. Others reject the key from the Unix time `expires` on; 0 means never.
+    Raises `KeyFault` if a key of this name exists.
     """
     _checked(name)
     _make(folder)
     for path in (folder / (name + ending) for ending in (PRIVATE, EPOCH, PUBLIC)):
-        if path.exists():  # before anything is written: halves of two keys don't fit
+        if path.exists():  # check all three first, so that files of two keys are never mixed
             raise KeyFault(f"{path}: exists; a key is never written over")
     seed = os.urandom(SEED)
     public = PrivateKey(seed).public
@@ -70,13 +59,7 @@ def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
 
 
 def new_group(folder: Path, name: str) -> None:
-    """Make a key that a whole group shares: `name.group` (0600).
-
-    Raises
-    ------
-    KeyFault
-        If there is one of this name.
-    """
+    """Create a shared group key, `name.group` (0600); raise `KeyFault` if it exists."""
     _checked(name)
     _make(folder)
     _create(folder / (name + GROUP), "group key", {"name": name, "secret": os.urandom(SEED).hex()}, 0o600)
@@ -85,10 +68,8 @@ def new_group(folder: Path, name: str) -> None:
 def private_key(folder: Path, name: str) -> PrivateKey:
     """Read a private key.
 
-    Raises
-    ------
-    KeyFault
-        If the file is missing, damaged, not a regular one, of another owner, or if others may read it.
+    Raises `KeyFault` if the file is missing, corrupt, not a regular file, owned by another user or accessible to
+    others.
     """
     path = folder / (_checked(name) + PRIVATE)
     fields = _read(path, "private key", secret=True)
@@ -96,32 +77,26 @@ def private_key(folder: Path, name: str) -> PrivateKey:
 
 
 def group_secret(folder: Path, name: str) -> bytes:
-    """Read a group's key, with the same checks as a private one."""
+    """Read a group key, with the same checks as for a private key."""
     path = folder / (_checked(name) + GROUP)
     return _hex(path, _read(path, "group key", secret=True), "secret", SEED)
 
 
 def identity(folder: Path, name: str) -> Identity:
-    """Read a public key.
-
-    Raises
-    ------
-    KeyFault
-        If the file is missing or damaged.
-    """
+    """Read a public key; raise `KeyFault` if the file is missing or corrupt."""
     path = folder / (_checked(name) + PUBLIC)
     fields = _read(path, "public key", secret=False)
-    return Identity(PublicKey(_hex(path, fields, "key", SEED)), _whole(path, fields, "expires"))
+    return Identity(PublicKey(_hex(path, fields, "key", SEED)), _integer(path, fields, "expires"))
 
 
 def listed(folder: Path) -> list[Listed]:
-    """Return the keys in a folder, by name."""
+    """Return the keys in a folder, sorted by name."""
     names = sorted(path.name.removesuffix(PUBLIC) for path in folder.glob("*" + PUBLIC))
     return [Listed(name, identity(folder, name), (folder / (name + PRIVATE)).exists()) for name in names]
 
 
 def begin_epochs(folder: Path, name: str) -> None:
-    """Make `name.epoch` if it does not exist, for a robot whose key is not a file."""
+    """Create `name.epoch` if it is missing, for a robot whose key is not stored in a file."""
     _checked(name)
     _make(folder)
     if not (folder / (name + EPOCH)).exists():
@@ -129,25 +104,17 @@ def begin_epochs(folder: Path, name: str) -> None:
 
 
 def next_epoch(folder: Path, name: str, now: int = 0) -> int:
-    """Return the epoch of this start, stored before it is returned.
+    """Increase the stored epoch for this start, and return it once it is on disk.
 
-    Parameters
-    ----------
-    folder, name
-        Whose.
-    now
-        s since 1970: the least that it is, so that a folder that is copied to a robot once more, with the epoch of the
-        first copy, does not make it unheard. It rests on no clock: an epoch always grows.
+    The epoch is at least `now` (Unix time, s), so a robot's frames are still accepted after an old copy of its key
+    folder is restored. The epoch increases even if the clock is wrong.
 
-    Raises
-    ------
-    KeyFault
-        If the file is missing: the robot must not begin again at an epoch that it used before; it needs a new key.
+    Raises `KeyFault` if the file is missing: the robot needs a new key, because it must never reuse an epoch.
     """
     path = folder / (_checked(name) + EPOCH)
     if not path.exists():
         raise KeyFault(f"{path}: is missing; epochs of this key can't be told any more, so make a new key")
-    stored = _whole(path, _read(path, "epoch", secret=False), "epoch")
+    stored = _integer(path, _read(path, "epoch", secret=False), "epoch")
     epoch = max(stored + 1, min(now, _LAST_DATED))
     if epoch > LARGEST_EPOCH:
         raise KeyFault(f"{path}: no epoch is left after {epoch - 1}; make a new key")
@@ -156,36 +123,32 @@ def next_epoch(folder: Path, name: str, now: int = 0) -> int:
 
 
 class MarkFile:
-    """Where a receiver keeps its replay marks.
-
-    Parameters
-    ----------
-    path
-        Of the file; a missing one is a receiver that has heard nobody yet.
-    """
+    """Persistent store for a receiver's replay marks. A missing file means that nothing has been received yet."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
 
     def load(self) -> dict[bytes, Mark]:
-        """Return what was stored last; KeyFault if it is not what was written."""
+        """Return the stored marks; raise `KeyFault` if the file is corrupt."""
         if not self._path.exists():
             return {}
         fields = _read(self._path, "replay marks", secret=False)
         try:
-            marks = {bytes.fromhex(who): tuple(map(int, mark.split())) for who, mark in fields.items()}
+            marks = {bytes.fromhex(sender): mark.split() for sender, mark in fields.items()}
+            return {sender: (int(epoch), int(counter)) for sender, (epoch, counter) in marks.items()}
         except ValueError:
-            raise KeyFault(f"{self._path}: holds something else than marks") from None
-        return {who: (mark[0], mark[1]) for who, mark in marks.items()}
+            raise KeyFault(
+                f"{self._path}: a replay mark is malformed; must be a hex key, an epoch and a counter"
+            ) from None
 
     def save(self, marks: Mapping[bytes, Mark]) -> None:
-        """Store all marks or none."""
+        """Store the marks atomically."""
         fields = {who.hex(): f"{epoch} {counter}" for who, (epoch, counter) in sorted(marks.items())}
         _replace(self._path, _text("replay marks", fields))
 
 
 def leaks(folder: Path, secrets: Iterable[bytes]) -> list[str]:
-    """Return the files below a folder in which a secret stands, as bytes or in hexadecimal: a run folder has none."""
+    """Return the files under a folder that contain a secret, raw or in hexadecimal. A run folder must have none."""
     forms = [form for secret in secrets for form in (secret, secret.hex().encode(), secret.hex().upper().encode())]
     found = []
     for path in sorted(each for each in folder.rglob("*") if each.is_file()):
@@ -210,10 +173,10 @@ def _make(folder: Path) -> None:
 
 def _text(what: str, fields: Mapping[str, str]) -> bytes:
     body = f"swarm {what} 1\n" + "".join(f"{name}: {value}\n" for name, value in fields.items())
-    return f"{body}check: {_sum(body)}\n".encode()
+    return f"{body}check: {_checksum(body)}\n".encode()
 
 
-def _sum(body: str) -> str:
+def _checksum(body: str) -> str:
     return blake2b(body.encode(), digest_size=16).hexdigest()
 
 
@@ -225,15 +188,15 @@ def _create(path: Path, what: str, fields: Mapping[str, str], mode: int) -> None
     except OSError as error:
         raise KeyFault(f"{path}: can't be made: {error.strerror}") from None
     with os.fdopen(handle, "wb") as file:
-        os.fchmod(file.fileno(), mode)  # whatever the umask is
+        os.fchmod(file.fileno(), mode)  # regardless of the umask
         file.write(_text(what, fields))
         file.flush()
         os.fsync(file.fileno())
-    _settle(path.parent)
+    _sync_directory(path.parent)
 
 
 def _replace(path: Path, data: bytes) -> None:
-    """Write a file anew: after a crash there is the old one or the new one."""
+    """Replace a file atomically: after a crash it has either the old or the new content."""
     new = path.with_name(path.name + ".new")
     try:
         with new.open("wb") as file:
@@ -242,12 +205,12 @@ def _replace(path: Path, data: bytes) -> None:
             file.flush()
             os.fsync(file.fileno())
         new.replace(path)
-        _settle(path.parent)
+        _sync_directory(path.parent)
     except OSError as error:
         raise KeyFault(f"{path}: can't be written: {error.strerror}") from None
 
 
-def _settle(folder: Path) -> None:
+def _sync_directory(folder: Path) -> None:
     handle = os.open(folder, os.O_RDONLY)
     try:
         os.fsync(handle)
@@ -262,7 +225,7 @@ def _read(path: Path, what: str, secret: bool) -> dict[str, str]:
     except FileNotFoundError:
         option = " --group" if what == "group key" else ""
         repair = f"'swarm keys new{option}' makes keys"
-        if path.suffix == PUBLIC:  # a new key would be another one than its owner has
+        if path.suffix == PUBLIC:  # a new key would not match the owner's private key
             repair = f"copy it from {path.stem}, where 'swarm keys new {path.stem}' made it"
         raise KeyFault(f"{path}: does not exist; {repair}") from None
     except OSError as error:
@@ -295,7 +258,7 @@ def _fields(path: Path, data: bytes, what: str) -> dict[str, str]:
         raise KeyFault(f"{path}: is no {what} of version 1")
     if not mark or not check.endswith("\n"):
         raise KeyFault(f"{path}: is cut off after {len(data)} bytes")
-    if check != _sum(body) + "\n":
+    if check != _checksum(body) + "\n":
         raise KeyFault(f"{path}: is damaged, its checksum does not fit")
     lines = (line.partition(": ") for line in body.removeprefix(first).splitlines())
     return {name: value for name, _, value in lines}
@@ -311,7 +274,7 @@ def _hex(path: Path, fields: Mapping[str, str], name: str, size: int) -> bytes:
     return value
 
 
-def _whole(path: Path, fields: Mapping[str, str], name: str) -> int:
+def _integer(path: Path, fields: Mapping[str, str], name: str) -> int:
     text = fields.get(name, "")
     if not text.isdecimal():
         raise KeyFault(f"{path}: {name} is '{text}', must be a whole number")

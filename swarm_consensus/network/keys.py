@@ -1,8 +1,8 @@
-"""Keys: who somebody is. Ed25519 signatures (RFC 8032), each for one purpose only.
+"""Ed25519 keys and signatures (RFC 8032) with domain separation.
 
-What is signed begins with the name of its purpose, so that a signature given for one thing (a frame, a vote, the root
-of a bundle) is worth nothing for another. The library, libsodium, refuses points of small order and numbers that are
-not reduced: a signature can't be altered into another valid one, and no key exists that signs everything.
+The signed data starts with the name of its purpose (frame, vote, bundle root), so a signature is invalid for any other
+purpose. libsodium rejects small-order points and non-canonical scalars, so signatures are not malleable and no key
+verifies every message.
 """
 
 from __future__ import annotations
@@ -21,27 +21,16 @@ SIGNATURE = 64  # bytes
 
 
 class KeyFault(SwarmError):  # noqa: N818
-    """A key, or a file of one, that is not used; the sentence says why."""
+    """A key or key file is unusable."""
 
 
 def _for_purpose(purpose: bytes, data: bytes) -> bytes:
-    """Return what is signed; the length in front keeps one purpose from being the beginning of another."""
+    """Return the bytes to sign. The length prefix keeps one purpose from being a prefix of another."""
     return bytes((len(purpose),)) + purpose + data
 
 
 class PublicKey:
-    """What everybody may know of a robot or an operator.
-
-    Parameters
-    ----------
-    raw
-        32 bytes.
-
-    Raises
-    ------
-    KeyFault
-        If they are of another length.
-    """
+    """The public key of a robot or an operator. Raises `KeyFault` unless `raw` has 32 bytes."""
 
     __slots__ = ("_key", "raw")
 
@@ -52,7 +41,7 @@ class PublicKey:
         self._key = VerifyKey(raw)
 
     def verify(self, purpose: bytes, data: bytes, signature: bytes) -> bool:
-        """Tell whether the owner of this key signed the data for a purpose; whatever the bytes are."""
+        """Return whether this key's owner signed the data for this purpose. Never raises."""
         if len(signature) != SIGNATURE:
             return False
         try:
@@ -63,7 +52,7 @@ class PublicKey:
 
     @property
     def fingerprint(self) -> str:
-        """Sixteen letters by which people tell keys apart: 64 bits of the key's BLAKE2b. What is trusted is the key."""
+        """16 hex digits of the key's BLAKE2b hash, for display only: verification uses the full key."""
         text = blake2b(self.raw, digest_size=8).hexdigest()
         return "-".join(text[i : i + 4] for i in range(0, 16, 4))
 
@@ -78,17 +67,9 @@ class PublicKey:
 
 
 class PrivateKey:
-    """What only its owner knows. It can't be printed or pickled; `key_files` alone writes it down.
+    """A private key. It cannot be printed or pickled; only `key_files` stores it.
 
-    Parameters
-    ----------
-    seed
-        32 bytes from the system's source of randomness.
-
-    Raises
-    ------
-    KeyFault
-        If they are of another length.
+    `seed` is 32 bytes from the operating system's random source; any other length raises `KeyFault`.
     """
 
     __slots__ = ("_key", "public")
@@ -100,7 +81,7 @@ class PrivateKey:
         self.public = PublicKey(bytes(self._key.verify_key))
 
     def sign(self, purpose: bytes, data: bytes) -> bytes:
-        """Return the signature, 64 bytes, of data for a purpose; the same data gives the same signature."""
+        """Return the deterministic 64-byte signature of the data for a purpose."""
         return self._key.sign(_for_purpose(purpose, data)).signature
 
     def __repr__(self) -> str:

@@ -1,8 +1,8 @@
-"""Verified data: what vouches for a mission bundle (map, plan, parameters), and how each piece of it is checked.
+"""The signed manifest of a mission bundle (map, plan, parameters), and the verification of its chunks.
 
-A commander signs name, number, size and the root of a Merkle tree over the chunks. Whoever has the manifest can tell
-each chunk from a false one by itself, whoever handed it on. Of a chunk's path only that part needs to come along that
-leads to a node which was verified before: in order, that is one hash a chunk instead of log2 n.
+An operator signs the name, number, size and the root of a Merkle tree over the chunks. With the manifest, a robot can
+verify each chunk on its own, whoever forwarded it. A proof only has to reach a node that is already verified, so
+in-order transfer needs one hash per chunk on average instead of log2 n.
 """
 
 from __future__ import annotations
@@ -18,35 +18,35 @@ from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.merkle import MerkleTree, leaf_hash, node_hash
 
 PURPOSE = b"swarm bundle"
-LARGEST = 10_000_000  # bytes of a bundle
-CHUNK = 512  # bytes of a chunk but the last: with its path and a beacon it fits into one sealed frame
+LARGEST = 10_000_000  # maximum bundle size, bytes
+CHUNK = 512  # bytes per chunk; fits one authenticated frame together with its proof and a beacon
 LARGEST_CHUNK = 768
-HASH = 34  # bytes of a hash of the path in a message
-Range = tuple[int, int]  # leaves from the first to below the second: the name of a node
+HASH = 34  # encoded size of one proof hash, bytes
+Range = tuple[int, int]  # a tree node, identified by its half-open range of leaves
 
 
 class BundleFault(SwarmError):  # noqa: N818
-    """A bundle, or a piece of one, that is refused; the sentence says why."""
+    """A bundle or one of its chunks is rejected."""
 
 
 class Manifest(msgspec.Struct, array_like=True, frozen=True):
-    """What a commander signs."""
+    """The signed description of a bundle."""
 
     name: Annotated[str, Meta(max_length=64)]
-    number: Annotated[int, Meta(ge=0, le=2**53)]  # grows from one bundle of a name to the next
+    number: Annotated[int, Meta(ge=0, le=2**53)]  # version: increases with each bundle of this name
     size: Annotated[int, Meta(ge=0, le=2**53)]  # bytes
-    chunk: Annotated[int, Meta(ge=0, le=2**53)]  # bytes of each chunk but the last
+    chunk: Annotated[int, Meta(ge=0, le=2**53)]  # bytes per chunk; the last may be shorter
     root: Annotated[bytes, Meta(max_length=64)]
-    commander: Annotated[bytes, Meta(max_length=64)]  # public key
+    commander: Annotated[bytes, Meta(max_length=64)]  # the operator's public key
     signature: Annotated[bytes, Meta(max_length=64)]
 
     @property
     def chunks(self) -> int:
-        """How many chunks there are."""
+        """Number of chunks."""
         return -(-self.size // self.chunk)
 
     def length(self, index: int) -> int:
-        """Return the bytes of a chunk."""
+        """Return the size of a chunk in bytes."""
         return min(self.chunk, self.size - index * self.chunk)
 
 
@@ -59,18 +59,12 @@ def _signed(manifest: Manifest) -> bytes:
 
 
 def split(data: bytes, chunk: int = CHUNK) -> list[bytes]:
-    """Return the chunks of a bundle."""
+    """Split a bundle into chunks of `chunk` bytes."""
     return [data[begin : begin + chunk] for begin in range(0, len(data), chunk)]
 
 
 def sign(name: str, number: int, data: bytes, key: PrivateKey, chunk: int = CHUNK) -> Manifest:
-    """Return the manifest of a bundle, signed by a commander.
-
-    Raises
-    ------
-    BundleFault
-        If it is empty, or too large.
-    """
+    """Return the signed manifest of a bundle; raise `BundleFault` if the bundle is empty or too large."""
     root = MerkleTree(split(data, chunk)).root()
     bare = Manifest(name, number, len(data), chunk, root, key.public.raw, b"")
     _in_bounds(bare)
@@ -78,19 +72,9 @@ def sign(name: str, number: int, data: bytes, key: PrivateKey, chunk: int = CHUN
 
 
 def check(manifest: Manifest, commanders: Collection[PublicKey]) -> None:
-    """See that a manifest is in order, before anything of the bundle is taken in.
+    """Verify a received manifest. Call this before accepting any chunk.
 
-    Parameters
-    ----------
-    manifest
-        As it was heard.
-    commanders
-        Keys of those who may command.
-
-    Raises
-    ------
-    BundleFault
-        If it is not signed by one of them, or its numbers can't be.
+    Raises `BundleFault` if its sizes are out of range or it is not signed by one of the operator keys in `commanders`.
     """
     _in_bounds(manifest)
     what = f"bundle '{manifest.name}' number {manifest.number}"
@@ -114,7 +98,7 @@ def _in_bounds(manifest: Manifest) -> None:
 
 
 def steps(index: int, size: int) -> list[tuple[Range, Range]]:
-    """Return the way from a leaf to the root: each node with its sibling, the leaf first (RFC 9162, section 2.1.1)."""
+    """Return the path from a leaf to the root as (node, sibling) pairs, leaf first (RFC 9162, section 2.1.1)."""
     found = []
     begin, end = 0, size
     while end - begin > 1:
@@ -128,43 +112,36 @@ def steps(index: int, size: int) -> list[tuple[Range, Range]]:
 
 
 class Nodes:
-    """Nodes of one tree that are known to be true.
-
-    Parameters
-    ----------
-    size
-        Leaves of the tree.
-    root
-        The one node that is true from the beginning.
-    """
+    """The verified nodes of a Merkle tree with `size` leaves. Initially only the root is known."""
 
     def __init__(self, size: int, root: bytes) -> None:
         self._size = size
         self._known: dict[Range, bytes] = {(0, size): root}
 
     def depth(self, index: int) -> int:
-        """Return how many hashes of a leaf's path are needed: up to the first node that is known."""
+        """Return the number of proof hashes needed to get from a leaf to the first verified node."""
         if (index, index + 1) in self._known:
             return 0
-        way = steps(index, self._size)
-        parents = [*(own for own, _ in way[1:]), (0, self._size)]
+        ancestors = steps(index, self._size)
+        parents = [*(own for own, _ in ancestors[1:]), (0, self._size)]
         return next(number + 1 for number, parent in enumerate(parents) if parent in self._known)
 
     def path(self, index: int, depth: int) -> tuple[bytes, ...]:
-        """Return the first hashes of the path of a leaf that was verified."""
+        """Return the first `depth` hashes of the proof of a verified leaf."""
         return tuple(self._known[sibling] for _, sibling in steps(index, self._size)[:depth])
 
     def verify(self, index: int, chunk: bytes, path: Sequence[bytes]) -> bool | None:
-        """Tell whether a chunk is the true one; if so its path is known from now on.
+        """Return whether a chunk is authentic, and if so remember the nodes of its proof.
 
-        None: the path is too short to tell. Then nobody is to blame: it may have been meant for somebody who knew more.
+        Returns None if the proof is too short to decide. That is not a fault: it may be meant for a robot that knows
+        more nodes.
         """
-        way = steps(index, self._size)
-        if len(path) > len(way) or any(len(part) != 32 for part in path):
+        ancestors = steps(index, self._size)
+        if len(path) > len(ancestors) or any(len(part) != 32 for part in path):
             return False
         node, value = (index, index + 1), leaf_hash(chunk)
         learned = {node: value}
-        for (own, sibling), part in zip(way, path, strict=False):
+        for (own, sibling), part in zip(ancestors, path, strict=False):
             if own in self._known:
                 break
             left = own < sibling

@@ -1,8 +1,7 @@
-"""Merkle trees as in RFC 9162: proofs that an entry is in a list, and that a list is the beginning of another.
+"""Merkle trees (RFC 9162), with inclusion proofs for entries and consistency proofs for prefixes.
 
-Leaves are hashed with 0x00 before them, inner nodes with 0x01, so that no leaf can pass for a node (RFC 9162, section
-2.1). A proof takes at most ceil(log2 n) hashes for inclusion and one more for consistency. Verifying never raises,
-whatever the proof is: it answers True or False.
+Leaves are hashed with the prefix 0x00 and inner nodes with 0x01, so a leaf cannot pass for a node (section 2.1). An
+inclusion proof has at most ceil(log2 n) hashes, a consistency proof one more. Verification never raises.
 
 References
 ----------
@@ -17,11 +16,11 @@ from hashlib import sha256
 from swarm_consensus.errors import SwarmError
 
 SIZE = 32  # bytes of a hash
-EMPTY = sha256().digest()  # root of the tree without leaves
+EMPTY = sha256().digest()  # root of the empty tree
 
 
 class MerkleError(SwarmError):
-    """A leaf or a size that the tree does not have."""
+    """A leaf index or tree size is out of range."""
 
 
 def leaf_hash(entry: bytes) -> bytes:
@@ -35,15 +34,10 @@ def node_hash(left: bytes, right: bytes) -> bytes:
 
 
 class MerkleTree:
-    """A tree that grows at its end.
+    """An append-only Merkle tree.
 
-    All hashes of complete subtrees are kept: 32 bytes a leaf and as much again for all nodes above. Appending takes two
-    hashes on average, a proof at most log2(n) hashes more than those it reads.
-
-    Parameters
-    ----------
-    entries
-        Those at the beginning.
+    It stores the hashes of all complete subtrees, 64 bytes per leaf in total. An append computes two hashes on average,
+    and a proof at most log2(n).
 
     Examples
     --------
@@ -53,7 +47,7 @@ class MerkleTree:
     """
 
     def __init__(self, entries: Iterable[bytes] = ()) -> None:
-        self._levels: list[bytearray] = [bytearray()]  # hashes of complete subtrees of 2^level leaves, in a row
+        self._levels: list[bytearray] = [bytearray()]  # concatenated hashes of the subtrees with 2^level leaves
         for entry in entries:
             self.append(entry)
 
@@ -64,47 +58,29 @@ class MerkleTree:
         """Add an entry; return its index."""
         index = len(self)
         value = leaf_hash(entry)
-        level, place = 0, index
+        level, position = 0, index
         self._levels[0] += value
-        while place & 1:
-            value = node_hash(self._at(level, place - 1), value)
-            level, place = level + 1, place >> 1
+        while position & 1:
+            value = node_hash(self._at(level, position - 1), value)
+            level, position = level + 1, position >> 1
             if level == len(self._levels):
                 self._levels.append(bytearray())
             self._levels[level] += value
         return index
 
     def leaf(self, index: int) -> bytes:
-        """Return the hash of an entry.
-
-        Raises
-        ------
-        MerkleError
-            If there is no such entry.
-        """
+        """Return the hash of an entry; raise `MerkleError` if it does not exist."""
         if not 0 <= index < len(self):
             raise MerkleError(f"entry {index} does not exist, must be from 0 to {len(self) - 1}")
         return self._at(0, index)
 
     def root(self, size: int | None = None) -> bytes:
-        """Return the hash that stands for the first `size` entries, or all.
-
-        Raises
-        ------
-        MerkleError
-            If there are fewer.
-        """
+        """Return the root hash of the first `size` entries (default: all); raise `MerkleError` if there are fewer."""
         size = self._checked(size)
         return self._hash(0, size) if size else EMPTY
 
     def inclusion(self, index: int, size: int | None = None) -> list[bytes]:
-        """Return the proof that an entry is among the first `size` (RFC 9162, section 2.1.3.1).
-
-        Raises
-        ------
-        MerkleError
-            If it is not.
-        """
+        """Return the inclusion proof of an entry among the first `size` (section 2.1.3.1), or raise `MerkleError`."""
         size = self._checked(size)
         if not 0 <= index < size:
             raise MerkleError(f"entry {index} is not in a tree of {size}, must be from 0 to {size - 1}")
@@ -122,12 +98,9 @@ class MerkleTree:
         return proof
 
     def consistency(self, size1: int, size2: int | None = None) -> list[bytes]:
-        """Return the proof that the first `size1` entries begin the first `size2` (section 2.1.4.1).
+        """Return the proof that the first `size1` entries are a prefix of the first `size2` (section 2.1.4.1).
 
-        Raises
-        ------
-        MerkleError
-            If not 0 <= size1 <= size2 <= the number of entries.
+        Raises `MerkleError` unless 0 <= size1 <= size2 <= the number of entries.
         """
         size2 = self._checked(size2)
         if not 0 <= size1 <= size2:
@@ -156,11 +129,11 @@ class MerkleTree:
             raise MerkleError(f"a tree of {size} entries is asked of one of {len(self)}")
         return size
 
-    def _at(self, level: int, place: int) -> bytes:
-        return bytes(self._levels[level][place * SIZE : (place + 1) * SIZE])
+    def _at(self, level: int, position: int) -> bytes:
+        return bytes(self._levels[level][position * SIZE : (position + 1) * SIZE])
 
     def _hash(self, begin: int, end: int) -> bytes:
-        """Return the root over entries; `begin` is a multiple of the largest power of 2 that fits in."""
+        """Return the root hash of a range. `begin` must be a multiple of the largest power of 2 that fits the range."""
         value = b""
         while begin < end:
             # complete subtrees from the right, the smallest first
@@ -185,48 +158,30 @@ def _is_size(value: object) -> bool:
 
 
 def verify_inclusion(index: int, size: int, leaf_hash: bytes, proof: Sequence[bytes], root: bytes) -> bool:
-    """Tell whether a proof shows that a leaf stands at an index of the tree with a root (RFC 9162, section 2.1.3.2).
+    """Return whether a proof shows that a leaf is at `index` in the tree with this root (section 2.1.3.2).
 
-    Parameters
-    ----------
-    index, size
-        Of the leaf, from 0 on, and of the tree.
-    leaf_hash
-        As from `leaf_hash`, 32 bytes.
-    proof
-        Hashes, the lowest first; anything at all.
-    root
-        Of the tree, 32 bytes.
+    `index` counts from 0 and `size` is the number of leaves. `proof` is untrusted, and lists the lowest hash first.
     """
     if not (_is_size(index) and _is_size(size) and index < size and _are_hashes(proof, (leaf_hash, root))):
         return False
-    place, last, value = index, size - 1, leaf_hash
+    position, last, value = index, size - 1, leaf_hash
     for part in proof:
         if last == 0:
             return False
-        if place & 1 or place == last:
+        if position & 1 or position == last:
             value = node_hash(part, value)
-            while not place & 1 and place:
-                place, last = place >> 1, last >> 1
+            while not position & 1 and position:
+                position, last = position >> 1, last >> 1
         else:
             value = node_hash(value, part)
-        place, last = place >> 1, last >> 1
+        position, last = position >> 1, last >> 1
     return last == 0 and value == root
 
 
 def verify_consistency(size1: int, size2: int, root1: bytes, root2: bytes, proof: Sequence[bytes]) -> bool:
-    """Tell whether a proof shows that a tree begins another one (RFC 9162, section 2.1.4.2).
+    """Return whether an untrusted proof shows that the first tree is a prefix of the second (section 2.1.4.2).
 
-    The empty tree begins every tree; that takes no proof, and its root must be `EMPTY`.
-
-    Parameters
-    ----------
-    size1, size2
-        Of the trees.
-    root1, root2
-        Of the trees, 32 bytes.
-    proof
-        Hashes; anything at all.
+    The empty tree is a prefix of every tree. It needs no proof, and its root must be `EMPTY`.
     """
     if not (_is_size(size1) and _is_size(size2) and size1 <= size2 and _are_hashes(proof, (root1, root2))):
         return False
@@ -235,25 +190,25 @@ def verify_consistency(size1: int, size2: int, root1: bytes, root2: bytes, proof
     if not proof:
         return False
     path = [root1, *proof] if size1 & (size1 - 1) == 0 else list(proof)
-    place, last = size1 - 1, size2 - 1
-    while place & 1:
-        place, last = place >> 1, last >> 1
+    position, last = size1 - 1, size2 - 1
+    while position & 1:
+        position, last = position >> 1, last >> 1
     first = second = path[0]
     for part in path[1:]:
         if last == 0:
             return False
-        if place & 1 or place == last:
+        if position & 1 or position == last:
             first, second = node_hash(part, first), node_hash(part, second)
-            while not place & 1 and place:
-                place, last = place >> 1, last >> 1
+            while not position & 1 and position:
+                position, last = position >> 1, last >> 1
         else:
             second = node_hash(second, part)
-        place, last = place >> 1, last >> 1
+        position, last = position >> 1, last >> 1
     return last == 0 and first == root1 and second == root2
 
 
 def _are_hashes(proof: object, others: Iterable[object]) -> bool:
-    """Tell whether everything given has the form of a hash; a proof is never longer than the sizes have bits."""
+    """Return whether all values are well-formed hashes, and the proof has at most 64 (one per bit of a size)."""
     if not isinstance(proof, list | tuple) or len(proof) > 64:
         return False
     return all(map(_is_hash, proof)) and all(map(_is_hash, others))

@@ -1,20 +1,19 @@
-"""The mesh: messages to robots that are many hops away, over frames that only neighbours hear.
+"""Multi-hop messaging by controlled flooding over single-hop frames.
 
-It is flooding, held in check in five ways:
+Five mechanisms limit the flood:
 
-- *Once.* A part of a message is taken in once, whatever copies come. The number of a message holds the tick in which
-  it was written; older ones than `lifetime` are refused, so what was seen need not be remembered for longer.
-- *Towards its goal.* What floods past tells how many hops away its origin is. A message for one robot is passed on
-  only by who is nearer to it than who said it, as far as that is known; so it goes by all shortest ways, and by no
-  other (a gradient: F. Ye et al., "GRAdient Broadcast", Wireless Networks 11, 2005).
-- *Until heard.* Who hears a parcel passed on knows that it arrived, which no message of its own has to say. A parcel
-  is said again, at most `tells` times, until all neighbours were heard saying it, or one that is nearer to the goal.
-  Who it is for says so with an empty one.
-- *Among its kin*, if it says so: then only robots of its origin's group pass it on. Groups that are connected by their
-  own links so leave the air to each other.
-- *Within a budget* of bytes a second. Origins take turns, so that one that has much to say leaves the others theirs.
+- *Duplicate suppression.* Each fragment (parcel) is accepted once. A message number contains its creation tick and
+  messages older than `lifetime` are rejected, so duplicates need not be tracked for longer.
+- *Gradient routing.* Robots learn their hop distance to each origin from passing traffic. A unicast message is
+  forwarded only by robots closer to the destination than the last sender, where distances are known, so it follows
+  all shortest paths and no other (F. Ye et al., "GRAdient Broadcast", Wireless Networks 11, 2005).
+- *Implicit acknowledgement.* A parcel is sent up to `tells` times, until every neighbour, or one closer to the
+  destination, is overheard forwarding it. The destination acknowledges with an empty parcel.
+- *Group scope.* On request, only robots in the origin's group forward a message. Groups that are connected by their
+  own links then do not use each other's bandwidth.
+- *Byte budget.* Origins share the bytes per second round-robin, so a busy origin cannot starve the others.
 
-Time is the swarm's tick. A robot that was asleep goes on with the tick in which it wakes.
+Time is measured in swarm ticks. A robot that was suspended resumes at the current tick.
 """
 
 from __future__ import annotations
@@ -44,33 +43,27 @@ from swarm_consensus.network.mesh_parts import (
     write,
 )
 
-SHORT = 48  # bytes of a message that goes before longer ones: who leads, what arrived
-FIRST = 3  # short messages of each other origin that go before all long ones
-TRACKS = 256  # parts of one origin that are remembered at a time; more are refused
-FUTURE = 2  # ticks that another's clock may be ahead
-_SWEEP = 8  # ticks between two looks for what is too old
+SHORT = 48  # bytes; messages up to this size (heartbeats, acknowledgements) have priority
+FIRST = 3  # number of short messages per remote origin that have priority
+TRACKS = 256  # maximum parcels tracked per origin; further ones are rejected
+FUTURE = 2  # ticks by which another robot's clock may be ahead
+_SWEEP = 8  # ticks between sweeps for expired parcels
 CAUSES = ("garbage", "stranger", "future", "stale", "far", "crowded", "expired", "forged", "unfinished", "refused")
 
 
 @dataclass(frozen=True, slots=True)
 class MeshSettings:
-    """What the mesh may do; the same on all robots."""
+    """Mesh parameters, which must be the same on all robots."""
 
-    bytes_s: int = 8000  # that a robot may send a second, in the mean over a second: its own and others' parcels
-    tells: int = 4  # times that a robot says a parcel
-    gap: int = 2  # ticks between two of these: as long as the answer of a neighbour takes
-    hops: int = 16  # robots that a parcel may pass, those that pass it on
-    fresh: int = 20  # ticks for which a neighbour, or a distance, is believed
-    lifetime: int = 40  # ticks from its writing after which a parcel is passed on no more
+    bytes_s: int = 8000  # byte budget per robot and second, for own and forwarded parcels
+    tells: int = 4  # maximum transmissions of a parcel per robot
+    gap: int = 2  # ticks between retransmissions: one round trip to a neighbour
+    hops: int = 16  # maximum number of relays
+    fresh: int = 20  # ticks for which a neighbour or a distance stays valid
+    lifetime: int = 40  # ticks after its creation at which a parcel expires
 
     def validate(self) -> None:
-        """Check the settings.
-
-        Raises
-        ------
-        InputError
-            With one sentence for each that can't be.
-        """
+        """Raise `InputError` listing every setting that is out of range."""
         problems = [
             f"{name} is {getattr(self, name)}, must be from {least} to {most}"
             for name, least, most in (
@@ -89,30 +82,29 @@ class MeshSettings:
 
 @dataclass(slots=True)
 class ParcelTrack:
-    """What a robot knows of one part."""
+    """The forwarding state of one parcel."""
 
-    parcel: Parcel | None = None  # as it is to be said; None: not, or no more
-    told: int = 0
-    due: int = 0  # tick from which on it may be said
-    heard_from: set[int] = field(default_factory=set)  # neighbours that said it
-    nearer: bool = False  # one nearer to the goal has it: nothing is left to do
+    parcel: Parcel | None = None  # the parcel to send; None if there is nothing to send
+    told: int = 0  # transmissions so far
+    due: int = 0  # earliest tick of the next transmission
+    heard_from: set[int] = field(default_factory=set)  # neighbours that have sent it
+    nearer: bool = False  # a robot closer to the destination has it, so this one is done
 
 
 class Mesh:
-    """One robot's part in the mesh.
+    """One robot's mesh node.
 
-    Each tick: `begin`, `hear` for each message of a frame, `send` for what is to be sent, then `take` for the frame.
+    In each tick, call `begin`, then `meet` and `unpack` for received frames, `send` for new messages, and `take` to
+    fill the outgoing frame.
 
     Parameters
     ----------
     own, count
-        Place in the roster, and its size.
-    settings
-        The same on all robots.
+        Robot index and roster size.
     rate
-        Ticks a second.
+        Ticks per second.
     authors
-        Proves who wrote a message; None: whoever passes it on is believed.
+        Authenticates the origin of each message. If None, relays are trusted.
     """
 
     def __init__(self, own: int, count: int, settings: MeshSettings, rate: int, authors: Authors | None = None) -> None:
@@ -121,26 +113,26 @@ class Mesh:
         self.counts = dict.fromkeys(CAUSES, 0)
         self.sent = 0  # bytes so far
         self._everybody = range(count)
-        self.kin: Callable[[int], Collection[int]] = lambda _: self._everybody  # the group of a robot, itself included
+        self.kin: Callable[[int], Collection[int]] = lambda _: self._everybody  # a robot's group, itself included
         self._own = own
         self._count = count
         self._rate = rate
         self._authors = authors
         self._short = SHORT if authors is None else SHORT + SIGNATURE
         self._tick = -1
-        self._written = 0  # messages in this tick
-        self._credit = 0  # bytes times ticks a second
+        self._written = 0  # messages created in this tick
+        self._credit = 0  # token bucket, in bytes times `rate`
         self._turn = 0  # origin that is served next
         self._tracks: dict[int, dict[tuple[int, int], ParcelTrack]] = {}  # by origin, then number and part
-        self._waiting: dict[tuple[int, int, int], ParcelTrack] = {}  # those with something to say
-        self._distance: dict[int, tuple[int, int]] = {}  # hops, and tick of that news
-        self._near: dict[int, int] = {}  # neighbours, and when they were heard last
+        self._waiting: dict[tuple[int, int, int], ParcelTrack] = {}  # parcels waiting to be sent
+        self._distance: dict[int, tuple[int, int]] = {}  # by robot: hops, and tick of the last update
+        self._near: dict[int, int] = {}  # by neighbour: tick of its last frame
         self._parts = Reassembly()
 
-    # each tick
+    # Called in each tick
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick; one that is past changes nothing."""
+        """Advance to a tick. Past ticks are ignored."""
         if tick <= self._tick:
             return
         passed = tick - self._tick if self._tick >= 0 else 1
@@ -150,19 +142,19 @@ class Mesh:
         self._tick, self._written = tick, 0
 
     def meet(self, sender: int) -> None:
-        """Take note that a frame of a neighbour was heard."""
+        """Record that a frame arrived from a neighbour."""
         self._near[sender] = self._tick
         self._distance[sender] = (1, self._tick)
 
     def unpack(self, sender: int, message: Parcels) -> Iterator[tuple[int, bytes]]:
-        """Take in what a neighbour says; yield messages that are whole and for this robot, with their origins."""
+        """Process a neighbour's parcels; yield (origin, payload) for each complete message addressed to this robot."""
         for raw in message.entries:
             parcel = read(raw)
-            cause = "garbage" if parcel is None else self._objection(parcel)
+            cause = "garbage" if parcel is None else self._rejection_cause(parcel)
             if cause or parcel is None:
                 self.counts[cause or "garbage"] += 1
                 continue
-            payload = self._take_in(sender, parcel)
+            payload = self._receive(sender, parcel)
             if payload is not None and self._authors is not None:
                 head = head_of(parcel.origin, parcel.number, parcel.to)
                 payload = self._authors.open(parcel.origin, head, payload)
@@ -171,9 +163,9 @@ class Mesh:
                 yield parcel.origin, payload
 
     def send(self, to: Iterable[int], payload: bytes, among: bool = False) -> int | None:
-        """Send a message, which may be lost; return its number, or None if it is too long, or one too many now.
+        """Queue a best-effort message; return its number, or None if it is too long or exceeds the limit per tick.
 
-        `among`: only the own group passes it on, see `kin`.
+        If `among` is true, only this robot's group (`kin`) forwards it.
         """
         others = sorted({*to} - {self._own})
         if not others or not 0 < len(payload) <= LARGEST or self._written >= PER_TICK:
@@ -188,10 +180,10 @@ class Mesh:
         return number
 
     def take(self, room: int) -> tuple[Raw, ...]:
-        """Return what is to be said now as messages of a frame, in at most `room` bytes, and within the budget."""
+        """Return the messages for the outgoing frame, within `room` bytes and the byte budget."""
         room = min(room, self._credit // self._rate) - AROUND
         chosen: list[Raw] = []
-        for track in self._in_turn():
+        for track in self._schedule():
             parcel = track.parcel
             if parcel is None:
                 continue
@@ -203,7 +195,7 @@ class Mesh:
                 continue
             room -= len(raw)
             chosen.append(raw)
-            self._note_told(track, parcel)
+            self._record_sent(track, parcel)
         if not chosen:
             return ()
         message = packed(Parcels(tuple(chosen)))
@@ -213,37 +205,37 @@ class Mesh:
 
     @property
     def waits(self) -> bool:
-        """Tell whether something is due to be said."""
+        """Whether a parcel is due to be sent."""
         return any(track.due <= self._tick for track in self._waiting.values())
 
     @property
     def lags(self) -> bool:
-        """Tell whether something that this robot wrote was not said even once: there is more to say than budget."""
+        """Whether one of this robot's own parcels has never been sent: the load exceeds the budget."""
         return any(key[0] == self._own and track.told == 0 for key, track in self._waiting.items())
 
     def holds_back(self, number: int) -> bool:
-        """Tell whether a part of a message that this robot wrote was not said even once."""
+        """Return whether part of this robot's message `number` has never been sent."""
         return any(key[:2] == (self._own, number) and not track.told for key, track in self._waiting.items())
 
     def distance(self, robot: int) -> int:
-        """Return how many hops away a robot is, as far as known, else `UNKNOWN`."""
+        """Return the hop distance to a robot, or `UNKNOWN`."""
         hops, at = self._distance.get(robot, (UNKNOWN, 0))
         return hops if at >= self._tick - self.settings.fresh else UNKNOWN
 
     def dropped(self) -> dict[str, int]:
-        """Return parcels and messages that were not taken in or passed on, by cause."""
+        """Return the number of dropped parcels and messages by cause."""
         forged = self.counts["forged"] + self._parts.forged
         return self.counts | {"forged": forged, "unfinished": self._parts.unfinished}
 
     @property
     def held(self) -> int:
-        """Bytes of unfinished messages, and of parcels that wait to be said."""
+        """Bytes buffered for reassembly and for sending."""
         return self._parts.held + sum(len(track.parcel.data) for track in self._waiting.values() if track.parcel)
 
-    # what was heard
+    # Receiving
 
-    def _objection(self, parcel: Parcel) -> str | None:
-        """Return why a parcel is not taken in, or None."""
+    def _rejection_cause(self, parcel: Parcel) -> str | None:
+        """Return the reason for rejecting a parcel, or None."""
         written = parcel.number // PER_TICK
         if parcel.origin >= self._count or len(parcel.to) > (self._count + 7) // 8 or not parcel.to:
             return "stranger"
@@ -253,20 +245,20 @@ class Mesh:
             return "stale"
         return "far" if parcel.hops > self.settings.hops else None
 
-    def _take_in(self, sender: int, parcel: Parcel) -> bytes | None:
+    def _receive(self, sender: int, parcel: Parcel) -> bytes | None:
         origin, key = parcel.origin, (parcel.number, parcel.part)
         tracks = self._tracks.setdefault(origin, {})
         track = tracks.get(key)
         if not parcel.data:
             if track is not None and only_goal(parcel) is not None:
-                self._silence(parcel, track)
+                self._suppress(parcel, track)
             elif track is not None:
                 track.heard_from.add(sender)
             return None
-        goal = only_goal(parcel)
+        destination = only_goal(parcel)
         if origin == self._own:
             if track is not None:
-                self._note_heard(sender, parcel, track, goal)
+                self._note_heard(sender, parcel, track, destination)
             return None
         self._learn(origin, parcel.hops + 1)
         if track is None and len(tracks) >= TRACKS:
@@ -276,45 +268,45 @@ class Mesh:
         if track is None:
             track = tracks[key] = ParcelTrack()
             payload = self._parts.add(parcel) if self._own in unpack_ids(parcel.to) else None
-        self._note_heard(sender, parcel, track, goal)
-        if goal == self._own or not (track.parcel or track.told or track.nearer):
-            self._pass_on(parcel, track, goal)
+        self._note_heard(sender, parcel, track, destination)
+        if destination == self._own or not (track.parcel or track.told or track.nearer):
+            self._pass_on(parcel, track, destination)
         return payload
 
     def _learn(self, origin: int, hops: int) -> None:
-        """Take note of how far an origin is: the shortest way of late."""
+        """Record the shortest recent hop distance to an origin."""
         if hops <= self.distance(origin):
             self._distance[origin] = (hops, self._tick)
 
-    def _note_heard(self, sender: int, parcel: Parcel, track: ParcelTrack, goal: int | None) -> None:
+    def _note_heard(self, sender: int, parcel: Parcel, track: ParcelTrack, destination: int | None) -> None:
         track.heard_from.add(sender)
-        if goal is not None and goal != self._own and parcel.nearness < self.distance(goal):
-            self._silence(parcel, track)
+        if destination is not None and destination != self._own and parcel.nearness < self.distance(destination):
+            self._suppress(parcel, track)
 
-    def _silence(self, parcel: Parcel, track: ParcelTrack) -> None:
-        """Say it no more: one that is nearer has it."""
+    def _suppress(self, parcel: Parcel, track: ParcelTrack) -> None:
+        """Stop sending a parcel, because a robot closer to the destination has it."""
         track.nearer = True
         track.parcel = None
         self._waiting.pop((parcel.origin, parcel.number, parcel.part), None)
 
-    def _pass_on(self, parcel: Parcel, track: ParcelTrack, goal: int | None) -> None:
-        """Decide whether this robot says a parcel too, that it has not said, and that nobody nearer has."""
-        if goal == self._own:  # say that it is here, each time that somebody says it
+    def _pass_on(self, parcel: Parcel, track: ParcelTrack, destination: int | None) -> None:
+        """Acknowledge a parcel, or decide whether to forward one that neither this robot nor a closer one has sent."""
+        if destination == self._own:  # acknowledge every copy
             if track.told and track.due > self._tick:
                 return
             track.told = 0
             self._say(parcel.origin, msgspec.structs.replace(parcel, data=b""), track)
-        elif self._leads_on(parcel, goal):
+        elif self._should_forward(parcel, destination):
             track.due = self._tick
             self._say(parcel.origin, msgspec.structs.replace(parcel, hops=parcel.hops + 1), track)
 
-    def _leads_on(self, parcel: Parcel, goal: int | None) -> bool:
-        """Tell whether this robot is nearer to the goal than who said a parcel, as far as that is known."""
-        if parcel.hops >= self.settings.hops or self._own not in self._able(parcel):
+    def _should_forward(self, parcel: Parcel, destination: int | None) -> bool:
+        """Return whether to forward: this robot is closer to the destination than the sender, or that is unknown."""
+        if parcel.hops >= self.settings.hops or self._own not in self._relays(parcel):
             return False
-        return goal is None or parcel.nearness == UNKNOWN or self.distance(goal) < parcel.nearness
+        return destination is None or parcel.nearness == UNKNOWN or self.distance(destination) < parcel.nearness
 
-    # what is said
+    # Sending
 
     def _say(self, origin: int, parcel: Parcel, track: ParcelTrack) -> None:
         track.parcel = parcel
@@ -322,17 +314,17 @@ class Mesh:
         self._waiting[origin, parcel.number, parcel.part] = track
 
     def _worded(self, parcel: Parcel) -> Parcel:
-        """Return a parcel with how near this robot is to its goal."""
-        goal = only_goal(parcel)
-        near = UNKNOWN if goal is None else 0 if goal == self._own else self.distance(goal)
+        """Return the parcel with this robot's distance to the destination filled in."""
+        destination = only_goal(parcel)
+        near = UNKNOWN if destination is None else 0 if destination == self._own else self.distance(destination)
         return parcel if near == parcel.nearness else msgspec.structs.replace(parcel, nearness=near)
 
-    def _in_turn(self) -> list[ParcelTrack]:
-        """Return what is due: origins in turn, and of each the oldest first, short ones before long ones.
+    def _schedule(self) -> list[ParcelTrack]:
+        """Return the due parcels: round-robin over origins, and per origin short before long, then oldest first.
 
-        What this robot says in short itself goes before all that is long, and so do the first few short ones of each
-        other origin: who leads must be heard by all its followers. No more than a few, lest an origin that says little
-        things without end keeps the others silent.
+        This robot's own short parcels precede all long ones, and so do the first `FIRST` short ones of every other
+        origin, because a leader's heartbeats must reach all followers. The limit keeps an origin that floods short
+        messages from starving the others.
         """
         queues: dict[int, list[ParcelTrack]] = {}
         for key, track in self._waiting.items():
@@ -350,15 +342,15 @@ class Mesh:
             for origin in order:
                 if k < len(queues[origin]):
                     track = queues[origin][k]
-                    hurries = (k < FIRST or origin == self._own) and not self._is_long(track)
-                    (first if hurries else later).append(track)
+                    urgent = (k < FIRST or origin == self._own) and not self._is_long(track)
+                    (first if urgent else later).append(track)
         return first + later
 
     def _is_long(self, track: ParcelTrack) -> bool:
         parcel = track.parcel
         return parcel is not None and (parcel.parts > 1 or len(parcel.data) > self._short)
 
-    def _note_told(self, track: ParcelTrack, parcel: Parcel) -> None:
+    def _record_sent(self, track: ParcelTrack, parcel: Parcel) -> None:
         track.told += 1
         track.due = self._tick + self.settings.gap
         if track.told >= self.settings.tells or not parcel.data:
@@ -369,16 +361,16 @@ class Mesh:
         del self._waiting[parcel.origin, parcel.number, parcel.part]
 
     def _all_have(self, track: ParcelTrack, parcel: Parcel) -> bool:
-        """Tell whether each neighbour was heard saying it."""
-        oldest, able = self._tick - self.settings.fresh, self._able(parcel)
-        return all(robot in track.heard_from for robot, at in self._near.items() if at >= oldest and robot in able)
+        """Return whether every eligible neighbour has been overheard sending the parcel."""
+        oldest, relays = self._tick - self.settings.fresh, self._relays(parcel)
+        return all(robot in track.heard_from for robot, at in self._near.items() if at >= oldest and robot in relays)
 
-    def _able(self, parcel: Parcel) -> Collection[int]:
-        """Return who may pass a parcel on."""
+    def _relays(self, parcel: Parcel) -> Collection[int]:
+        """Return the robots that may forward a parcel."""
         return self.kin(parcel.origin) if is_among_kin(parcel) else self._everybody
 
     def _sweep(self, tick: int) -> None:
-        """Forget what is too old to be taken in again."""
+        """Forget parcels that are too old to be accepted again."""
         oldest = (tick - self.settings.lifetime) * PER_TICK
         for origin, tracks in self._tracks.items():
             for key in [key for key in tracks if key[0] < oldest]:

@@ -1,7 +1,7 @@
-"""Parcels: messages cut into parts that find room in a frame, and put together again from what arrives.
+"""Fragmentation and reassembly of mesh messages. A fragment is called a parcel.
 
-A check over the whole message rides on each part. It finds parts that belong to different messages of one number, by
-accident or forged; it is no signature: who wrote the whole is proven by `authors`, where frames are sealed by identity.
+Each parcel carries a checksum of the whole message, which detects mixed fragments of different messages with the same
+number. It is not a signature: `authors` authenticates the origin when frames have per-robot signatures.
 """
 
 from __future__ import annotations
@@ -16,28 +16,28 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Bitmap, Count, Index, unpack_ids
 from swarm_consensus.network.keys import SIGNATURE
 
-FRAGMENT = 140  # bytes of a message in one part: it finds room beside three quantities and a note of 570 bytes
-PARTS = 9  # of one message at most
-LARGEST = FRAGMENT * PARTS - SIGNATURE  # bytes of one message, without its author's signature
-PER_TICK = 64  # messages that a robot may begin in one tick
-UNKNOWN = 255  # hops: nobody knows how far
-UNFINISHED = 4  # messages of one origin that may wait for their other parts
-WIDEST = 70  # bytes of a parcel beside its data, at most
-AROUND = 9  # bytes of the message of a frame beside its parcels
+FRAGMENT = 140  # payload bytes per parcel; fits a frame beside three quantities and a 570-byte note
+PARTS = 9  # maximum parcels per message
+LARGEST = FRAGMENT * PARTS - SIGNATURE  # maximum message size in bytes, without the origin's signature
+PER_TICK = 64  # maximum new messages per robot and tick
+UNKNOWN = 255  # hop distance that is not known
+UNFINISHED = 4  # maximum incomplete messages per origin
+WIDEST = 70  # maximum overhead of a parcel, bytes
+AROUND = 9  # overhead of the `Parcels` message, bytes
 
 
 class Parcel(msgspec.Struct, array_like=True, frozen=True, gc=False):
-    """One part of a message, as one robot says it to its neighbours."""
+    """One fragment of a message, as a robot broadcasts it to its neighbours."""
 
-    origin: Index  # who wrote the message
-    number: Count  # of the message: the tick in which it was written times `PER_TICK`, plus its place in that tick
-    to: Bitmap  # robots for whom it is
-    hops: Index  # robots that have passed it on before
-    nearness: Index  # hops from who says it to the one robot it is for; `UNKNOWN`: whoever hears it passes it on
+    origin: Index  # the robot that created the message
+    number: Count  # creation tick * `PER_TICK` + sequence number within that tick
+    to: Bitmap  # destinations
+    hops: Index  # relays so far
+    nearness: Index  # hops from the sender to a unicast destination; if `UNKNOWN`, every receiver forwards it
     part: Annotated[int, Meta(ge=0, lt=PARTS)]
     parts: Annotated[int, Meta(ge=1, le=PARTS)]
     check: Annotated[bytes, Meta(min_length=4, max_length=4)]
-    data: Annotated[bytes, Meta(max_length=FRAGMENT)]  # empty: it has arrived, nobody need pass it on
+    data: Annotated[bytes, Meta(max_length=FRAGMENT)]  # empty in an acknowledgement
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -45,7 +45,7 @@ _decoder = msgspec.msgpack.Decoder(Parcel)
 
 
 def read(raw: Raw | bytes) -> Parcel | None:
-    """Return a parcel, or None if it is none."""
+    """Decode a parcel; return None if it is invalid."""
     try:
         parcel = _decoder.decode(raw)
     except UNREADABLE:
@@ -54,52 +54,51 @@ def read(raw: Raw | bytes) -> Parcel | None:
 
 
 def write(parcel: Parcel) -> Raw:
-    """Return a parcel as it rides on a frame."""
     return Raw(_encoder.encode(parcel))
 
 
 def only_goal(parcel: Parcel) -> int | None:
-    """Return the robot that a parcel is for, if it is one."""
+    """Return the destination of a unicast parcel, else None."""
     ids = unpack_ids(parcel.to)
     return next(iter(ids)) if len(ids) == 1 else None
 
 
 def is_among_kin(parcel: Parcel) -> bool:
-    """Tell whether only robots of its origin's group pass a parcel on: then its address has its origin, too."""
+    """Return whether only the origin's group forwards a parcel, which is marked by listing the origin in `to`."""
     return parcel.origin in unpack_ids(parcel.to)
 
 
 def head_of(origin: int, number: int, to: bytes) -> bytes:
-    """Return what says by whom a message was written, when, and for whom."""
+    """Return the header that checksum and signature cover: origin, number and destinations."""
     return b"%d %d %d " % (origin, number, len(to)) + to
 
 
 def check_of(origin: int, number: int, to: bytes, payload: bytes) -> bytes:
-    """Return what parts of one message have in common."""
+    """Return the checksum that all parcels of a message carry."""
     return blake2b(head_of(origin, number, to) + payload, digest_size=4).digest()
 
 
 def split(origin: int, number: int, to: bytes, payload: bytes, nearness: int) -> list[Parcel]:
-    """Cut a message of 1 to `FRAGMENT` x `PARTS` bytes into parcels."""
+    """Split a message of 1 to `FRAGMENT` x `PARTS` bytes into parcels."""
     check = check_of(origin, number, to, payload)
     pieces = [payload[start : start + FRAGMENT] for start in range(0, len(payload), FRAGMENT)]
     return [Parcel(origin, number, to, 0, nearness, k, len(pieces), check, piece) for k, piece in enumerate(pieces)]
 
 
 class Reassembly:
-    """Messages of which not all parts are here yet.
+    """Buffers incomplete messages.
 
-    Of each origin at most `UNFINISHED`, of `PARTS` parts each: a new one pushes out the one that began first. So
-    whatever is sent, the memory is bounded by roster size x `UNFINISHED` x `PARTS` x `FRAGMENT`.
+    It keeps at most `UNFINISHED` messages per origin and evicts the oldest, so for any input its memory is bounded by
+    roster size x `UNFINISHED` x `PARTS` x `FRAGMENT`.
     """
 
     def __init__(self) -> None:
-        self.unfinished = 0  # messages pushed out or forgotten before all parts were here
-        self.forged = 0  # messages whose parts did not fit together
-        self._waiting: dict[int, dict[tuple[int, bytes], dict[int, bytes]]] = {}  # by origin, then number and check
+        self.unfinished = 0  # incomplete messages that were evicted or expired
+        self.forged = 0  # messages with a wrong checksum
+        self._waiting: dict[int, dict[tuple[int, bytes], dict[int, bytes]]] = {}  # by origin, then (number, checksum)
 
     def add(self, parcel: Parcel) -> bytes | None:
-        """Take in a part that was not here before; return the message once it is whole."""
+        """Add a parcel that is not a duplicate; return the message once it is complete."""
         if parcel.parts == 1:
             return self._checked(parcel, parcel.data)
         mine = self._waiting.setdefault(parcel.origin, {})
@@ -115,7 +114,7 @@ class Reassembly:
         return None
 
     def forget(self, number: int) -> None:
-        """Forget what was written before a number."""
+        """Drop incomplete messages with a number below `number`."""
         for mine in self._waiting.values():
             for key in [key for key in mine if key[0] < number]:
                 del mine[key]
@@ -123,7 +122,7 @@ class Reassembly:
 
     @property
     def held(self) -> int:
-        """Bytes that wait."""
+        """Bytes buffered."""
         return sum(len(data) for mine in self._waiting.values() for parts in mine.values() for data in parts.values())
 
     def _checked(self, parcel: Parcel, payload: bytes) -> bytes | None:

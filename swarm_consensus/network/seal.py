@@ -1,11 +1,10 @@
-"""The seal: bytes of a frame, with who said them and a proof of it around. Bytes in docs/trust.md.
+"""Frame authentication: a header and a signature or MAC around each frame. docs/trust.md has the wire format.
 
-`identity` signs each frame with the sender's own key, so that nobody can speak for another. `group` is a keyed
-BLAKE2b that all members share: some twenty times cheaper, but any member, and so any captured one, can speak for any
-other. It is for large simulations. Which one is asked for is the receiver's choice: a frame of the other kind is
-refused.
+`identity` signs each frame with the sender's own key, so no robot can impersonate another. `group` uses keyed BLAKE2b
+with a shared key. It is about twenty times cheaper and meant for large simulations, but any member, including a
+compromised one, can impersonate any other. The receiver chooses the mode and rejects frames of the other.
 
-Opening gives what was sealed or raises `SealError` with a reason, and nothing else, whatever the bytes are.
+For any input, opening either returns the authenticated data or raises `SealError` with a reason.
 """
 
 from __future__ import annotations
@@ -24,9 +23,9 @@ from swarm_consensus.network.replay import Marks
 
 MAGIC = SEALED
 VERSION = 1
-MAC = 16  # bytes: a forger who sends a thousand a second needs 10^27 years
+MAC = 16  # bytes; at 1,000 attempts per second, a forgery takes 10^27 years
 PURPOSE = b"swarm frame"
-LONGEST_SECRET = 64  # bytes, of BLAKE2b
+LONGEST_SECRET = 64  # bytes; the key size limit of BLAKE2b
 _HEADER = struct.Struct(">2sBBBIQ")  # magic, version, kind, sender, epoch, counter
 HEADER = _HEADER.size  # bytes before the frame
 LARGEST_EPOCH = 2**32 - 1
@@ -38,19 +37,19 @@ Reason: TypeAlias = Literal[
 REASONS: tuple[Reason, ...] = get_args(Reason)
 _NUMBER = {"identity": 1, "group": 2}
 _TAIL = {"identity": SIGNATURE, "group": MAC}
-ROOM = {kind: MTU - _HEADER.size - tail for kind, tail in _TAIL.items()}  # bytes of a frame that can be sealed
+ROOM = {kind: MTU - _HEADER.size - tail for kind, tail in _TAIL.items()}  # maximum payload per mode, bytes
 WEAKNESS = {
     "identity": "",
     "group": "frames are authenticated by a key that all members share: any of them can speak for any other",
     "none": "frames are not authenticated: anybody in radio range can speak for any robot",
-}  # what a verdict says of each
+}  # the warning in a verdict for each mode
 
 
 class SealError(Exception):
-    """Bytes that are not accepted.
+    """A packet is rejected.
 
-    `own`: by the receiver itself, as an echo or a reflection. `stranger`: the sender is not in the roster. `forged`:
-    the proof does not hold, in this swarm. `unkept`: the receiver could not store that it has heard this.
+    `own`: an echo or reflection of the receiver's own frame. `stranger`: the sender is not in the roster. `forged`: the
+    signature or MAC is invalid for this swarm. `unkept`: the receiver could not store the replay mark.
     """
 
     def __init__(self, reason: Reason) -> None:
@@ -60,40 +59,27 @@ class SealError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """A member of the roster, as others know it."""
+    """The public identity of a member of the roster."""
 
     key: PublicKey
-    expires: int = 0  # s since 1970, from which on the key counts for nothing; 0: never
+    expires: int = 0  # Unix time (s) from which the key is invalid; 0 means never
 
 
 @dataclass(frozen=True, slots=True)
 class Opened:
-    """What was in a seal."""
+    """The content of an authenticated packet."""
 
-    sender: int  # place in the roster: proven
+    sender: int  # authenticated robot index
     epoch: int
     counter: int
     data: bytes
 
 
 class Sealer:
-    """One sender's side.
+    """Authenticates outgoing frames.
 
-    Parameters
-    ----------
-    sender
-        Its place in the roster, 0 to 255.
-    epoch
-        Larger than at any earlier start, and stored already: see `key_files.next_epoch`.
-    kind
-        Of the proof.
-    prove
-        Gives the proof of bytes: see `by_identity`, `by_group`.
-
-    Raises
-    ------
-    KeyFault
-        If a number is out of its range.
+    `sender` is the robot index, 0 to 255. `epoch` must exceed that of every earlier start and already be stored
+    (`key_files.next_epoch`). Either out of range raises `KeyFault`. `prove` comes from `by_identity` or `by_group`.
     """
 
     def __init__(self, sender: int, epoch: int, kind: Kind, prove: Callable[[bytes], bytes]) -> None:
@@ -106,13 +92,7 @@ class Sealer:
         self._counter = 0
 
     def seal(self, data: bytes) -> bytes:
-        """Return the bytes to send, `ROOM` bytes of data at most; each call takes the next counter.
-
-        Raises
-        ------
-        SealError
-            'oversized' if it would not fit into the MTU.
-        """
+        """Return the packet to send, with the next counter; raise `SealError` ('oversized') above `ROOM` bytes."""
         if len(data) > ROOM[self._kind]:
             raise SealError("oversized")
         kind = _NUMBER[self._kind]
@@ -122,22 +102,18 @@ class Sealer:
 
 
 class Opener:
-    """One receiver's side.
+    """Verifies incoming frames.
 
     Parameters
     ----------
     own
-        Its place in the roster: what comes from there is an echo, whoever sent it.
-    kind
-        The only one that is accepted.
-    roster
-        Who is known, by place.
-    check
-        Tells whether a proof holds: see `checks_identity`, `checks_group`.
-    marks
-        What was heard before.
+        The receiver's robot index. Packets with this sender are rejected as echoes.
+    kind, check
+        The only accepted mode, and its verifier from `checks_identity` or `checks_group`.
+    roster, marks
+        Identities by robot index, and the replay marks of earlier packets.
     group
-        What names the key that all share, if they do: a new one is a new beginning for who lost its epoch.
+        ID of the group key, if one is used. A new key resets the marks, which readmits a robot that lost its epoch.
     """
 
     def __init__(
@@ -154,19 +130,9 @@ class Opener:
         self.counts: dict[str, int] = dict.fromkeys(REASONS, 0)
 
     def open(self, data: bytes, now: int) -> Opened:
-        """Return what was sealed.
+        """Verify a received packet and return its content, or count and raise a `SealError` with one of `REASONS`.
 
-        Parameters
-        ----------
-        data
-            As it came from the radio.
-        now
-            Of the receiver's clock, s since 1970; only the expiry of keys looks at it.
-
-        Raises
-        ------
-        SealError
-            With one of `REASONS`; it is counted.
+        `now` is the receiver's Unix time (s), used only for key expiry.
         """
         try:
             return self._open(data, now)
@@ -175,12 +141,9 @@ class Opener:
             raise
 
     def frame(self, data: bytes, now: int) -> Frame:
-        """Return the frame that was sealed, which names the same sender as the seal does.
+        """Verify and decode a frame, or raise `SealError` or `FrameError`.
 
-        Raises
-        ------
-        SealError, FrameError
-            'forged' if it names another.
+        A frame that names a sender other than the authenticated one is 'forged'.
         """
         opened = self.open(data, now)
         frame = decode(opened.data)
@@ -200,14 +163,14 @@ class Opener:
             raise SealError("stranger")
         if known.expires and now >= known.expires:
             raise SealError("expired")
-        who = self._who(sender, known)
-        if not self._marks.is_new(who, (epoch, counter)):  # before the signature: a flood of copies costs little
+        mark_key = self._mark_key(sender, known)
+        if not self._marks.is_new(mark_key, (epoch, counter)):  # checked first, so that a replay flood is cheap
             raise SealError("replayed")
         cut = len(data) - _TAIL[self._kind]
         if not self._check(known, data[:cut], data[cut:]):
             raise SealError("forged")
         try:
-            self._marks.take(who, (epoch, counter))
+            self._marks.take(mark_key, (epoch, counter))
         except KeyFault:
             raise SealError("unkept") from None
         return Opened(sender, epoch, counter, data[_HEADER.size : cut])
@@ -224,15 +187,15 @@ class Opener:
             raise SealError("version")
         return kind, sender, epoch, counter
 
-    def _who(self, sender: int, known: Identity) -> bytes:
-        """Return by what a sender is marked: its key, or that of all and its place."""
+    def _mark_key(self, sender: int, known: Identity) -> bytes:
+        """Return the key of a sender's replay mark: its public key, or the group ID and its index."""
         return known.key.raw if self._kind == "identity" else b"group" + self._group + bytes((sender,))
 
 
 def inside(data: bytes) -> bytes:
-    """Return what is in a seal without asking whether it holds, or the data themselves if there is none.
+    """Return a packet's payload without verifying it, or the data itself if it has no authentication header.
 
-    For who watches a simulation from outside and knows who sent what. Nobody may believe it.
+    Only for observers of a simulation, which know the true sender. The result must not be trusted.
     """
     if data[:2] != MAGIC or len(data) < _HEADER.size:
         return data
@@ -242,34 +205,28 @@ def inside(data: bytes) -> bytes:
 
 
 def with_other(data: bytes, content: bytes, prove: Callable[[bytes], bytes]) -> bytes:
-    """Return a seal with other content in the place of its own, proven anew: for who simulates a member that lies."""
+    """Replace a packet's payload and authenticate it again, to simulate a Byzantine member."""
     body = data[: _HEADER.size] + content
     return body + prove(body)
 
 
 def by_identity(key: PrivateKey, swarm: bytes) -> Callable[[bytes], bytes]:
-    """Return what signs frames of a swarm; `swarm` is a name that no other swarm with the same keys has."""
+    """Return a function that signs frames. `swarm` must be unique among swarms that use the same keys."""
     purpose = PURPOSE + swarm
     return lambda body: key.sign(purpose, body)
 
 
 def checks_identity(swarm: bytes) -> Callable[[Identity, bytes, bytes], bool]:
-    """Return what checks signatures of a swarm."""
+    """Return a function that verifies a swarm's signatures."""
     purpose = PURPOSE + swarm
     return lambda known, body, proof: known.key.verify(purpose, body, proof)
 
 
 def by_group(secret: bytes, swarm: bytes) -> Callable[[bytes], bytes]:
-    """Return what authenticates frames by a secret of 16 to 64 bytes that a swarm shares.
-
-    Raises
-    ------
-    KeyFault
-        If the secret is shorter or longer.
-    """
+    """Return a function that computes a frame's MAC; raise `KeyFault` unless the secret has 16 to 64 bytes."""
     if not 16 <= len(secret) <= LONGEST_SECRET:
         raise KeyFault(f"a group key of {len(secret)} bytes, must be from 16 to {LONGEST_SECRET}")
-    # keyed once: a copy is cheaper than taking in the key for every frame
+    # Copying a keyed state is cheaper than processing the key for every frame.
     keyed = blake2b(bytes((len(swarm),)) + swarm, digest_size=MAC, key=secret, person=b"swarm frame")
 
     def prove(body: bytes) -> bytes:
@@ -281,11 +238,11 @@ def by_group(secret: bytes, swarm: bytes) -> Callable[[bytes], bytes]:
 
 
 def group_name(secret: bytes) -> bytes:
-    """Return what a group's secret is known by, which tells nothing of it."""
+    """Return an ID of a group key that does not reveal the key."""
     return blake2b(secret, digest_size=8, person=b"swarm group").digest()
 
 
 def checks_group(secret: bytes, swarm: bytes) -> Callable[[Identity, bytes, bytes], bool]:
-    """Return what checks the group's proofs, in a time that says nothing of where they differ."""
+    """Return a function that verifies group MACs in constant time."""
     prove = by_group(secret, swarm)
     return lambda _, body, proof: hmac.compare_digest(prove(body), proof)

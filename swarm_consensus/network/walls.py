@@ -1,4 +1,4 @@
-"""Line of sight: which straight paths a wall cuts."""
+"""Line-of-sight tests against walls."""
 
 from __future__ import annotations
 
@@ -15,19 +15,9 @@ Wall = tuple[Array, float]  # corners (m, 2) in m, and height in m
 
 
 def cut_by_walls(start: Array, end: Array, walls: Sequence[Wall]) -> NDArray[np.bool_]:
-    """Tell which segments pass through a wall below its top; touching its side counts, touching its top does not.
+    """Return which segments a wall blocks, shape (k,). Touching a wall's side blocks; touching its top does not.
 
-    Parameters
-    ----------
-    start, end
-        Ends of the segments, shape (k, 3), m.
-    walls
-        Prisms on the ground.
-
-    Returns
-    -------
-    Array
-        Shape (k,), bool.
+    `start` and `end` have shape (k, 3), m. Walls are prisms on the ground.
     """
     cut = np.zeros(len(start), dtype=bool)
     if not (len(start) and walls):
@@ -48,14 +38,14 @@ def cut_by_walls(start: Array, end: Array, walls: Sequence[Wall]) -> NDArray[np.
 
 @lru_cache(maxsize=1024)
 def _prepared(corners: bytes) -> shapely.Polygon:
-    """Return the polygon of these corners (float64 pairs), prepared: most paths only need to be told apart from it."""
+    """Return the polygon with these corners (float64 pairs), prepared because most paths need only a quick test."""
     polygon = shapely.Polygon(np.frombuffer(corners).reshape(-1, 2))
     shapely.prepare(polygon)
     return polygon
 
 
 def _height_at(points: Array, start: Array, end: Array) -> Array:
-    """Height of the segment above each of its points in the plane; the lower end where it stands upright."""
+    """Return the segment's height above each 2-D point; for a vertical segment, the height of its lower end."""
     along = end[:, :2] - start[:, :2]
     length2 = np.einsum("kd,kd->k", along, along)
     share = np.einsum("kd,kd->k", points - start[:, :2], along) / np.maximum(length2, 1e-12)

@@ -1,4 +1,4 @@
-"""Choices agree: what a swarm settles on when each robot has its own interest. See docs/optimization.md."""
+"""Distributed convex optimisation: robots minimise the sum of their private costs. See docs/optimization.md."""
 
 from swarm_consensus.optimization.charging import Charging
 from swarm_consensus.optimization.checks import OptimizationError

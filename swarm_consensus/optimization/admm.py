@@ -1,36 +1,37 @@
-r"""Consensus ADMM: all robots find the one point that is best for the sum of their own terms, by proximal steps.
+r"""Consensus ADMM: the robots minimise the sum of their local terms by proximal steps.
 
 .. math:: \min_x \sum_i f_i(x)
 
-Each link has two numbers, u_ij at robot i and u_ji at robot j. Robot i with k neighbours does, each round,
+Each link has two edge variables in the unit of x: u_ij at robot i and u_ji at robot j. In each round, robot i with k
+neighbours computes
 
 .. math::
+
     x_i = \mathrm{prox}_{f_i}\Bigl(\tfrac1k \sum_j u_{ij},\; \rho k\Bigr), \qquad
     u_{ij} \leftarrow u_{ij} + \alpha\,(2 x_j - u_{ji} - u_{ij}),
 
-and tells j its offer 2 x_i - u_ij. This is relaxed Peaceman-Rachford splitting on the links; with alpha = 1/2 it is the
-ADMM of Mateos, Bazerque and Giannakis. All u are in the unit of x.
+and sends j the *offer* 2 x_i - u_ij. This is relaxed Peaceman-Rachford splitting on the links; with alpha = 1/2 it is
+the ADMM of Mateos, Bazerque and Giannakis.
 
-**Why in this form.** Where it stands still, u_ij + u_ji = 2 x_i = 2 x_j on each link, and rho (u_ij - x_i) summed over
-j is a slope of f_i at x; each link's slopes cancel, so that the slopes of all f_i sum to 0: x is optimal. Nothing is
-said of where it began. No sum over the robots must be kept from round to round, so that
+**Why this form.** At a fixed point, u_ij + u_ji = 2 x_i = 2 x_j on each link, and the sum of rho (u_ij - x_i) over j is
+a subgradient of f_i at x. The two contributions of each link cancel, so the subgradients sum to 0 and x is optimal.
+This holds for any initial state and needs no invariant across robots, so:
 
-- a *lost* offer leaves u_ij as it was, and only costs time;
-- a link, a robot or a term may come, go or change: it goes on to the optimum of those that are there now, and a start
-  near the solution is a warm start;
-- terms need not be smooth, nor have the same domain.
+- A lost offer leaves u_ij unchanged and only costs time.
+- Links, robots and terms may come, go or change. The method converges to the new optimum from a warm start.
+- Terms need not be smooth or have the same domain.
 
-**Late** offers are those of an operator that is nowhere expansive, read with old values; it converges for delays up to
-T rounds if alpha is small enough, of order 1/T in the worst case. In the tests 1/2 bears delays up to 5 rounds.
+**Delay** makes this an asynchronous iteration of a nonexpansive operator. It converges for delays of up to T rounds if
+alpha is small enough, of order 1/T in the worst case. In the tests, 1/2 tolerates delays of up to 5 rounds.
 
-*Not resilient.* A liar's offers draw everyone as a term of the liar's would: see docs/optimization.md.
+It is not Byzantine-resilient: false offers act like an arbitrary extra term. See docs/optimization.md.
 
 References
 ----------
 G. Mateos, J. Bazerque, G. Giannakis, "Distributed sparse linear regression", IEEE Trans. Signal Process. 58, 2010.
 N. Bastianello, R. Carli, L. Schenato, M. Todescato, "Asynchronous distributed optimization over lossy networks via
 relaxed ADMM", IEEE Trans. Autom. Control 66, 2021. Z. Peng, Y. Xu, M. Yan, W. Yin, "ARock: an algorithmic framework for
-asynchronous parallel coordinate updates", SIAM J. Sci. Comput. 38, 2016 (late values). W. Shi, Q. Ling, K. Yuan, G. Wu,
+asynchronous parallel coordinate updates", SIAM J. Sci. Comput. 38, 2016 (delay). W. Shi, Q. Ling, K. Yuan, G. Wu,
 W. Yin, "On the linear convergence of the ADMM in decentralized consensus optimization", IEEE Trans. Signal Process. 62,
 2014 (the rate).
 """
@@ -48,39 +49,30 @@ from swarm_consensus.optimization.checks import OptimizationError, checked_above
 
 
 def checked_relaxation(relaxation: float) -> float:
-    """Return alpha.
-
-    Raises
-    ------
-    OptimizationError
-        If it is not above 0 and below 1: at 1 the operator is not averaged, and values may circle for ever.
-    """
+    """Return alpha, which must be in (0, 1): at 1 the operator is not averaged and the iterates may cycle."""
     if not 0.0 < relaxation < 1.0:
         raise OptimizationError(f"relaxation is {relaxation:g}, must be above 0 and below 1: only then it converges")
     return relaxation
 
 
 def centre(edges: Array, mask: NDArray[np.bool_]) -> Array:
-    """Return where a robot's proximal step starts: the mean of its u, shape (..., d) of (..., k, d) and (..., k).
-
-    Without any link it is zero.
-    """
+    """Return the centre of the proximal step, (..., d): the mean of the u (..., k, d) in `mask`, or 0 without links."""
     count = np.maximum(mask.sum(axis=-1), 1)
     return np.asarray((edges * mask[..., None]).sum(axis=-2) / count[..., None])
 
 
 def offer(point: Array, edges: Array) -> Array:
-    """Return what to tell each neighbour, 2 x_i - u_ij, shape (..., k, d)."""
+    """Return the offer to each neighbour, 2 x_i - u_ij, shape (..., k, d)."""
     return 2.0 * point[..., None, :] - edges
 
 
 def renew(edges: Array, offers: Array, mask: NDArray[np.bool_], relaxation: float) -> Array:
-    """Return u after a round, shape (..., k, d); where no offer came, it stays."""
+    """Return the updated u, shape (..., k, d), unchanged where no offer arrived."""
     return np.where(mask[..., None], edges + relaxation * (offers - edges), edges)
 
 
 def reweigh(edges: Array, point: Array, factor: float) -> Array:
-    """Return u for a penalty that is so many times as large: the slopes rho (u_ij - x_i) stay what they were."""
+    """Rescale u for a penalty multiplied by `factor`, preserving the subgradients rho (u_ij - x_i)."""
     return point[..., None, :] + (edges - point[..., None, :]) / factor
 
 
@@ -92,39 +84,29 @@ def run(
     penalty: float,
     relaxation: float = 0.7,
 ) -> Array:
-    """Points of a whole network after some rounds, where nothing is lost or late.
+    """Return the iterates of all nodes, shape (n, d), after `rounds` rounds without loss or delay.
 
     Parameters
     ----------
     adjacency
-        Shape (n, n), symmetric; each node has a neighbour.
+        Shape (n, n), symmetric and connected.
     prox
-        Proximal step of all nodes: centres (n, d) and weights (n,) in, points (n, d) out; as `Quadratic.prox` of a
-        batch.
+        Batched proximal operator, like `Quadratic.prox`: maps centres (n, d) and weights (n,) to points (n, d).
     start
-        Where all u begin, shape (n, d).
-    rounds
-        How many.
-    penalty
-        rho, cost per unit of x squared.
-    relaxation
-        alpha, in (0, 1).
-
-    Returns
-    -------
-    Array
-        Shape (n, d).
+        Initial value of each node's u, shape (n, d).
+    penalty, relaxation
+        rho > 0, in cost per unit of x squared, and alpha in (0, 1).
 
     Raises
     ------
     OptimizationError
-        If the penalty is not above 0, alpha not in (0, 1), sizes do not fit, or a link is there one way only.
+        If a parameter is out of range, the shapes do not match, or a link is one-way.
 
     Examples
     --------
     >>> from swarm_consensus.optimization.terms import Quadratic
-    >>> wishes = Quadratic(np.ones((2, 1, 1)), [[-1.0], [-3.0]])  # the first wants 1, the second 3
-    >>> run([[0, 1], [1, 0]], wishes.prox, np.zeros((2, 1)), 60, 1.0).round(9).tolist()
+    >>> terms = Quadratic(np.ones((2, 1, 1)), [[-1.0], [-3.0]])  # minima at 1 and 3
+    >>> run([[0, 1], [1, 0]], terms.prox, np.zeros((2, 1)), 60, 1.0).round(9).tolist()
     [[2.0], [2.0]]
     """
     checked_above("penalty", penalty)
@@ -140,13 +122,7 @@ def run(
 
 
 def checked_both_ways(adjacency: ArrayLike, nodes: int) -> Array:
-    """Return the links, shape (n, n).
-
-    Raises
-    ------
-    OptimizationError
-        If one is there one way only, a node of several has none, or the network falls into parts.
-    """
+    """Return the 0/1 adjacency matrix (n, n); raise `OptimizationError` unless it is symmetric and connected."""
     links = checked_links(adjacency, nodes)
     skew = np.argwhere(links != links.T)
     if len(skew):
@@ -161,21 +137,18 @@ def checked_both_ways(adjacency: ArrayLike, nodes: int) -> Array:
 
 
 def rate_bound(adjacency: ArrayLike, penalty: float, curvature: tuple[float, float]) -> float:
-    r"""Factor by which the distance to the solution is proven to fall each round, alpha = 1/2, whatever the terms.
+    r"""Return the proven linear convergence factor per round for alpha = 1/2.
 
-    For terms with second derivatives between m > 0 and M, and c = rho/2, the weighted norm of the points and
-    multipliers falls by :math:`1/\sqrt{1+\delta}`,
+    For any terms with curvature between m > 0 and M, and c = rho/2, the weighted norm of the error in the points and
+    multipliers shrinks by :math:`1/\sqrt{1+\delta}`, where
 
     .. math::
+
         \delta = \max_{\mu > 1} \min\Bigl\{ \frac{(\mu-1)\,\lambda_2(L)}{\mu\,\lambda_n(S)},\;
-        \frac{m}{\tfrac c2 \lambda_n(S) + \tfrac{\mu M^2}{2 c \lambda_2(L)}} \Bigr\},
+        \frac{m}{\tfrac c2 \lambda_n(S) + \tfrac{\mu M^2}{2 c \lambda_2(L)}} \Bigr\}.
 
-    L the Laplacian and S = D + A the signless one (Shi et al. 2014, theorem 1).
-
-    Raises
-    ------
-    OptimizationError
-        If the curvature is not 0 < m <= M, the penalty not above 0, or the network split.
+    L is the Laplacian and S = D + A the signless Laplacian (Shi et al. 2014, theorem 1). Raises `OptimizationError` if
+    m or the penalty is not positive, or the network is disconnected.
     """
     least, most = curvature
     checked_above("least curvature", least)

@@ -1,10 +1,10 @@
-r"""Power that a robot draws from a common source, as its term of the price: what `price.Unit` is to a demand.
+"""Charging from a shared power source, as one robot's term in the dual (price) problem; compare `price.Unit`.
 
-A robot gains b p - a p^2 by drawing p W, within [0, u], and owns a share s of the source. Nobody has to draw what is
-there: what is left over is spilt for nothing. So the price never falls below 0, and no sum of limits is infeasible.
+A robot has the utility b p - a p^2 for drawing p W, within [0, u], and owns a share s of the source. Unused power is
+discarded at no cost, so the price is never negative and the problem is always feasible.
 
-The slope of its `Negotiator` is what it owns and can spare at the price, negative for what it lacks. In the end they
-sum to 0, and `loans` brings the shares from who can spare to who lacks.
+The `slope` of its `Negotiator` is the robot's surplus at the price, negative for a deficit. At convergence the
+surpluses sum to 0, and `loans` moves shares from robots with a surplus to those with a deficit.
 """
 
 from __future__ import annotations
@@ -21,23 +21,21 @@ from swarm_consensus.optimization.price import Unit
 
 @dataclass(slots=True)
 class Charging:
-    """One robot's term of the price.
+    """One robot's charging utility, as a term in the dual (price) problem.
 
     Parameters
     ----------
     worth
-        b, at least 0, gain per W of the first W.
+        b >= 0, the marginal utility at zero power, per W.
     saturation
-        a, above 0, gain per W squared: twice that a W less is gained by each further one.
-    most
-        u, at least 0, W.
-    share
-        s, at least 0, W.
+        a > 0, per W squared: the marginal utility falls by 2 a per W.
+    most, share
+        u >= 0 and s >= 0, W: the maximum power, and the robot's share of the source.
 
     Raises
     ------
     DispatchError
-        If a number is out of its range.
+        If a parameter is out of range.
 
     Examples
     --------
@@ -62,23 +60,23 @@ class Charging:
         self._unit = Unit(self.saturation, self.worth, -self.most, 0.0, demand=-self.share)
 
     def drawn_at(self, price: float) -> float:
-        """Return what it draws at a price, W."""
+        """Return the power drawn at a price, W."""
         return min(max(0.5 * (self.worth - price) / self.saturation, 0.0), self.most)
 
     def drawn(self, slope: ArrayLike) -> float:
-        """Return what it draws, from the slope of its `Negotiator`, W."""
+        """Return the power drawn, W, from the `slope` of the robot's `Negotiator`."""
         power = max(self.share - float(np.asarray(slope)[0]), 0.0)
-        return min(power, self.drawn_at(0.0))  # at price 0 the slope is what is left after some lies idle
+        return min(power, self.drawn_at(0.0))  # at price 0 part of the share may be unused
 
     def value(self, point: Array) -> float:
-        """Return phi at a price (1,): the most that can be gained at it, and by lending the share."""
+        """Return the dual function at a price (1,): the maximum net utility plus the value of the share."""
         price = float(point[0])
         power = self.drawn_at(price)
         gained = self.worth * power - self.saturation * power**2
         return gained - price * power + price * self.share - min(price, 0.0) * self.share
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the price at which drawing, spilling and weight (price - centre) are in balance: spill only at 0."""
+        """Return the proximal step: the price that balances drawn and discarded power. Only price 0 discards any."""
         kept = self._unit.prox(centre, weight)
         if kept[0] >= 0.0:
             return kept

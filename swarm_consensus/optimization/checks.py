@@ -1,4 +1,4 @@
-"""What every method asks of its input, said in one place; what is wrong is said in a sentence with the inequality."""
+"""Input validation shared by the optimisation methods. Every check raises `OptimizationError`."""
 
 from __future__ import annotations
 
@@ -8,21 +8,15 @@ from numpy.typing import ArrayLike
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 
-_ROUNDING = 1e-9  # of the largest eigenvalue or entry: by so much rounding may miss
+_ROUNDING = 1e-9  # rounding tolerance, relative to the largest eigenvalue
 
 
 class OptimizationError(SwarmError):
-    """A problem, or a setting, with which a method can't keep its promise."""
+    """A problem or setting for which a method's guarantee does not hold."""
 
 
 def checked_vector(name: str, values: ArrayLike, size: int | None = None) -> Array:
-    """Return one number for each unknown, shape (..., d), all finite.
-
-    Raises
-    ------
-    OptimizationError
-        If it is a bare number, of another size than asked for, or not finite.
-    """
+    """Return a finite, non-empty vector, shape (..., d), with d equal to `size` if that is given."""
     array = np.asarray(values, dtype=float)
     if not array.ndim or not array.shape[-1] or (size is not None and array.shape[-1] != size):
         asked = "at least one number" if size is None else f"{size} numbers, one for each unknown"
@@ -33,13 +27,7 @@ def checked_vector(name: str, values: ArrayLike, size: int | None = None) -> Arr
 
 
 def checked_bounds(low: ArrayLike | None, high: ArrayLike | None, size: int) -> tuple[Array, Array]:
-    """Return limits as arrays of shape (..., d); None is no limit, and so is an infinite number.
-
-    Raises
-    ------
-    OptimizationError
-        If a lower limit is above its upper one, is NaN, or the sizes do not fit.
-    """
+    """Return box bounds as arrays (..., d) with low <= high and no NaN. None and infinity mean unbounded."""
     least = np.full(size, -np.inf) if low is None else np.asarray(low, dtype=float)
     most = np.full(size, np.inf) if high is None else np.asarray(high, dtype=float)
     for name, array in (("low", least), ("high", most)):
@@ -47,35 +35,23 @@ def checked_bounds(low: ArrayLike | None, high: ArrayLike | None, size: int) -> 
             raise OptimizationError(f"{name} has shape {array.shape}, must be {size} numbers, one for each unknown")
     crossed = np.argwhere(~(least <= most))
     if crossed.size:
-        place = tuple(crossed[0].tolist())
-        where = ", ".join(str(number) for number in place)
+        index = tuple(crossed[0].tolist())
+        where = ", ".join(str(number) for number in index)
         raise OptimizationError(
-            f"low[{where}] is {least[place]:g}, must be at most high[{where}], which is {most[place]:g}"
+            f"low[{where}] is {least[index]:g}, must be at most high[{where}], which is {most[index]:g}"
         )
     return least, most
 
 
 def checked_above(name: str, value: float, least: float = 0.0) -> float:
-    """Return a finite number above a bound.
-
-    Raises
-    ------
-    OptimizationError
-        If it is not.
-    """
+    """Return a value that must be finite and greater than `least`."""
     if not least < value < np.inf:
         raise OptimizationError(f"{name} is {value:g}, must be above {least:g} and finite")
     return float(value)
 
 
 def checked_convex(name: str, eigenvalues: Array) -> Array:
-    """Return eigenvalues of a Hessian, shape (..., d), of which rounding made none negative.
-
-    Raises
-    ------
-    OptimizationError
-        If one is negative: the term is not convex.
-    """
+    """Return a Hessian's eigenvalues (..., d) clipped at 0. None may be negative by more than rounding error."""
     if (eigenvalues.min(axis=-1) < -_ROUNDING * abs(eigenvalues).max(axis=-1)).any():
         raise OptimizationError(
             f"{name} has the eigenvalue {eigenvalues.min():g}, must be at least 0: the term is not convex"
@@ -84,13 +60,7 @@ def checked_convex(name: str, eigenvalues: Array) -> Array:
 
 
 def checked_links(adjacency: ArrayLike, nodes: int) -> Array:
-    """Return who hears whom, shape (n, n) of 0 and 1, entry [i, j] whether i hears j.
-
-    Raises
-    ------
-    OptimizationError
-        If it is not square or not of as many nodes as there are terms.
-    """
+    """Return a 0/1 adjacency matrix of shape (nodes, nodes), where entry [i, j] means that i receives from j."""
     links = np.asarray(adjacency, dtype=float)
     if links.shape != (nodes, nodes):
         raise OptimizationError(f"adjacency has shape {links.shape}, must be ({nodes}, {nodes}): a row for each term")

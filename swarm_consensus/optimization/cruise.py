@@ -1,10 +1,10 @@
-r"""What a metre at speed v costs a robot: time that it has not, and energy that it carries.
+r"""A robot's cost per metre at speed v: travel time plus energy.
 
 .. math:: c(v) = \frac{h}{v} + r\,(1 + m)\,v^2 \qquad\text{for}\quad l \le v \le u
 
-A metre takes 1/v, at the price h (hurry). Drag makes the energy for a metre grow with v^2 and with the payload m, in
-units of the robot's own mass, at the price r (range: how dear its battery's charge is). Alone it would choose the cube
-root of h / (2 r (1 + m)), within its limits.
+A metre takes the time 1/v, at the price h. Drag makes the energy per metre grow with v^2 and with the payload m (in
+units of the robot's mass), at the price r. The robot's own optimum is the cube root of h / (2 r (1 + m)), clipped to
+the bounds.
 """
 
 from __future__ import annotations
@@ -16,27 +16,27 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError
 
-_STEPS = 60  # of Newton's at most; about ten are usual
-_NEAR = 1e-15  # relative: where they end
+_STEPS = 60  # Newton iteration limit; about ten are typical
+_NEAR = 1e-15  # relative step size at which the iteration stops
 
 
 @dataclass(slots=True)
 class Cruise:
-    """The cost of a metre, as one robot's term of the speed.
+    """One robot's cost per metre, as a function of the common cruise speed.
 
     Parameters
     ----------
     hurry
-        h, above 0, cost per second.
+        h > 0, cost per second.
     energy
-        r (1 + m), above 0, cost per (m/s)^2.
+        r (1 + m) > 0, cost per (m/s)^2.
     low, high
-        Limits of the speed, m/s, the lower one above 0.
+        Speed bounds, m/s, with 0 < low <= high.
 
     Raises
     ------
     OptimizationError
-        If a price is not above 0, so that the cost is not strictly convex, or the limits are not 0 < low <= high.
+        If a price is not positive, so that the cost is not strictly convex, or the bounds are invalid.
 
     Examples
     --------
@@ -59,7 +59,7 @@ class Cruise:
 
     @property
     def best(self) -> float:
-        """Return the speed that the robot would choose alone, m/s."""
+        """The speed that minimises this robot's cost alone, m/s."""
         return float(min(max(np.cbrt(0.5 * self.hurry / self.energy), self.low), self.high))
 
     def value(self, point: Array) -> float:
@@ -68,9 +68,9 @@ class Cruise:
         return self.hurry / speed + self.energy * speed * speed
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the nearest good speed (1,).
+        """Return the proximal step (1,).
 
-        The slope grows and is concave, so that Newton's steps from below never go beyond its zero.
+        The derivative is increasing and concave, so Newton's method cannot overshoot.
         """
         c, h, b = float(centre[0]), self.hurry, 2.0 * self.energy + weight
 

@@ -1,16 +1,15 @@
-r"""Decentralised gradient descent: mix with the neighbours, take a step down the own slope. Simple, and biased.
+r"""Decentralised gradient descent (DGD): average with the neighbours, then take a local gradient step.
 
 .. math:: x(k+1) = W x(k) - \gamma \nabla f(x(k))
 
-What it does is plain gradient descent, with the step gamma, on
-:math:`\sum_i f_i(x_i) + \tfrac1{2\gamma}\, x'(I - W)x`: robots pay for disagreeing, and only so much. So it settles
-beside the optimum, by an amount of order gamma, which `limit` predicts exactly for quadratic terms. `extra` and
-`tracking` have no bias. It converges for
+This is gradient descent with step size gamma on :math:`\sum_i f_i(x_i) + \tfrac1{2\gamma}\, x'(I - W)x`, which only
+penalises disagreement. The result therefore has a bias of order gamma, which `limit` gives exactly for quadratic
+terms; `extra` and `tracking` are unbiased. With M the largest curvature of any term and lambda_n the smallest
+eigenvalue of W, it converges if
 
-.. math:: \gamma < (1 + \lambda_n(W)) / M,
+.. math:: \gamma < (1 + \lambda_n(W)) / M.
 
-M the largest curvature of any term, lambda_n the least eigenvalue of W; beyond that the worst such terms make it
-diverge.
+The bound is tight: with a larger step, it diverges for some such terms.
 
 References
 ----------
@@ -28,38 +27,23 @@ from swarm_consensus.optimization.terms import Quadratic
 
 
 def step(mixed: Array, slopes: Array, size: float) -> Array:
-    """One round, for one robot or a network.
+    """Run one round with step size `size` (see `largest_step`), for one robot or a whole network.
 
-    Parameters
-    ----------
-    mixed
-        W x(k): ``swarm_consensus.consensus.average.mix`` on a robot, ``weights @ x`` for a network, shape (..., d).
-    slopes
-        The gradient at x(k), shape (..., d).
-    size
-        gamma, see `largest_step`.
+    `mixed` is W x(k), from `consensus.average.mix` or ``weights @ x``, and `slopes` the gradient at x(k), both (...,
+    d).
     """
     return mixed - size * slopes
 
 
 def largest_step(weights: ArrayLike, curvature: float) -> float:
-    """Return the bound (1 + lambda_n(W)) / M, which a step must stay below.
-
-    Raises
-    ------
-    OptimizationError
-        If the curvature is not above 0, or W has an eigenvalue of -1 or less.
-    """
+    """Return the strict step size bound (1 + lambda_n(W)) / M; raise `OptimizationError` if W or M is invalid."""
     return (1.0 + least_eigenvalue(weights)) / checked_above("curvature", curvature)
 
 
 def least_eigenvalue(weights: ArrayLike) -> float:
-    """Return lambda_n of averaging weights, shape (n, n).
+    """Return the smallest eigenvalue of the weights (n, n).
 
-    Raises
-    ------
-    OptimizationError
-        If they are not symmetric with rows that sum to 1, or it is not above -1.
+    Raises `OptimizationError` unless they are symmetric, their rows sum to 1 and that eigenvalue exceeds -1.
     """
     matrix = np.asarray(weights, dtype=float)
     if matrix.ndim != 2 or matrix.shape[0] != matrix.shape[1]:
@@ -73,38 +57,17 @@ def least_eigenvalue(weights: ArrayLike) -> float:
 
 
 def checked_step(size: float, bound: float, inequality: str) -> float:
-    """Return a step that is above 0 and below a bound.
-
-    Raises
-    ------
-    OptimizationError
-        If it is not, with the inequality.
-    """
+    """Return a step size in (0, bound), or raise `OptimizationError` with the formula of the bound."""
     if not 0.0 < size < bound:
         raise OptimizationError(f"step is {size:g}, must be above 0 and below {bound:.6g} = {inequality}")
     return size
 
 
 def run(weights: ArrayLike, terms: Quadratic, start: ArrayLike, rounds: int, size: float) -> Array:
-    """Points of a whole network after some rounds.
+    """Return the iterates of all nodes after `rounds` rounds from `start`, shape (n, d), with step size `size`.
 
-    Parameters
-    ----------
-    weights
-        W, shape (n, n), symmetric, rows summing to 1.
-    terms
-        A batch of n, or anything with the same ``gradient`` (n, d) and ``curvature``.
-    start
-        x(0), shape (n, d).
-    rounds
-        How many.
-    size
-        gamma.
-
-    Raises
-    ------
-    OptimizationError
-        If the step is beyond the bound, or weights are not as said.
+    `terms` is a batch of n terms with ``gradient`` and ``curvature``. Raises `OptimizationError` if the step is too
+    large, or if `weights` (n, n) is not symmetric with rows summing to 1.
     """
     checked_step(size, largest_step(weights, terms.curvature()[1]), "(1 + least eigenvalue of W) / largest curvature")
     matrix, points = np.asarray(weights, dtype=float), np.asarray(start, dtype=float)
@@ -114,14 +77,9 @@ def run(weights: ArrayLike, terms: Quadratic, start: ArrayLike, rounds: int, siz
 
 
 def limit(weights: ArrayLike, terms: Quadratic, size: float) -> Array:
-    """Return where it settles with quadratic terms, shape (n, d): (I - W) x + gamma (P x + q) = 0.
+    """Return the biased fixed point for quadratic terms, shape (n, d): the solution of (I - W) x + gamma (P x + q) = 0.
 
-    Parameters as `run`; the difference to the optimum is its bias.
-
-    Raises
-    ------
-    OptimizationError
-        If the sum of the terms is flat in some direction: there is no single such point.
+    Parameters are as for `run`. Raises `OptimizationError` if the sum of the terms is not strictly convex.
     """
     matrix, (count, dims) = np.asarray(weights, dtype=float), terms.linear.shape
     system = np.kron(np.eye(count) - matrix, np.eye(dims))

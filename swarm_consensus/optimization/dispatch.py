@@ -1,11 +1,11 @@
-r"""Economic dispatch: shares of a demand at the least cost, found by the one price that all agree on.
+r"""Centralised economic dispatch: meet a demand at minimum total cost.
 
 .. math:: \min_P \sum_i (a_i P_i^2 + b_i P_i) \quad\text{subject to}\quad \sum_i P_i = D, \; l_i \le P_i \le u_i
 
-At the optimum every unit that is at none of its limits has the same marginal cost 2 a P + b, the price lambda; one at
-its upper limit is cheaper, one at its lower limit dearer (A. J. Wood, B. F. Wollenberg, "Power generation, operation,
-and control", chapter 3). What a unit gives at a price only grows with it, so that the price is found exactly, by
-bisecting the prices at which a unit meets a limit.
+At the optimum, all units strictly within their limits have the same marginal cost 2 a P + b, the price lambda. A unit
+at its upper limit has a lower marginal cost, and one at its lower limit a higher one (A. J. Wood, B. F. Wollenberg,
+"Power generation, operation, and control", chapter 3). Output is monotonic in the price, so a binary search over the
+breakpoints at which units reach their limits gives the exact price.
 """
 
 from __future__ import annotations
@@ -20,31 +20,29 @@ from swarm_consensus.optimization.checks import OptimizationError
 
 
 class DispatchError(OptimizationError):
-    """A problem that has no solution, or no single kind of one."""
+    """A dispatch problem is invalid or infeasible."""
 
 
 @dataclass(frozen=True, slots=True)
 class Dispatch:
-    """Who gives how much, and at which price."""
+    """The output of each unit, and the clearing price."""
 
     price: float  # lambda, cost per unit of power
     output: Array  # (n,) P, power
-    at_minimum: NDArray[np.bool_]  # (n,) units held up by their lower limit
-    at_maximum: NDArray[np.bool_]  # (n,) units held back by their upper limit
+    at_minimum: NDArray[np.bool_]  # (n,) the lower limit is active
+    at_maximum: NDArray[np.bool_]  # (n,) the upper limit is active
 
 
 def dispatch(
     quadratic: ArrayLike, linear: ArrayLike, minimum: ArrayLike, maximum: ArrayLike, demand: float
 ) -> Dispatch:
-    """Share a demand among units such that the sum of their costs a P^2 + b P is least.
+    """Share a demand among units so as to minimise the sum of their costs a P^2 + b P.
 
     Parameters
     ----------
-    quadratic
-        a, shape (n,), not negative: cost per power squared. With 0 the cost is linear; of several such units at the
-        price each gives the same share of its range.
-    linear
-        b, shape (n,), cost per power.
+    quadratic, linear
+        a >= 0 (cost per power squared) and b (cost per power), shape (n,). Units with a = 0 and b equal to the price
+        each supply the same fraction of their range.
     minimum, maximum
         l and u, shape (n,), power.
     demand
@@ -53,12 +51,12 @@ def dispatch(
     Returns
     -------
     Dispatch
-        Where all units are at a limit and many prices would do, the lowest that makes them give enough.
+        If all units are at a limit and the price is not unique, it is the lowest that meets the demand.
 
     Raises
     ------
     DispatchError
-        If sizes differ, a number is not finite, a cost is not convex, or the demand is beyond the limits.
+        If the shapes differ, a number is not finite, a cost is not convex, or the demand is infeasible.
 
     Examples
     --------
@@ -68,36 +66,39 @@ def dispatch(
     """
     a, b, low, high = (np.atleast_1d(np.array(each, dtype=float)) for each in (quadratic, linear, minimum, maximum))
     _check(a, b, low, high, demand)
-    meets = np.unique(np.concatenate((b + 2.0 * a * low, b + 2.0 * a * high)))  # prices at which a limit is met
+    meets = np.unique(np.concatenate((b + 2.0 * a * low, b + 2.0 * a * high)))  # breakpoints
     first, last = 0, len(meets) - 1
-    while first < last:  # the lowest at which the units would give enough
+    while first < last:  # find the lowest breakpoint at which supply meets demand
         middle = (first + last) // 2
-        if _given(a, b, low, high, meets[middle], willing=True).sum() >= demand:
+        if _supply(a, b, low, high, meets[middle], willing=True).sum() >= demand:
             last = middle
         else:
             first = middle + 1
     price = float(meets[first])
-    least = _given(a, b, low, high, price, willing=False)
+    least = _supply(a, b, low, high, price, willing=False)
     if first and least.sum() > demand:
         price = _between(a, b, low, high, float(meets[first - 1]), price, demand)
-        least = _given(a, b, low, high, price, willing=False)
-    spare = _given(a, b, low, high, price, willing=True) - least
+        least = _supply(a, b, low, high, price, willing=False)
+    spare = _supply(a, b, low, high, price, willing=True) - least
     output = least + spare * (min(max((demand - least.sum()) / spare.sum(), 0.0), 1.0) if spare.any() else 0.0)
     marginal = 2.0 * a * output + b
     return Dispatch(price, output, (output == low) & (marginal > price), (output == high) & (marginal < price))
 
 
-def _given(a: Array, b: Array, low: Array, high: Array, price: float, *, willing: bool) -> Array:
-    """Return what each unit gives at a price, (n,); one to which it is all the same gives its most if it is willing."""
+def _supply(a: Array, b: Array, low: Array, high: Array, price: float, *, willing: bool) -> Array:
+    """Return each unit's output at a price, (n,).
+
+    An indifferent unit gives its maximum if `willing`, else its minimum.
+    """
     free = (price - b) / np.where(a > 0.0, 2.0 * a, 1.0)
     all_or_nothing = np.where((price > b) | ((price == b) & willing), high, low)
     return np.where(a > 0.0, np.minimum(np.maximum(free, low), high), all_or_nothing)
 
 
 def _between(a: Array, b: Array, low: Array, high: Array, below: float, above: float, demand: float) -> float:
-    """Return the price between two at which no limit is met in between: what is given grows linearly there."""
-    given = _given(a, b, low, high, below, willing=True).sum()
-    more = _given(a, b, low, high, above, willing=False).sum() - given
+    """Return the clearing price between two adjacent breakpoints, where supply is linear in the price."""
+    given = _supply(a, b, low, high, below, willing=True).sum()
+    more = _supply(a, b, low, high, above, willing=False).sum() - given
     return below + (above - below) * float((demand - given) / more)
 
 

@@ -1,7 +1,7 @@
-"""Messages between nodes in one process: rounds, with loss and delay, for studies, tests and notebooks.
+"""In-process message passing with loss and delay, for studies, tests and notebooks.
 
-Any node with `step` and `tick` can be put in, also `swarm_consensus.consensus.running_sums.RunningSums`. On robots the
-messages ride on frames instead, and the nodes are the same.
+It runs any node that has `step` and `tick`, including `swarm_consensus.consensus.running_sums.RunningSums`. Robots run
+the same nodes and send the messages in frames.
 """
 
 from __future__ import annotations
@@ -18,36 +18,36 @@ from swarm_consensus.optimization.checks import OptimizationError, checked_links
 
 
 class ExchangeNode(Protocol):
-    """One robot's part in a protocol."""
+    """One robot's state machine in a protocol."""
 
     def step(self, sender: int, message: Any) -> None:
-        """Take in what a neighbour said."""
+        """Process a message from a neighbour."""
 
     def tick(self, tick: int, neighbours: Any) -> Any:
-        """Do a round with those that the robot can reach, and return what to broadcast."""
+        """Run one round with the given neighbours, and return the message to broadcast."""
 
 
 @dataclass(slots=True)
 class Exchange:
-    """Rounds of messages over links that lose and delay.
+    """Runs protocol nodes in rounds over links with packet loss and delay.
 
     Parameters
     ----------
     nodes
-        By roster index. One that is taken out has crashed; one that is put in begins to take part.
+        By robot index. Remove a node to simulate a crash, and add one to simulate a join.
     adjacency
-        Who hears whom, entry [i, j] whether i hears j, shape (n, n); may change between rounds.
+        Shape (n, n); entry [i, j] means that i receives from j. It may change between rounds.
     loss
-        Probability that one who could hear a message does not.
+        Probability that a message is lost, per receiver.
     delay
-        A message comes up to so many rounds later than it could, evenly, so that messages also overtake each other.
+        Maximum extra delay in rounds. The delay is uniform, so messages are also reordered.
     rng
-        Where chance comes from; needed with loss or delay.
+        Required if there is loss or delay.
 
     Raises
     ------
     OptimizationError
-        If the adjacency is not square or smaller than the roster, the loss not in [0, 1) or the delay negative.
+        If the adjacency matrix is not square or is too small, the loss is not in [0, 1), or the delay is negative.
     """
 
     nodes: dict[int, Any]
@@ -68,7 +68,7 @@ class Exchange:
             raise OptimizationError("rng is None: loss and delay need a seeded numpy.random.Generator")
 
     def round(self) -> None:
-        """Deliver what is due, and let every node do its tick."""
+        """Deliver the messages that are due, then tick every node."""
         for receiver, sender, message in self._due.pop(self.rounds, ()):
             if receiver in self.nodes:
                 self.nodes[receiver].step(sender, message)
@@ -81,17 +81,17 @@ class Exchange:
         self.rounds += 1
 
     def run(self, rounds: int) -> None:
-        """Do so many rounds."""
+        """Run a number of rounds."""
         for _ in range(rounds):
             self.round()
 
     def settle(self, most: int) -> int:
-        """Do rounds until every node says it is done, and return how many that were.
+        """Run until every node is `done`, and return the number of rounds.
 
         Raises
         ------
         OptimizationError
-            If some are not done after so many.
+            If some node is not done after `most` rounds.
         """
         first = self.rounds
         while self.rounds - first < most:
@@ -104,7 +104,7 @@ class Exchange:
         )
 
     def points(self) -> Array:
-        """Return what each node holds, shape (n, d), in the order of the roster."""
+        """Return each node's current point, shape (n, d), in order of robot index."""
         return np.array([node.point for _, node in sorted(self.nodes.items())])
 
     def _send(self, receiver: int, sender: int, message: Any) -> None:
@@ -117,7 +117,7 @@ class Exchange:
 
 
 def _worst(nodes: Mapping[int, Any]) -> str:
-    """Name the node that is farthest from done."""
+    """Describe the node with the largest residual."""
     index, node = max(nodes.items(), key=lambda each: max(each[1].residuals))
     primal, dual = node.residuals
     return f"node {index} has the primal residual {primal:.3g} and the dual residual {dual:.3g}"

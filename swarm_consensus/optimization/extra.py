@@ -1,24 +1,24 @@
-r"""EXTRA: decentralised gradient descent without its bias, at no more messages.
+r"""EXTRA: decentralised gradient descent without bias, at the same communication cost.
 
 .. math::
+
     x(1) = W x(0) - \gamma \nabla f(x(0)), \qquad
     x(k+2) = x(k+1) + W x(k+1) - \tfrac12 (x(k) + W x(k)) - \gamma\,(\nabla f(x(k+1)) - \nabla f(x(k)))
 
-The bias of a round is what the next corrects: where it stands still W x = x, and the slopes sum to 0. For convex terms
-of curvature at most M it converges if
+Each round corrects the bias of the previous one: at a fixed point, W x = x and the gradients sum to 0. For convex terms
+with curvature at most M it converges, linearly if the sum is strongly convex, if
 
-.. math:: \gamma < (5 + 3 \lambda_n(W)) / (4 M),
+.. math:: \gamma < (5 + 3 \lambda_n(W)) / (4 M).
 
-linearly if the sum is strongly convex; beyond that it diverges where all terms have that curvature. Weights that are
-fast and have no eigenvalue near -1, as 0.8 of `fastest` and 0.2 of the identity, bear large steps. It needs symmetric
-W, and that every message arrives: one that is lost shifts the point at which it stands still. Over a radio use
-`negotiator` or `pursuit`.
+With a larger step it diverges if all terms have curvature M. Fast weights with no eigenvalue near -1, such as 0.8
+`fastest` + 0.2 I, allow large steps. W must be symmetric, and one lost message shifts the fixed point, so use
+`negotiator` or `pursuit` over a radio.
 
 References
 ----------
 W. Shi, Q. Ling, G. Wu, W. Yin, "EXTRA: an exact first-order algorithm for decentralized consensus optimization", SIAM
 J. Optim. 25, 2015. Z. Li, M. Yan, "New convergence analysis of a primal-dual algorithm with large stepsizes", Adv.
-Comput. Math. 47, 2021 (the bound on the step).
+Comput. Math. 47, 2021 (the step size bound).
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from swarm_consensus.optimization.terms import Quadratic
 
 @dataclass(frozen=True, slots=True)
 class Points:
-    """What a robot, or a network, remembers."""
+    """The state of a robot, or of a whole network, between rounds."""
 
     current: Array  # (..., d) x(k+1)
     halfway: Array  # (..., d) (x(k) + W x(k)) / 2
@@ -44,41 +44,23 @@ class Points:
 
 
 def start(points: Array, mixed: Array, slopes: Array, size: float) -> Points:
-    """Return the first round's outcome; parameters as `step`, all at x(0)."""
+    """Return the state after the first round. Parameters are as for `step`, evaluated at x(0)."""
     return Points(mixed - size * slopes, 0.5 * (points + mixed), slopes)
 
 
 def step(points: Points, mixed: Array, slopes: Array, size: float) -> Points:
-    """One round.
-
-    Parameters
-    ----------
-    points
-        Of the round before.
-    mixed
-        W x of the current points, shape (..., d).
-    slopes
-        Their gradient, shape (..., d).
-    size
-        gamma, below `largest_step`.
-    """
+    """Run one round. `mixed` is W x and `slopes` the gradient at the current points, (..., d); `size` is gamma."""
     following = points.current + mixed - points.halfway - size * (slopes - points.slopes)
     return Points(following, 0.5 * (points.current + mixed), slopes)
 
 
 def largest_step(weights: ArrayLike, curvature: float) -> float:
-    """Return the bound (5 + 3 lambda_n(W)) / (4 M), which a step must stay below.
-
-    Raises
-    ------
-    OptimizationError
-        As `descent.largest_step`.
-    """
+    """Return the strict step size bound (5 + 3 lambda_n(W)) / (4 M). Errors are as for `descent.largest_step`."""
     return (5.0 + 3.0 * least_eigenvalue(weights)) / (4.0 * checked_above("curvature", curvature))
 
 
 def run(weights: ArrayLike, terms: Quadratic, first: ArrayLike, rounds: int, size: float) -> Array:
-    """Points of a whole network after some rounds; parameters and errors as `descent.run`."""
+    """Return the iterates of all nodes after `rounds` rounds. Parameters and errors are as for `descent.run`."""
     checked_step(
         size, largest_step(weights, terms.curvature()[1]), "(5 + 3 least eigenvalue of W) / (4 largest curvature)"
     )

@@ -1,14 +1,13 @@
-r"""Learning a field together: a gas plume or a radio map, from measurements that stay on the robots.
+r"""Distributed estimation of a scalar field, such as a gas plume or a radio map, without sharing raw measurements.
 
 .. math:: g(p) = \sum_k x_k\, e^{-|p - c_k|^2 / (2 s^2)}
 
-with centres c_k and a width s that all know. Bumps overlap, so that coefficients of neighbouring ones can hardly be
-told apart, and methods take their time. `blended` makes shapes of them that are orthonormal over the area: where it is
-measured evenly all directions then are known alike, and what no measurement could tell is left out.
+is a sum of Gaussian radial basis functions (RBFs) with common centres c_k and width s. Overlapping RBFs make the
+problem ill-conditioned and convergence slow. `blended` orthonormalises them over the area, which makes the problem
+well-conditioned under uniform sampling and drops unobservable directions.
 
-A robot sums up what it measures in a matrix and a vector, whatever their number; of these its term is made, least
-squares with a share of the ridge, and the swarm agrees on x by `negotiator` while it moves and measures on, or by
-averaging the `statistics`. At the end all have the same map.
+Each robot accumulates any number of measurements in one matrix and one vector, which define its ridge regression term.
+The swarm agrees on x with `negotiator`, while it keeps moving and measuring, or by averaging the `statistics`.
 
 References
 ----------
@@ -26,22 +25,22 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_above
 from swarm_consensus.optimization.terms import Quadratic
 
-_FAINT = 1e-2  # of the power of the strongest shape: a fainter one is left out
+_CUTOFF = 1e-2  # modes with less than this fraction of the largest power are dropped
 
 
 @dataclass(frozen=True, slots=True)
 class Basis:
-    """The bumps of which a field is made, the same for all.
+    """The Gaussian radial basis functions (RBFs) of a field, which must be the same on all robots.
 
     Raises
     ------
     OptimizationError
-        If the centres are not (m, d) finite numbers, or the width not above 0.
+        If the centres are not a finite (m, d) array, or the width is not positive.
     """
 
     centres: Array  # (m, d) m
     width: float  # s, m
-    blend: Array | None = None  # (m, k) bumps in each of k shapes; None: a shape is a bump
+    blend: Array | None = None  # (m, k) combines the m RBFs into k basis functions; None uses them directly
 
     def __post_init__(self) -> None:
         centres = np.asarray(self.centres, dtype=float)
@@ -52,11 +51,11 @@ class Basis:
 
     @property
     def size(self) -> int:
-        """Return the number of coefficients: of shapes, or of bumps."""
+        """The number of coefficients."""
         return len(self.centres) if self.blend is None else self.blend.shape[1]
 
     def features(self, points: Array) -> Array:
-        """Return each shape's height at points (..., d), shape (..., k)."""
+        """Evaluate the basis functions at points (..., d); shape (..., k)."""
         bumps = self._bumps(points)
         return bumps if self.blend is None else np.asarray(bumps @ self.blend)
 
@@ -69,13 +68,13 @@ class Basis:
         return np.asarray(self.features(points) @ coefficients)
 
     def slope(self, coefficients: Array, point: Array) -> Array:
-        """Return the field's gradient at a point (d,), per m: the way up, to a source."""
+        """Return the gradient of the field at a point (d,), per m. It points towards a source."""
         bumps = coefficients if self.blend is None else self.blend @ coefficients
         heights = self._bumps(point) * bumps
         return np.asarray(heights @ (self.centres - point)) / self.width**2
 
     def peak(self, coefficients: Array, steps: int = 200) -> Array:
-        """Return the place (d,) of the field's maximum, climbed to from the centre that is highest."""
+        """Return the position (d,) of the field's maximum, by gradient ascent from the highest centre."""
         point: Array = self.centres[int(self.value(coefficients, self.centres).argmax())]
         length = 0.5 * self.width
         for _ in range(steps):
@@ -92,14 +91,9 @@ class Basis:
 
 
 def grid(corners: ArrayLike, spacing: float) -> Basis:
-    """Return bumps on a square grid over a rectangle, with the width at which they blend: the spacing.
+    """Return RBFs on a square grid, with a width equal to the spacing (m, positive).
 
-    Parameters
-    ----------
-    corners
-        Two opposite ones, shape (2, d), m.
-    spacing
-        m, above 0.
+    `corners` holds two opposite corners of the rectangle, shape (2, d), m.
     """
     low, high = np.sort(np.asarray(corners, dtype=float), axis=0)
     checked_above("spacing", spacing)
@@ -108,32 +102,32 @@ def grid(corners: ArrayLike, spacing: float) -> Basis:
 
 
 def blended(basis: Basis, places: ArrayLike) -> Basis:
-    """Return a basis of shapes that are orthonormal over places: their mean square is 1, and no two are alike.
+    """Return a basis that is orthonormal over sample points: its functions are uncorrelated with mean square 1.
 
     Parameters
     ----------
     basis
-        Of bumps.
+        A basis of plain RBFs.
     places
-        Shape (p, d), m, spread evenly over the area. Combinations of bumps that hardly show there are left out.
+        Shape (p, d), m, spread evenly over the area. Combinations of RBFs that are nearly zero there are dropped.
     """
     heights = basis.features(np.asarray(places, dtype=float))
-    powers, ways = np.linalg.eigh(heights.T @ heights / len(heights))
-    shown = powers > _FAINT * powers[-1]
-    ways = ways * np.sign(ways[abs(ways).argmax(axis=0), np.arange(len(powers))])  # one sign on all machines
-    return Basis(basis.centres, basis.width, ways[:, shown] / np.sqrt(powers[shown]))
+    powers, modes = np.linalg.eigh(heights.T @ heights / len(heights))
+    shown = powers > _CUTOFF * powers[-1]
+    modes = modes * np.sign(modes[abs(modes).argmax(axis=0), np.arange(len(powers))])  # same sign on all machines
+    return Basis(basis.centres, basis.width, modes[:, shown] / np.sqrt(powers[shown]))
 
 
 @dataclass(slots=True)
 class Survey:
-    """What one robot has measured, summed up.
+    """The sufficient statistics of one robot's measurements.
 
     Parameters
     ----------
     basis
-        The bumps.
+        The common basis functions.
     ridge
-        Of this robot, above 0: it keeps x small where nobody measured. The swarm's is the sum.
+        This robot's regularisation, positive; it keeps x small where there are no data. The swarm uses the sum.
     """
 
     basis: Basis
@@ -148,19 +142,19 @@ class Survey:
         self._matrix, self._vector = np.zeros((size, size)), np.zeros(size)
 
     def add(self, points: ArrayLike, values: ArrayLike, memory: float = 1.0) -> None:
-        """Take in measurements.
+        """Add measurements, skipping those that are not finite.
 
         Parameters
         ----------
         points, values
-            Where and what, shapes (k, d) m and (k,).
+            Positions, shape (k, d), m, and measured values, shape (k,).
         memory
-            What older ones still count for, in [0, 1]; below 1 for a field that changes.
+            Forgetting factor for earlier measurements, in [0, 1]. Use less than 1 for a field that changes.
 
         Raises
         ------
         OptimizationError
-            If sizes do not fit, or the memory is not in [0, 1]. Measurements that are not finite are left out.
+            If the shapes do not match, or `memory` is not in [0, 1].
         """
         places, found = np.asarray(points, dtype=float), np.asarray(values, dtype=float)
         if places.shape != (*found.shape, self.basis.centres.shape[1]) or found.ndim != 1:
@@ -169,12 +163,12 @@ class Survey:
             )
         if not 0.0 <= memory <= 1.0:
             raise OptimizationError(f"memory is {memory:g}, must be from 0 to 1")
-        sound = np.isfinite(found) & np.isfinite(places).all(axis=1)
-        heights = self.basis.features(places[sound])
+        finite = np.isfinite(found) & np.isfinite(places).all(axis=1)
+        heights = self.basis.features(places[finite])
         self._matrix = memory * self._matrix + heights.T @ heights
-        self._vector = memory * self._vector + heights.T @ found[sound]
-        self.count += int(sound.sum())
+        self._vector = memory * self._vector + heights.T @ found[finite]
+        self.count += int(finite.sum())
 
     def term(self) -> Quadratic:
-        """Return the robot's term of x, for `Negotiator` or `statistics.pack_term`."""
+        """Return this robot's least-squares term, for `Negotiator` or `statistics.pack_term`."""
         return Quadratic(self._matrix + self.ridge * np.eye(len(self._vector)), -self._vector)

@@ -1,27 +1,26 @@
-r"""Shares of a limit that robots lend to each other, such that the sum that is used never exceeds it, come what may.
+r"""Time-limited loans of a shared capacity, which keep total use within the limit under any network fault.
 
-The limit L is split once: robot i owns b_i, and the b_i sum to L. Who needs less lends, by a *promise*: robot j may use
-a until tick e, and for so long i does without it, whether j hears of it or not. Nothing is ever agreed upon. At tick t
+The limit L is split once into shares b_i. A robot lends with a *promise*: robot j may use an amount until tick e, and
+the lender does without it until then, whether or not j receives the promise. No agreement is needed. At tick t,
 
-.. math:: p_i(t) + \sum_j \text{promised}_{ij}(t) \le b_i + \sum_j \text{heard}_{ji}(t)
+.. math:: p_i(t) + \sum_j \text{promised}_{ij}(t) \le b_i + \sum_j \text{received}_{ji}(t)
 
-with promised_ij the largest amount of any promise of i to j that has not ended, and heard_ji the largest that i heard
-of those made to it by j: never more than promised_ji. Summed over i that is :math:`\sum_i p_i \le \sum_i b_i = L` at
-every tick, under any loss, delay, duplication or reordering, with any topology; what was borrowed may be lent on until
-it ends. A promise that is not renewed ends by itself, so that what a dead robot had borrowed is back after `span`
-ticks; what it owned lies idle, since who is silent may live. A robot that restarts does not know what it promised, and
-for `span` ticks counts on nothing at all: what it borrows it may have lent on before.
+where promised_ij is the largest unexpired promise from i to j, and received_ji <= promised_ji is the largest that i has
+received from j. Summing over i gives :math:`\sum_i p_i \le \sum_i b_i = L` at every tick, for any loss, delay,
+duplication, reordering and topology. Borrowed capacity may be lent on until it expires.
 
-*Assumed*: clocks are less than `GUARD` ticks apart, and nobody promises what it has not: a liar can overload the
-source.
+Promises expire unless renewed, so what a failed robot borrowed returns after `span` ticks. Its own share stays unused,
+because a silent robot may still be running. A restarted robot has forgotten its promises, so it uses nothing for `span`
+ticks, not even loans, which it may already have lent on.
 
-*Who lends to whom.* Robots that can spare s_i (negative: that lack) look for a potential psi with
-:math:`\sum_j (\psi_i - \psi_j) = s_i`, by relaxation with the newest that they heard of their neighbours
-(`potential`). Who is higher lends the difference. Such a flow has no loops, which loans that end could never keep up,
-and it reaches those who are several hops away.
+*Assumptions.* Clocks differ by less than `GUARD` ticks, and no robot promises more than it has. A Byzantine robot can
+overload the source.
 
-*Ramp.* A consumer that can't stop at once looks ahead: it uses only as much as it can be rid of, at its ramp rate, when
-what it borrowed ends.
+*Routing.* Robots with surplus s_i (negative for a deficit) solve :math:`\sum_j (\psi_i - \psi_j) = s_i` for a potential
+psi, by relaxation with their neighbours' latest values (`potential`). The robot with the higher potential lends the
+difference. This flow reaches robots several hops away and has no cycles, which expiring loans could not sustain.
+
+*Ramp.* A consumer that cannot stop at once uses only as much as it can ramp down before its loans expire.
 """
 
 from __future__ import annotations
@@ -37,60 +36,60 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.optimization.checks import OptimizationError
 
-GUARD = 2  # ticks for which a lender waits on after a promise has ended, for clocks that differ
-LEAK = 3e-4  # of the potential: so large a part of what is to flow is missing, times the width of the network
-_PART = 0.8  # of the way to where the potential should be
-LARGEST = 1e9  # of an amount: a larger one is none
-_STEADY = 1e-6  # of the own share: a smaller change of a loan waits, so that few promises are open at a time
-_SHORTEST = 8  # a loan for less than this part of the span is none: it would end before it is heard
-_STEPS = (0.5, 0.8, 0.95, 0.99, 1.0)  # parts of what can be lent at which a shorter promise is worth its bytes
-_NEWTON = 60  # steps at most
+GUARD = 2  # ticks that a lender waits after a promise expires, to allow for clock skew
+LEAK = 3e-4  # leak of the potential; the flow falls short by this fraction times the network diameter
+_DAMPING = 0.8  # under-relaxation factor of the potential
+LARGEST = 1e9  # largest valid amount
+_STEADY = 1e-6  # relative to the share; smaller changes of a loan are deferred, to keep few promises open
+_SHORTEST = 8  # loans shorter than span / this are not made: they would expire in transit
+_STEPS = (0.5, 0.8, 0.95, 0.99, 1.0)  # fractions of the lendable amount that justify a shorter promise
+_NEWTON = 60  # iteration limit
 _TINY, _TINIER = 1e-12, 1e-15
 
 
 class Loans(msgspec.Struct, array_like=True, frozen=True):
-    """Promises on the air: for each (part, until), each robot may use that part of its amount up to and with that tick.
+    """Promises in a message: for each (fraction, until), each robot may use that fraction of its amount.
 
-    Of several promises to a robot the largest that has not ended holds.
+    `until` is inclusive. Of several promises to a robot, the largest unexpired one applies.
     """
 
     robots: tuple[Index, ...] = ()
-    amounts: bytes = b""  # of each robot, little-endian singles
-    terms: tuple[tuple[float, Count], ...] = ()  # part from 0 to 1, and tick
+    amounts: bytes = b""  # one little-endian float32 per robot
+    terms: tuple[tuple[float, Count], ...] = ()  # (fraction from 0 to 1, last tick)
 
 
 def potential(own: float, spare: float, others: Sequence[float]) -> float:
-    """Return the next psi of a robot that can spare so much, by its own and those of its neighbours; 0 without any.
+    """Return a robot's next potential from its own, its surplus and its neighbours' potentials; 0 without neighbours.
 
-    A small leak keeps it near 0, whatever is lost: without it each robot's would be known but for one common constant.
-    It goes only a part of the way, as else two sides of a network would trade places for ever.
+    A small leak fixes the otherwise free common constant near 0, even with packet loss. Under-relaxation prevents
+    oscillation on bipartite networks.
     """
     if not others:
         return 0.0
-    return own + _PART * ((spare + sum(others)) / (len(others) * (1.0 + LEAK)) - own)
+    return own + _DAMPING * ((spare + sum(others)) / (len(others) * (1.0 + LEAK)) - own)
 
 
 @dataclass(slots=True)
 class Purse:
-    """One robot's part: what it owns, has lent and has borrowed.
+    """One robot's account of the capacity that it owns, has lent and has borrowed.
 
     Parameters
     ----------
     own
-        Roster index.
+        Robot index.
     share
-        b, of the limit; what all own must not exceed it in sum.
+        b, this robot's share. The shares of all robots must not sum to more than the limit.
     span
-        Ticks for which a promise holds.
+        Duration of a promise, ticks.
     ramp
-        By how much the use may change from tick to tick; infinite: by any amount.
+        Maximum change of use per tick.
     since
-        Tick of a restart; 0: the very first start, at which nothing has been promised.
+        Tick of a restart, or 0 for the first start, when no promises are outstanding.
 
     Raises
     ------
     OptimizationError
-        If the share is negative, the ramp not above 0, or the span too short to be renewed.
+        If the share is negative, the ramp is not positive, or the span is too short for renewal.
     """
 
     own: int
@@ -101,8 +100,8 @@ class Purse:
     used: float = 0.0
     _lent: _Promises = field(init=False)
     _borrowed: _Promises = field(init=False)
-    said: Loans = field(init=False, default_factory=Loans)  # to be repeated in each message until the next promises
-    _wished: dict[int, float] = field(init=False, default_factory=dict)
+    said: Loans = field(init=False, default_factory=Loans)  # repeat in every message until the next `lend`
+    _requested: dict[int, float] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
         if not 0.0 <= self.share < LARGEST or not self.ramp > 0.0 or self.span < 4:
@@ -112,7 +111,7 @@ class Purse:
         self._lent, self._borrowed = _Promises(), _Promises()
 
     def hear(self, sender: int, tick: int, loans: Loans) -> None:
-        """Take in what a neighbour promised, in its newest message."""
+        """Record the promises in a neighbour's latest message."""
         if self.own not in loans.robots or len(loans.amounts) != 4 * len(loans.robots):
             return
         amount = float(np.frombuffer(loans.amounts, dtype="<f4")[loans.robots.index(self.own)])
@@ -121,7 +120,7 @@ class Purse:
                 self._borrowed.add(sender, part * amount, until)
 
     def use(self, tick: int, wanted: float) -> float:
-        """Return how much to use in this tick: what is wanted, as far as ramp and loans allow."""
+        """Return the amount to use in this tick: `wanted`, limited by the ramp and the available capacity."""
         self._lent.drop(tick - GUARD)
         self._borrowed.drop(tick)
         within = min(max(wanted, self.used - self.ramp), self.used + self.ramp)
@@ -129,26 +128,26 @@ class Purse:
         return self.used
 
     def room(self, tick: int) -> float:
-        """Return the most that can be used now and be ramped down in time from here on."""
+        """Return the largest current use that can still be ramped down before the loans expire."""
         times = np.array([tick, *sorted({end + 1 for end in self._borrowed.ends()})])
         left = self._held(times) - self._lent.at(times - GUARD).sum(axis=1)
         left = left + self.ramp * (times - tick) if self.ramp < np.inf else left[:1]
         return max(float(left.min()), 0.0)
 
     def lend(self, tick: int, wishes: Mapping[int, float], kept: float) -> None:
-        """Promise each what it is wished to have, or as much as there is; `said` tells it.
+        """Promise each robot its requested amount, as far as available, and store the message in `said`.
 
-        What is borrowed can only be lent on until shortly before it ends, what is owned for the whole span. So there
-        are several promises, the larger the shorter.
+        Owned capacity can be lent for the whole span, but borrowed capacity only until shortly before it expires. The
+        result is therefore several promises, of which the larger ones are shorter.
 
         Parameters
         ----------
         tick
-            The present one.
+            Current tick.
         wishes
-            By robot, how much it should have of this one's.
+            Amount to lend, by robot index.
         kept
-            What this robot goes on to need itself.
+            Amount that this robot still needs itself.
         """
         robots = tuple(sorted([robot for robot, amount in wishes.items() if amount > 0.0]))
         packed = np.array([self._steady(robot, wishes[robot]) for robot in robots], dtype="<f4")
@@ -158,10 +157,10 @@ class Purse:
         for robot, amount in asked.items():
             for part, until in terms:
                 self._lent.add(robot, part * amount, until)
-        self._wished = asked
+        self._requested = asked
 
     def _terms(self, tick: int, asked: Mapping[int, float], kept: float) -> tuple[tuple[float, int], ...]:
-        """Return which part can be lent until when, from the longest to the largest."""
+        """Return (fraction, last tick) pairs that can be promised, from the longest to the largest."""
         back = sorted({end - GUARD for end in self._borrowed.ends() if end - GUARD > tick + self.span // _SHORTEST})
         most = self._affordable(tick, asked, back[0], kept) if back else 1.0
         steps = [step * most for step in _STEPS]
@@ -176,19 +175,19 @@ class Purse:
         return tuple(found)
 
     def _steady(self, robot: int, amount: float) -> float:
-        """Return the amount wished before where it hardly differs, so that few promises are open at a time."""
-        before = self._wished.get(robot, 0.0)
+        """Return the previous amount if the new one is almost equal, to keep few promises open."""
+        before = self._requested.get(robot, 0.0)
         return before if abs(amount - before) <= _STEADY * self.share else amount
 
     def _held(self, times: NDArray[np.int64]) -> Array:
-        """Return what is owned and borrowed at some ticks, (t,); nothing before old promises have ended."""
+        """Return owned plus borrowed capacity at each tick, (t,); 0 until promises from before a restart expire."""
         sure = (self.since == 0) | (times > self.since + self.span + GUARD)
         return np.asarray(np.where(sure, self.share + self._borrowed.at(times).sum(axis=1), 0.0))
 
     def _affordable(self, tick: int, asked: Mapping[int, float], until: int, kept: float) -> float:
-        """Return the largest part, up to 1, of what is asked that can be lent until a tick.
+        """Return the largest fraction, up to 1, of the requested amounts that can be lent until a tick.
 
-        At each tick until then what is needed is left, or, where that is not so already, as much as now.
+        At every tick until then the robot retains `kept`, or what it has left now if that is less.
         """
         if not asked:
             return 0.0
@@ -204,9 +203,9 @@ class Purse:
 
 
 def _largest_part(caps: Array, lent: Array, more: Array) -> float:
-    """Return the largest part p, up to 1, with sum_j max(lent_j, p more_j) at most the cap in every row.
+    """Return the largest p <= 1 such that sum_j max(lent_j, p more_j) is at most the cap in every row.
 
-    The sum is convex in p, so that Newton's steps from 1 come down to it from above, and end after a few.
+    The sum is convex and piecewise linear in p, so Newton's method from 1 converges from above in a few steps.
     """
     part = 1.0
     for _ in range(_NEWTON):
@@ -218,15 +217,15 @@ def _largest_part(caps: Array, lent: Array, more: Array) -> float:
         part = max(float((part - over[worst] / np.maximum(slope, _TINIER)).min()), 0.0)
     else:
         return 0.0
-    # a hair less, so that rounding never lends what is not there
+    # Slightly less, so that rounding never lends capacity that does not exist.
     return part if part == 1.0 and (np.maximum(lent, more).sum(axis=1) <= caps).all() else part * (1.0 - 10.0 * _TINY)
 
 
 @dataclass(slots=True)
 class _Promises:
-    """Promises by robot: of each only those that no other one covers."""
+    """Promises by robot, without those that another promise dominates."""
 
-    _by: dict[int, list[tuple[float, int]]] = field(default_factory=dict)  # amounts and their ends
+    _by: dict[int, list[tuple[float, int]]] = field(default_factory=dict)  # (amount, last tick)
 
     def add(self, robot: int, amount: float, until: int) -> None:
         loans = self._by.setdefault(robot, [])
@@ -236,7 +235,7 @@ class _Promises:
         loans.append((amount, until))
 
     def drop(self, before: int) -> None:
-        """Forget those that ended before a tick."""
+        """Forget promises that expired before a tick."""
         for robot in [robot for robot, loans in self._by.items() if any(end < before for _, end in loans)]:
             self._by[robot] = [loan for loan in self._by[robot] if loan[1] >= before]
             if not self._by[robot]:
@@ -249,7 +248,7 @@ class _Promises:
         return [end for loans in self._by.values() for _, end in loans]
 
     def at(self, times: NDArray[np.int64], robots: Sequence[int] | None = None) -> Array:
-        """Return what holds at some ticks, (t, k): of each robot the largest promise that has not ended."""
+        """Return each robot's largest unexpired promise at each tick, shape (t, k)."""
         tables = list(self._by.values()) if robots is None else [self._by.get(robot, ()) for robot in robots]
         filled = [loans or [(0.0, -1)] for loans in tables]
         if not filled:

@@ -1,15 +1,12 @@
-r"""Settling one policy for all: cruise speed, altitude, tariff, where each robot has its own optimum.
+r"""Negotiation of one common policy, such as a cruise speed, altitude or tariff, among robots with different optima.
 
-Each has a convex cost c_i(x). *Weighted*: the policy of the least :math:`\sum_i w_i c_i(x)`, the best for the swarm as
-a whole, at the price that one may lose much. *Max-min*: the policy at which the largest weighted regret
-:math:`w_i (c_i(x) - \min c_i)` is least, so that none could lose less without another losing more than it does. As
+Each robot has a convex cost c_i(x). *Weighted* fairness minimises :math:`\sum_i w_i c_i(x)`, which is best for the
+swarm but may cost one robot a lot. *Max-min* fairness minimises the largest weighted regret:
 
 .. math:: \min_{x, t} \sum_i t \quad\text{subject to}\quad w_i (c_i(x) - \min c_i) \le t \quad\text{for each } i
 
-it is consensus ADMM on d + 1 unknowns, the policy and the largest regret; every robot knows only its own line.
-
-Both are settled by `negotiator`. A robot that overstates its cost or its weight gets more of its will: this is an
-agreement among those who are honest.
+This is a consensus problem in d + 1 unknowns, in which each robot knows only its own constraint. `negotiator` solves
+both. Robots must be honest: one that overstates its cost or weight shifts the result in its favour.
 """
 
 from __future__ import annotations
@@ -30,29 +27,23 @@ from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettin
 from swarm_consensus.optimization.terms import Scaled, Term
 
 Fairness = Literal["weighted", "max-min"]
-ROUNDS = 4_000  # for `negotiate`, at most
-_STEPS = 500  # proximal steps to the own optimum
+ROUNDS = 4_000  # round limit of `negotiate`
+_STEPS = 500  # iteration limit of `own_best`
 _STILL = 1e-13
 
 
 @dataclass(frozen=True, slots=True)
 class Settlement:
-    """What was agreed, and what it costs each."""
+    """The agreed policy, and its cost to each robot."""
 
     policy: Array  # (d,)
-    own_best: Array  # (n, d) what each would have chosen alone
-    cost: Array  # (n,) of agreeing: the own cost at the policy less that at the own best
+    own_best: Array  # (n, d) each robot's individual optimum
+    cost: Array  # (n,) each robot's cost at the policy minus its cost at its own optimum
     rounds: int
 
 
 def own_best(term: Term, start: Array) -> Array:
-    """Return the point (d,) of the least of one term, by proximal steps that grow.
-
-    Raises
-    ------
-    OptimizationError
-        If it is not found: the cost has no least value.
-    """
+    """Minimise one term by the proximal point method with growing steps; raise `OptimizationError` if that fails."""
     point, weight = start, 1.0
     for _ in range(_STEPS):
         before, point = point, term.prox(point, weight)
@@ -64,16 +55,9 @@ def own_best(term: Term, start: Array) -> Array:
 
 @dataclass(slots=True)
 class Regret:
-    """The largest regret t of all, as one robot's term of (x, t): t itself where the own regret is at most t.
+    """One robot's term in the max-min problem over (x, t): the value t, subject to its own regret being at most t.
 
-    Parameters
-    ----------
-    cost
-        c, of d unknowns.
-    weight
-        w, above 0.
-    start
-        Where to look for the own best, shape (d,).
+    `cost` is c with d unknowns, `weight` is w > 0, and `start` (d,) is the initial guess for the minimum of c.
     """
 
     cost: Term
@@ -98,10 +82,10 @@ class Regret:
         return float(point[-1])
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the nearest good (x, t), by a search for the multiplier of the own line.
+        """Return the proximal step in (x, t), by a search for the multiplier m of the regret constraint.
 
-        With multiplier m the policy is a proximal step of m w c and t is centre - (1 - m) / weight; the regret falls
-        with m and t grows.
+        For a given m, x is a proximal step of m w c and t is centre - (1 - m) / weight. As m grows, the regret falls
+        and t rises.
         """
         middle, top = centre[:-1], float(centre[-1])
 
@@ -127,25 +111,25 @@ def negotiate(
     fairness: Fairness = "weighted",
     settings: NegotiatorSettings | None = None,
 ) -> Settlement:
-    """Settle one policy by messages between neighbours.
+    """Agree on one policy by message passing between neighbours.
 
     Parameters
     ----------
     adjacency
-        Who hears whom, shape (n, n), symmetric.
+        Communication graph, shape (n, n), symmetric.
     costs
-        c_i, n terms of the same size; limits of a cost are limits of the policy.
+        c_i, n terms of the same size. The bounds of every cost constrain the policy.
     weights
-        w, shape (n,), above 0; None: all 1.
+        w > 0, shape (n,); all 1 by default.
     fairness
         ``weighted`` or ``max-min``.
     settings
-        None: the defaults, for n robots.
+        By default, the standard settings for n robots.
 
     Raises
     ------
     OptimizationError
-        If sizes do not fit, a weight is not above 0, or they do not settle, as when their limits exclude each other.
+        If the shapes do not match, a weight is not positive, or ADMM does not converge (as with disjoint bounds).
 
     Examples
     --------
@@ -157,7 +141,7 @@ def negotiate(
     """
     terms, bests = _prepared(costs, weights, fairness)
     links = checked_both_ways(adjacency, len(costs))
-    # a search for a multiplier leaves errors that a large penalty magnifies: max-min changes it little
+    # A large penalty magnifies the error of the multiplier search, so max-min adapts the penalty less.
     chosen = settings or NegotiatorSettings(robots=len(costs), windows=20 if fairness == "weighted" else 4)
     middle = bests.mean(axis=0)
     begin = middle if fairness == "weighted" else np.append(middle, 0.0)
@@ -169,7 +153,7 @@ def negotiate(
 
 
 def _prepared(costs: Sequence[Term], weights: ArrayLike | None, fairness: Fairness) -> tuple[list[Term], Array]:
-    """Return each robot's term and its own best."""
+    """Return each robot's ADMM term and its individual optimum."""
     if fairness not in ("weighted", "max-min"):
         raise OptimizationError(f"fairness is '{fairness}', must be 'weighted' or 'max-min'")
     sizes = {term.size for term in costs}

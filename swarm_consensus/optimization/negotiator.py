@@ -1,30 +1,30 @@
-r"""One robot's part in consensus ADMM: offers in, offers out, and when to stop.
+r"""One robot's consensus ADMM node for a lossy network, with distributed termination and an adaptive penalty.
 
-The laws are those of `admm`; here is what a robot needs to live with a radio. Only the newest message of a neighbour
-counts; one that is lost, damaged, repeated or overtaken changes nothing.
+`admm` has the update equations. Only the newest message from each neighbour counts; lost, malformed, duplicate and
+reordered messages have no effect.
 
-**When to stop** (S. Boyd et al., "Distributed optimization and statistical learning via the alternating direction
-method of multipliers", Found. Trends Mach. Learn. 3(1), 2011, section 3.3). With m_ij = (u_ij + u_ji)/2, what a link's
-ends agree on, a robot with k neighbours knows its part of the residuals,
+**Termination** (S. Boyd et al., "Distributed optimization and statistical learning via the alternating direction
+method of multipliers", Found. Trends Mach. Learn. 3(1), 2011, section 3.3). With m_ij = (u_ij + u_ji)/2, a robot with
+k neighbours computes its part of the primal and dual residuals,
 
 .. math::
-    r_i^2 = \sum_j \tfrac14 |x_i - x_j|^2, \qquad s_i^2 = \rho^2 \sum_j |x_i + x_j - 2 m_{ij}|^2,
 
-r how far apart the points are, s how far the slopes are from summing to 0. Boyd's s is the difference of two rounds,
-which is the same (up to alpha) where nothing is lost, and 0 where nothing arrives; ours can't be fooled by silence. A
-robot is content if :math:`r_i \le \sqrt{kd}\,\epsilon_a + \epsilon_r \max(|x|, |m|)` and
-:math:`s_i \le \sqrt{kd}\,\epsilon_a + \epsilon_r |\rho (u - x)|`, over its links. If all are, Boyd's test holds for
-the sums as well. Who knows that all are? Each tells a *calm* c_i: 0 if it is not content, else 1 + the least of its own
-and its neighbours'. By induction c_i > h proves that everyone up to h links away was content of late; lost messages
-only keep c low. So a robot is done when its calm exceeds the number of robots, and no more can be learned by waiting.
+    r_i^2 = \sum_j \tfrac14 |x_i - x_j|^2, \qquad s_i^2 = \rho^2 \sum_j |x_i + x_j - 2 m_{ij}|^2.
 
-**Penalty** (section 3.4.1). Boyd compares r with s, whose units differ, so that the outcome depends on the units of x
-and f. We compare r with s/rho. On the graphs tried the quotient lies near 1 where the penalty is far too small, near
-1/4 where it is far too large, and between 0.35 and 1 where it converges fastest (``bench/optimization.py``). Robots
-spread the largest r and s/rho of all for as many ticks as the network is wide; then each doubles or halves the penalty.
-The last change that anybody knows of (by its window, then by the penalty) is taken over by all who hear of it, so that
-lost messages only make them differ for a while; offers made under another penalty than the own are not used. After some
-windows it stays, as convergence is only proven for a penalty that does.
+r measures disagreement, and s how far the subgradients are from summing to 0. Boyd's s, a difference between rounds,
+is the same (up to alpha) without loss, but is 0 if nothing arrives; this one is not. A robot has converged locally if
+:math:`r_i \le \sqrt{kd}\,\epsilon_a + \epsilon_r \max(|x|, |m|)` and
+:math:`s_i \le \sqrt{kd}\,\epsilon_a + \epsilon_r |\rho (u - x)|` over its links. If all have, Boyd's test holds for the
+sums too. To detect this, each robot sends a counter `calm`, c_i: 0 if it has not converged, else 1 + the minimum of its
+own and its neighbours' counters. By induction, c_i > h proves that all robots within h hops converged recently, and
+loss only keeps c low. A robot is therefore done when its counter exceeds the number of robots.
+
+**Penalty** (section 3.4.1). Boyd balances r against s, which depends on the units of x and f; this code balances r
+against s/rho. On the graphs tested, the ratio is near 1 if the penalty is far too small, near 1/4 if it is far too
+large, and 0.35 to 1 at the fastest convergence (``bench/optimization.py``). Robots flood the largest r and s/rho for a
+window at least as long as the network diameter, then double or halve the penalty. Every robot adopts the latest change
+that it receives (ordered by window, then by penalty), so loss causes only temporary disagreement. Offers made with a
+different penalty are ignored. Adaptation stops after some windows, as convergence is proven only for a fixed penalty.
 """
 
 from __future__ import annotations
@@ -44,45 +44,45 @@ from swarm_consensus.optimization.admm import checked_relaxation
 from swarm_consensus.optimization.checks import OptimizationError, checked_above, checked_vector
 from swarm_consensus.optimization.terms import Term
 
-LARGEST = 1e9  # of any number on the air, in the unit of the point: a larger one is none
-OVERHEAD = 57  # bytes of an offer beside `robots` and `values`, at most
-_FARTHEST = 40  # powers of two by which the penalty may move
-_MANY, _FEW = 0.8, 0.35  # r over s/rho at which the penalty is doubled, and halved
+LARGEST = 1e9  # largest valid number in a message, in the unit of the point
+OVERHEAD = 57  # maximum size of an offer without `robots` and `values`, bytes
+_MAX_POWER = 40  # maximum change of the penalty, in powers of two
+_DOUBLE_ABOVE, _HALVE_BELOW = 0.8, 0.35  # r / (s/rho) above which the penalty doubles, and below which it halves
 
 
 class Offer(msgspec.Struct, array_like=True, frozen=True, tag="offer"):
-    """What a robot says in a round."""
+    """A robot's broadcast in one round."""
 
-    tick: Count  # of the sender; grows from message to message
+    tick: Count  # sender's tick; increases with each message
     changed: Count  # window in which the penalty last changed
-    power: Annotated[int, Meta(ge=-_FARTHEST, le=_FARTHEST)]  # of two, times the first penalty
+    power: Annotated[int, Meta(ge=-_MAX_POWER, le=_MAX_POWER)]  # penalty = initial penalty * 2^power
     calm: Count
-    window: Count  # to which the largest residuals belong
-    primal: float  # r, the largest known
-    dual: float  # s / rho
+    window: Count  # window of `primal` and `dual`
+    primal: float  # largest known r
+    dual: float  # largest known s / rho
     robots: tuple[Index, ...]
-    values: bytes  # little-endian numbers, the point (d,), then the offer (d,) to each robot; see `NegotiatorSettings`
-    settled: bool = False  # the sender knows that all were content once
+    values: bytes  # little-endian floats: the point (d,), then one offer (d,) per robot; see `NegotiatorSettings`
+    settled: bool = False  # the sender knows that all robots have converged at some time
 
 
 @dataclass(frozen=True, slots=True)
 class NegotiatorSettings:
-    """What all robots of a negotiation must be told alike.
+    """ADMM parameters, which must be the same on all robots.
 
     Raises
     ------
     OptimizationError
-        If a number is outside of what is said here.
+        If a parameter is outside the range stated at its field.
     """
 
-    penalty: float = 1.0  # rho at the start, above 0, cost per unit of the point squared
-    relaxation: float = 0.5  # alpha, in (0, 1); 1/2 bears delay, 0.7 is faster where there is none
-    absolute: float = 1e-8  # epsilon_a, unit of the point (and of the slope), at least 0
-    relative: float = 1e-8  # epsilon_r, at least 0
-    robots: int = 256  # at least as many as take part: that many rounds of calm end it
-    windows: int = 20  # in which the penalty may change; 0: it stays
-    window_ticks: int = 16  # at least the width of the network, plus the largest delay
-    single: bool = False  # numbers go over the air in 4 bytes, not 8: points then agree to about 1e-7 of their size
+    penalty: float = 1.0  # initial rho > 0, cost per unit of the point squared
+    relaxation: float = 0.5  # alpha in (0, 1); 1/2 tolerates delay, 0.7 is faster without delay
+    absolute: float = 1e-8  # epsilon_a >= 0, in the unit of the point (and of the gradient)
+    relative: float = 1e-8  # epsilon_r >= 0
+    robots: int = 256  # upper bound on the number of robots, for termination detection
+    windows: int = 20  # number of windows in which the penalty adapts; 0 keeps it fixed
+    window_ticks: int = 16  # at least the network diameter plus the maximum delay
+    single: bool = False  # send float32 instead of float64; points then agree to about 1e-7, relative
 
     def __post_init__(self) -> None:
         checked_above("penalty", self.penalty)
@@ -103,32 +103,32 @@ class NegotiatorSettings:
             )
 
 
-Settings = NegotiatorSettings  # as programs know it that were written for version 0.1
+Settings = NegotiatorSettings  # the name in version 0.1
 
 
 @dataclass(slots=True)
 class Negotiator:
-    """One robot's part in finding the point that is best for all.
+    """One robot's consensus ADMM node, which minimises the sum of all robots' terms.
 
-    Each round: `step` for each message heard, then `tick`, whose result is broadcast.
+    In each round, call `step` for every received message, then broadcast the result of `tick`.
 
     Parameters
     ----------
     own
-        The robot's roster index.
+        Robot index.
     term
-        What it wants; may be replaced at any time.
+        This robot's local cost; it can be replaced at any time.
     start
-        Where it begins, shape (d,): the wish of the robot, or the last solution for a warm start.
+        Initial point, shape (d,): the robot's own optimum, or the last solution for a warm start.
     settings
-        The same for all.
+        The same on all robots.
     most
-        To so many neighbours a message makes offers; if there are more they take turns.
+        Maximum number of offers per message. More neighbours are served round-robin.
 
     Raises
     ------
     OptimizationError
-        If the start has another size than the term, or is not finite.
+        If `start` does not match the size of the term, or is not finite.
     """
 
     own: int
@@ -136,26 +136,26 @@ class Negotiator:
     start: Array
     settings: NegotiatorSettings = field(default_factory=NegotiatorSettings)
     most: int = 256
-    point: Array = field(init=False)  # (d,) the robot's present choice
-    slope: Array = field(init=False)  # (d,) of the own term at the point; over all robots they sum to 0 in the end
+    point: Array = field(init=False)  # (d,) current iterate
+    slope: Array = field(init=False)  # (d,) subgradient at `point`; at convergence they sum to 0 over all robots
     residuals: tuple[float, float] = field(init=False, default=(math.inf, math.inf))  # primal and dual
     calm: int = field(init=False, default=0)
     power: int = field(init=False, default=0)
-    _rows: dict[int, int] = field(init=False, default_factory=dict)  # robot to row of what follows
+    _rows: dict[int, int] = field(init=False, default_factory=dict)  # robot index -> row of the arrays below
     _edges: Array = field(init=False)  # (k, d) u
-    _offers: Array = field(init=False)  # (k, d) newest heard
-    _points: Array = field(init=False)  # (k, d) newest heard
-    _ticks: list[int] = field(init=False, default_factory=list)  # of the newest heard, -1 before
-    _since: list[int] = field(init=False, default_factory=list)  # tick at which each became known
+    _offers: Array = field(init=False)  # (k, d) last received
+    _points: Array = field(init=False)  # (k, d) last received
+    _ticks: list[int] = field(init=False, default_factory=list)  # of the last message; -1 before the first
+    _since: list[int] = field(init=False, default_factory=list)  # tick at which each neighbour was added
     _calms: list[int] = field(init=False, default_factory=list)
-    _news: dict[int, bytes] = field(init=False, default_factory=dict)  # point and offer, by robot, since the last tick
+    _pending: dict[int, bytes] = field(init=False, default_factory=dict)  # unprocessed point and offer, by robot
     _changed: int = field(init=False, default=0)
     _window: int = field(init=False, default=-1)
-    _first: int = field(init=False, default=-1)  # window in which it began
+    _first: int = field(init=False, default=-1)  # window in which adaptation started
     _largest: tuple[float, float] = field(init=False, default=(0.0, 0.0))
-    _turn: int = field(init=False, default=0)  # row of who is made the next offer
-    _code: str = field(init=False)  # of a number on the air
-    _part: int = field(init=False)  # bytes of a point on the air
+    _turn: int = field(init=False, default=0)  # row of the next neighbour to get an offer
+    _code: str = field(init=False)  # dtype of the numbers in a message
+    _part: int = field(init=False)  # encoded size of a point, bytes
 
     def __post_init__(self) -> None:
         self.point = checked_vector("start", self.start, self.term.size).copy()
@@ -167,38 +167,38 @@ class Negotiator:
 
     @property
     def done(self) -> bool:
-        """Tell whether all robots were content: what is left to gain is below the tolerances."""
+        """Whether all robots are known to have converged to within the tolerances."""
         return self.calm > self.settings.robots
 
     @property
     def _most(self) -> int:
-        """Powers of two by which the penalty may move either way."""
-        return min(self.settings.windows, _FARTHEST)
+        """The maximum change of the penalty in either direction, in powers of two."""
+        return min(self.settings.windows, _MAX_POWER)
 
     @property
     def penalty(self) -> float:
-        """Return the present rho."""
+        """The current rho."""
         return self.settings.penalty * 2.0**self.power
 
     @property
     def apart(self) -> float:
-        """Return the largest difference, in any coordinate, between the own point and those heard; 0 without any."""
+        """The largest difference in any coordinate from a neighbour's point; 0 without neighbours."""
         return float(np.abs(self._points - self.point).max()) if len(self._points) else 0.0
 
     def replace(self, term: Term) -> None:
-        """Take another term of the same size and go on from here: a warm start.
+        """Replace the local term and continue from the current state (warm start).
 
         Raises
         ------
         OptimizationError
-            If the size differs.
+            If the new term has a different size.
         """
         if term.size != self.term.size:
             raise OptimizationError(f"the new term has {term.size} unknowns, must have {self.term.size}")
         self.term, self.calm = term, 0
 
     def step(self, sender: int, message: Offer) -> None:
-        """Take in a message. One that is old, damaged or of a stranger changes nothing."""
+        """Process a message. Stale and malformed messages, and those from unknown senders, are ignored."""
         row = self._rows.get(sender)
         if row is None or message.tick <= self._ticks[row]:
             return
@@ -206,7 +206,7 @@ class Negotiator:
         if len(message.values) != part * (len(message.robots) + 1):
             return
         if abs(message.power) > self._most or message.changed > self._window + 1:
-            return  # nobody honest has come there: such a penalty would stay, and nothing would move any more
+            return  # no honest robot can send this, and adopting such a penalty would stall the method
         if message.window == self._window and message.primal >= 0.0 and message.dual >= 0.0:
             primal, dual = self._largest
             self._largest = max(primal, message.primal), max(dual, message.dual)
@@ -216,31 +216,31 @@ class Negotiator:
             return
         place = (message.robots.index(self.own) + 1) * part
         self._ticks[row], self._calms[row] = message.tick, message.calm
-        self._news[sender] = message.values[:part] + message.values[place : place + part]
+        self._pending[sender] = message.values[:part] + message.values[place : place + part]
 
     def tick(self, tick: int, neighbours: Iterable[int]) -> Offer:
-        """Do a round, and return what to broadcast.
+        """Run one round, and return the message to broadcast.
 
         Parameters
         ----------
         tick
-            The present tick of the swarm's clock; grows from call to call.
+            Current swarm tick; must increase with each call.
         neighbours
-            Roster indexes of those the robot has links with. An unknown one becomes known; one that is missing is
-            kept until it is forgotten, as an interrupted link costs less than a new one.
+            Indices of the linked robots. New ones are added. Missing ones are kept until `forget`, because resuming a
+            link is cheaper than starting a new one.
         """
         unknown = [robot for robot in neighbours if robot not in self._rows]
         if unknown:
             self._meet(unknown, tick)
-        if self._news:
-            self._learn()
-        self._choose()
-        self._judge()
-        self._balance(tick)
+        if self._pending:
+            self._apply_offers()
+        self._proximal_step()
+        self._update_residuals()
+        self._adapt_penalty(tick)
         return self._offer(tick)
 
     def forget(self, robot: int) -> None:
-        """Take a robot out: the others go on to what is best for the rest."""
+        """Remove a neighbour. The remaining robots converge to the optimum without it."""
         row = self._rows.pop(robot, None)
         if row is None:
             return
@@ -250,14 +250,14 @@ class Negotiator:
         )
         for numbers in (self._ticks, self._calms, self._since):
             del numbers[row]
-        self._news.pop(robot, None)
+        self._pending.pop(robot, None)
         self.calm = 0
-        self._first = self._window  # the penalty may move again: who is gone may have spoilt it
+        self._first = self._window  # adapt the penalty again: the removed robot may have distorted it
 
     def expire(self, before: int) -> None:
-        """Forget those of whom nothing came since before a tick of the swarm's clock."""
+        """Forget the neighbours whose last message is older than the swarm tick `before`."""
         silent = [robot for robot, row in self._rows.items() if max(self._ticks[row], self._since[row]) < before]
-        for robot in silent:  # each takes its row out, so that the rows of the others move
+        for robot in silent:  # collected first, because removing a row shifts the others
             self.forget(robot)
 
     def _meet(self, robots: list[int], tick: int) -> None:
@@ -272,28 +272,28 @@ class Negotiator:
         )
         self.calm = 0
 
-    def _learn(self) -> None:
-        """Take over what was heard; who says what is no number has said nothing, and is not content."""
-        news = self._news
-        rows: list[int] | slice = [row for robot, row in self._rows.items() if robot in news]
-        flat = np.frombuffer(b"".join([news[robot] for robot in self._rows if robot in news]), dtype=self._code)
-        heard = flat.reshape(len(news), 2, -1)
-        with np.errstate(over="ignore"):  # what overflows is too large as well
+    def _apply_offers(self) -> None:
+        """Apply the received offers. A sender of invalid numbers is ignored and counts as not converged."""
+        pending = self._pending
+        rows: list[int] | slice = [row for robot, row in self._rows.items() if robot in pending]
+        flat = np.frombuffer(b"".join([pending[robot] for robot in self._rows if robot in pending]), dtype=self._code)
+        received = flat.reshape(len(pending), 2, -1)
+        with np.errstate(over="ignore"):  # an overflow also counts as too large
             square = flat.dot(flat)
-        if not square <= LARGEST**2:  # a NaN is not
-            sound = (np.abs(heard) <= LARGEST).all(axis=(1, 2))
-            for row in np.array(rows)[~sound].tolist():
+        if not square <= LARGEST**2:  # also true for NaN
+            valid = (np.abs(received) <= LARGEST).all(axis=(1, 2))
+            for row in np.array(rows)[~valid].tolist():
                 self._calms[row] = 0
-            rows, heard = np.array(rows)[sound].tolist(), heard[sound]
-        elif len(news) == len(self._rows):
-            rows = slice(None)  # of all: four times as fast
-        news.clear()
-        self._points[rows], self._offers[rows] = heard[:, 0], heard[:, 1]
+            rows, received = np.array(rows)[valid].tolist(), received[valid]
+        elif len(pending) == len(self._rows):
+            rows = slice(None)  # four times faster than a list of all rows
+        pending.clear()
+        self._points[rows], self._offers[rows] = received[:, 0], received[:, 1]
         edges = self._edges[rows]
-        self._edges[rows] = edges + self.settings.relaxation * (heard[:, 1] - edges)
+        self._edges[rows] = edges + self.settings.relaxation * (received[:, 1] - edges)
 
-    def _choose(self) -> None:
-        """Do the proximal step; one without neighbours goes to its own best, a step at a time."""
+    def _proximal_step(self) -> None:
+        """Update the point. A robot without neighbours converges to its own optimum."""
         count = len(self._edges)
         start = np.add.reduce(self._edges) / count if count else self.point
         weight = self.penalty * max(count, 1)
@@ -303,8 +303,8 @@ class Negotiator:
             moved = float(np.linalg.norm(self.point - before))
             self.residuals = 0.0, self.penalty * moved
 
-    def _judge(self) -> None:
-        """Find the residuals and the calm."""
+    def _update_residuals(self) -> None:
+        """Update the residuals and the termination counter."""
         settings, rows = self.settings, len(self._edges)
         floor = math.sqrt(max(rows, 1) * len(self.point)) * settings.absolute
         large = steep = 0.0
@@ -316,11 +316,11 @@ class Negotiator:
             self.residuals = 0.5 * _norm(apart), self.penalty * _norm(off)
             large, steep = _norm(self._points), self.penalty * _norm(pull)
         primal, dual = self.residuals
-        content = primal <= floor + settings.relative * large and dual <= floor + settings.relative * steep
-        self.calm = 1 + min((self.calm, *self._calms)) if content else 0
+        converged = primal <= floor + settings.relative * large and dual <= floor + settings.relative * steep
+        self.calm = 1 + min((self.calm, *self._calms)) if converged else 0
 
-    def _balance(self, tick: int) -> None:
-        """Change the penalty at the end of a window, and begin the next."""
+    def _adapt_penalty(self, tick: int) -> None:
+        """Adapt the penalty at the end of a window, and start the next window."""
         window = tick // self.settings.window_ticks
         if window == self._window:
             return
@@ -328,8 +328,8 @@ class Negotiator:
             self._first = window
         elif window == self._window + 1 and window <= self._first + self.settings.windows:
             primal, dual = self._largest
-            change = (primal > _MANY * dual) - (primal < _FEW * dual)
-            if change and max(primal, dual) > self.settings.absolute:  # below, the quotient is of rounding errors
+            change = (primal > _DOUBLE_ABOVE * dual) - (primal < _HALVE_BELOW * dual)
+            if change and max(primal, dual) > self.settings.absolute:  # smaller residuals are rounding noise
                 self._adopt(window, min(max(self.power + change, -self._most), self._most))
         primal, dual = self.residuals
         self._window, self._largest = window, ((primal, dual / self.penalty) if primal < math.inf else (0.0, 0.0))
@@ -338,7 +338,7 @@ class Negotiator:
         if (changed, power) > (self._changed, self.power):
             self._edges = self.point + (self._edges - self.point) / 2.0 ** (power - self.power)
             self._changed, self.power = changed, power
-            self._news.clear()  # offers made under the penalty before
+            self._pending.clear()  # these offers used the old penalty
 
     def _offer(self, tick: int) -> Offer:
         robots, edges = tuple(self._rows), self._edges
@@ -363,21 +363,18 @@ class Negotiator:
 
 
 def _format(settings: NegotiatorSettings, size: int) -> tuple[str, int]:
-    """Return how a number of a point goes over the air, and how many bytes the point then takes."""
+    """Return the dtype of the numbers in a message, and the size of a point in bytes."""
     return ("<f4", 4 * size) if settings.single else ("<f8", 8 * size)
 
 
 def offers_in(room: int, size: int, settings: NegotiatorSettings, beside: int = 0) -> int:
-    """Return to how many neighbours a message of at most so many bytes can make offers; below 1: it has no room.
-
-    `beside` are bytes that go with each offer.
-    """
+    """Return how many offers fit a message of `room` bytes, with `beside` extra bytes each; below 1 if none fits."""
     part = _format(settings, size)[1]
     return (room - OVERHEAD - part) // (part + 2 + beside)
 
 
 def point_of(message: Offer, size: int, settings: NegotiatorSettings) -> Array | None:
-    """Return the point (d,) that a message tells, or None if it tells none."""
+    """Return the sender's point (d,), or None if the message is malformed."""
     code, part = _format(settings, size)
     if len(message.values) != part * (len(message.robots) + 1):
         return None

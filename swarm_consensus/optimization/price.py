@@ -1,22 +1,21 @@
-r"""Dispatch without a centre: the price is the choice that all agree on, and each unit knows what to give at a price.
+r"""Distributed economic dispatch: the units agree on a price, and each derives its output from that price.
 
-A unit with cost a P^2 + b P, limits l and u, and a demand d of its own, is in the dual problem the term
+In the dual problem, a unit with cost a P^2 + b P, limits l and u, and local demand d contributes the term
 
 .. math:: \phi_i(\lambda) = \max_{l \le P \le u} (\lambda P - a P^2 - b P) - \lambda d_i,
 
-whose slope is what it gives less what it needs. The price at which :math:`\sum_i \phi_i` is least is the one at which
-supply meets demand. So it is consensus ADMM on one number (`negotiator`), with a step in closed form; at its end the
-slopes sum to 0, which is the balance. A consumer is a unit with negative power, whose cost is what it loses: robots
-that charge have limits [-most, 0], a dock that can give 60 W has [0, 60]. Nobody tells cost, limits or needs.
+whose derivative is its output minus its demand. The price that minimises :math:`\sum_i \phi_i` balances supply and
+demand, so this is scalar consensus ADMM (`negotiator`) with a closed-form proximal step. A consumer is a unit with
+negative power whose cost is its lost utility: a charging robot has the limits [-most, 0], and a 60 W dock [0, 60].
+Costs, limits and demands are never transmitted.
 
-*Ramp rates* narrow the limits to what can be reached from the present power: `Unit.after`, then `Negotiator.replace`,
-which goes on from the last price.
+*Ramp rates* narrow the limits around the current power: call `Unit.after`, then `Negotiator.replace` for a warm start.
 
-*Infeasible* limits make the price run away. No robot can know that before the first message, as it knows only its own;
-`share` knows all and refuses. On robots a unit for unserved demand (linear cost: the most that is ever paid) keeps
-every problem feasible, and says how much is missing.
+*Infeasible* limits make the price diverge. A robot cannot detect this in advance from its own data; `share` sees all
+units and rejects the problem. On robots, a slack unit for unserved demand (linear cost at the maximum price) keeps
+every problem feasible and reports the shortfall.
 
-*A liar* moves the price: see docs/optimization.md. No unit ever leaves its own limits.
+A Byzantine robot can move the price (docs/optimization.md), but no unit ever leaves its own limits.
 """
 
 from __future__ import annotations
@@ -33,27 +32,27 @@ from swarm_consensus.optimization.dispatch import Dispatch, DispatchError
 from swarm_consensus.optimization.exchange import Exchange
 from swarm_consensus.optimization.negotiator import Negotiator, NegotiatorSettings
 
-ROUNDS = 5000  # for `share`, at most
-_NEAR = 1e-7  # relative: how near to a limit is at it
+ROUNDS = 5000  # round limit of `share`
+_NEAR = 1e-7  # relative tolerance for being at a limit
 
 
 @dataclass(frozen=True, slots=True)
 class Unit:
-    """One that gives or takes power, as a term of the price.
+    """A generator or consumer of power, as a term in the dual (price) problem.
 
     Raises
     ------
     DispatchError
-        If a number is not finite, the cost not convex, or the lower limit above the upper.
+        If a number is not finite, the cost is not convex, or the lower limit exceeds the upper one.
     """
 
     quadratic: float  # a, at least 0, cost per power squared
     linear: float  # b, cost per power
     minimum: float  # l, power
     maximum: float  # u, power
-    demand: float = 0.0  # d, power that it needs in any case
-    ramp: float = np.inf  # power by which it may change from one dispatch to the next
-    limits: tuple[float, float] | None = None  # before a ramp narrowed them: see `after`
+    demand: float = 0.0  # d, fixed local demand
+    ramp: float = np.inf  # maximum change of power between dispatches
+    limits: tuple[float, float] | None = None  # the original limits, before `after` narrowed them
     size: int = field(init=False, default=1)
 
     def __post_init__(self) -> None:
@@ -74,19 +73,19 @@ class Unit:
         return float(point[0]) * (power - self.demand) - self.quadratic * power**2 - self.linear * power
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the price at which P - d + weight (price - centre) = 0: P at a limit, or in between."""
+        """Return the proximal step: the price at which P - d + weight (price - centre) = 0, for P within limits."""
         v, d, a = float(centre[0]), self.demand, self.quadratic
         between = (self.linear + 2.0 * a * (d + weight * v)) / (1.0 + 2.0 * a * weight)
         power = d + weight * (v - between)
         return np.array([v + (d - min(max(power, self.minimum), self.maximum)) / weight])
 
     def after(self, power: float) -> Unit:
-        """Return the unit as it may be dispatched next, when it gives so much now; one of before may be asked again.
+        """Return the unit with its limits narrowed to one ramp step from `power`. It can be applied repeatedly.
 
         Raises
         ------
         DispatchError
-            If it can't come back within its limits at its ramp rate.
+            If the unit cannot return to within its limits in one ramp step.
         """
         least, most = self.limits or (self.minimum, self.maximum)
         low, high = max(least, power - self.ramp), min(most, power + self.ramp)
@@ -98,7 +97,7 @@ class Unit:
         return replace(self, minimum=low, maximum=high, limits=(least, most))
 
     def given(self, slope: ArrayLike) -> float:
-        """Return its power, from the slope of its `Negotiator`, within its limits."""
+        """Return the unit's output, clipped to its limits, from the `slope` of its `Negotiator`."""
         power = self.demand + float(np.asarray(slope)[0])
         return min(max(power, self.minimum), self.maximum)
 
@@ -111,13 +110,7 @@ class Unit:
 
 
 def checked_units(units: Sequence[Unit]) -> None:
-    """Look at all units together.
-
-    Raises
-    ------
-    DispatchError
-        If the demand is beyond the limits, or there is no unit.
-    """
+    """Raise `DispatchError` if there are no units or their total demand is infeasible."""
     if not units:
         raise DispatchError("there are 0 units, must be at least 1")
     least, most = sum(unit.minimum for unit in units), sum(unit.maximum for unit in units)
@@ -130,9 +123,9 @@ def checked_units(units: Sequence[Unit]) -> None:
 
 
 def settings_for(units: Sequence[Unit], **changes: float) -> NegotiatorSettings:
-    """Return settings with a penalty of the right size for such units: power per price, shared among the links.
+    """Return settings with a penalty scaled to these units (power per price, shared among the links).
 
-    `changes` are fields of `NegotiatorSettings`. On robots the penalty is a setting; this says which to write there.
+    `changes` overrides fields of `NegotiatorSettings`. Use the result to choose the penalty setting for robots.
     """
     spans = [0.5 / unit.quadratic for unit in units if unit.quadratic > 0.0]
     penalty = 0.3 * float(np.median(spans)) if spans else 1.0
@@ -143,23 +136,23 @@ def settings_for(units: Sequence[Unit], **changes: float) -> NegotiatorSettings:
 def share(
     adjacency: ArrayLike, units: Sequence[Unit], settings: NegotiatorSettings | None = None, price: float = 0.0
 ) -> Dispatch:
-    """Dispatch units by messages between neighbours, and return what they settle on.
+    """Solve economic dispatch by message passing between neighbours.
 
     Parameters
     ----------
     adjacency
-        Who hears whom, shape (n, n), symmetric.
+        Communication graph, shape (n, n), symmetric.
     units
-        n of them, each with its part of the demand: it may stand at any of them.
+        n units. The demand may be distributed among them in any way.
     settings
-        None: `settings_for` the units.
+        By default, `settings_for` the units.
     price
-        At which they begin; the last one, for a warm start.
+        Initial price; pass the previous one for a warm start.
 
     Raises
     ------
     DispatchError, OptimizationError
-        If the demand is beyond the limits, links go one way, or they do not settle.
+        If the demand is infeasible, a link is one-way, or ADMM does not converge.
 
     Examples
     --------
@@ -177,7 +170,7 @@ def share(
 
 
 def dispatched(units: Sequence[Unit], nodes: dict[int, Negotiator]) -> Dispatch:
-    """Return what the nodes of units hold now, as `dispatch.dispatch` gives it; the price is their mean."""
+    """Return the current state of the nodes as a `Dispatch`, with the mean of their prices."""
     price = float(np.mean([node.point[0] for node in nodes.values()]))
     output = np.array([unit.given(nodes[i].slope) for i, unit in enumerate(units)])
     marginal = np.array([2.0 * unit.quadratic * power + unit.linear for unit, power in zip(units, output, strict=True)])

@@ -1,24 +1,23 @@
-r"""Gradient tracking over links that are directed, lose, delay, reorder and duplicate: a robot's node.
+r"""Push-pull gradient tracking over directed links with loss, delay, reordering and duplication.
 
-Each round robot i, heard by k others, does
+In each round, robot i with k out-neighbours computes
 
 .. math::
-    x_i = \text{mean of its own and the newest heard } v_j, \qquad
-    y_i \leftarrow y_i + \sum_j (S_j - S_j^{\text{heard before}}) + \nabla f_i(x_i) - \nabla f_i(x_i^{\text{before}}),
 
-gives the share y_i/(k+1) to each of those who hear it, keeps one itself, adds the share to the running sum S_i of all
-it ever gave to any one of them, and tells them v_i = x_i - gamma y_i and S_i. A message that arrives brings what lost
-ones would have brought. So the y held and on their way sum to the slopes of all f_i, whatever is lost: push-sum
-tracking. Its usual weights are not needed, as x is averaged by rows and only y by columns; links may be one-way, as
-long as everybody is heard by everybody over some others. All shares of a robot are equal, so that a message is 2 d
-numbers for any number of neighbours.
+    x_i = \text{mean of its own and the last received } v_j, \qquad
+    y_i \leftarrow y_i + \sum_j (S_j - S_j^{\text{previous}}) + \nabla f_i(x_i) - \nabla f_i(x_i^{\text{previous}}).
 
-It converges linearly for strongly convex smooth terms if gamma is small enough; how small depends on loss and delay,
-and no bound is known that is of use. A step of 2/M or more is refused, with which even one robot alone diverges.
+It keeps the share y_i/(k+1), adds an equal share to its running sum S_i, and broadcasts v_i = x_i - gamma y_i and S_i.
+Each message recovers the shares of lost ones, so the y held plus those in transit always sum to the gradients of all
+f_i. Push-sum weights are not needed, because the mixing is row-stochastic for x and column-stochastic only for y. Links
+may be one-way if the graph is strongly connected. A message holds 2 d numbers for any number of neighbours.
 
-*Changes.* Shares that were given to one who crashed are gone. So when those who hear a robot change it begins a new
-*era*: the tracking starts again from the slopes at the present points, everywhere, as all who hear of the era take it
-over. Points are kept, so that little is lost; but where links change all the time use `negotiator`.
+It converges linearly for smooth, strongly convex terms if gamma is small enough. How small depends on loss and delay,
+and no practical bound is known. A step of 2/M or more is rejected, because even a single robot would diverge.
+
+*Topology changes.* Shares given to a crashed robot are lost. When its out-neighbours change, a robot therefore starts a
+new *era*, which all others adopt: tracking restarts from the gradients at the current points. The points are kept, so
+little progress is lost. If links change constantly, use `negotiator`.
 
 References
 ----------
@@ -41,7 +40,7 @@ from swarm_consensus.network.frame import Count, Index
 from swarm_consensus.optimization.checks import checked_above, checked_vector
 from swarm_consensus.optimization.descent import checked_step
 
-LARGEST = 1e9  # of any number on the air
+LARGEST = 1e9  # largest valid number in a message
 _NUMBER = 8  # bytes
 
 
@@ -50,7 +49,7 @@ class SmoothTerm(Protocol):
 
     @property
     def size(self) -> int:
-        """Return d."""
+        """The number of unknowns, d."""
 
     def gradient(self, point: Array) -> Array:
         """Return the gradient at a point (d,)."""
@@ -60,35 +59,35 @@ class SmoothTerm(Protocol):
 
 
 class Course(msgspec.Struct, array_like=True, frozen=True, tag="course"):
-    """What a robot says in a round."""
+    """A robot's broadcast in one round."""
 
     tick: Count
     era: Count
-    receivers: tuple[Index, ...]  # to whom the shares are given
+    receivers: tuple[Index, ...]  # the robots that get a share
     values: bytes  # little-endian doubles: v (d,), then the running sum (d,)
 
 
 @dataclass(slots=True)
 class Pursuer:
-    """One robot's part in gradient tracking.
+    """One robot's node in push-pull gradient tracking.
 
-    Each round: `step` for each message heard, then `tick`, whose result is broadcast.
+    In each round, call `step` for every received message, then broadcast the result of `tick`.
 
     Parameters
     ----------
     own
-        Roster index.
+        Robot index.
     term
-        What it wants.
+        This robot's local cost, with curvature at most M.
     start
-        Where it begins, shape (d,).
+        Initial point, shape (d,).
     size
-        gamma, the same for all.
+        Step size gamma, the same on all robots.
 
     Raises
     ------
     OptimizationError
-        If the start does not fit the term, or the step is not above 0 and below 2 / M.
+        If `start` does not match the term, or the step size is not in (0, 2 / M).
     """
 
     own: int
@@ -96,13 +95,13 @@ class Pursuer:
     start: Array
     size: float
     point: Array = field(init=False)  # (d,)
-    slope: Array = field(init=False)  # (d,) y: tends to its share of the sum of all slopes
+    slope: Array = field(init=False)  # (d,) y, which tracks this robot's share of the total gradient
     era: int = field(init=False, default=0)
     _own_slope: Array = field(init=False)  # (d,)
     _given: Array = field(init=False)  # (d,) running sum
     _ahead: Array = field(init=False)  # (d,) v
-    _heard: dict[int, tuple[int, Array]] = field(init=False, default_factory=dict)  # tick and newest v
-    _sums: dict[int, Array] = field(init=False, default_factory=dict)  # newest running sums of this era
+    _received: dict[int, tuple[int, Array]] = field(init=False, default_factory=dict)  # tick and last v, by sender
+    _sums: dict[int, Array] = field(init=False, default_factory=dict)  # last running sums in this era, by sender
     _receivers: tuple[int, ...] = field(init=False, default=())
 
     def __post_init__(self) -> None:
@@ -112,36 +111,32 @@ class Pursuer:
         self._restart(0)
 
     def step(self, sender: int, message: Course) -> None:
-        """Take in a message. One that is old or damaged changes nothing."""
-        if message.tick <= self._heard.get(sender, (-1,))[0] or message.era < self.era:
+        """Process a message. Stale and malformed messages are ignored."""
+        if message.tick <= self._received.get(sender, (-1,))[0] or message.era < self.era:
             return
         values = np.frombuffer(message.values, dtype="<f8")
-        if values.shape != (2 * len(self.point),) or not values.dot(values) <= LARGEST**2:  # a NaN is not
+        if values.shape != (2 * len(self.point),) or not values.dot(values) <= LARGEST**2:  # also rejects NaN
             return
         if message.era > self.era:
             self._restart(message.era)
         ahead, given = values[: len(self.point)], values[len(self.point) :]
-        self._heard[sender] = message.tick, ahead
+        self._received[sender] = message.tick, ahead
         if self.own in message.receivers:
             self.slope = self.slope + given - self._sums.get(sender, 0.0)
             self._sums[sender] = given
 
     def tick(self, tick: int, neighbours: Iterable[int]) -> Course:
-        """Do a round, and return what to broadcast.
+        """Run one round, and return the message to broadcast.
 
-        Parameters
-        ----------
-        tick
-            The present tick; grows from call to call.
-        neighbours
-            Roster indexes of those who hear this robot. When they change, a new era begins.
+        `tick` must increase with each call. `neighbours` holds the indices of the robots that receive from this one; a
+        change starts a new era.
         """
         receivers = tuple(neighbours)
         if receivers != self._receivers:
             if self._receivers or self.era:
                 self._restart(self.era + 1)
             self._receivers = receivers
-        self.point = sum([ahead for _, ahead in self._heard.values()], self._ahead) / (len(self._heard) + 1)
+        self.point = sum([ahead for _, ahead in self._received.values()], self._ahead) / (len(self._received) + 1)
         slope = self.term.gradient(self.point)
         total = self.slope + slope - self._own_slope
         self._own_slope = slope
@@ -153,8 +148,8 @@ class Pursuer:
         return Course(tick, self.era, receivers, np.concatenate((self._ahead, self._given)).astype("<f8").tobytes())
 
     def forget(self, robot: int) -> None:
-        """Take out one who is gone, and what it had been given, by a new era."""
-        if self._heard.pop(robot, None) is not None:
+        """Remove a lost robot, and start a new era to recover the shares given to it."""
+        if self._received.pop(robot, None) is not None:
             self._restart(self.era + 1)
 
     def _restart(self, era: int) -> None:

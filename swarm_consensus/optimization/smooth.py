@@ -1,4 +1,4 @@
-"""Local terms whose proximal step takes a few iterations: logistic regression, and any convex function of a user's."""
+"""Local terms whose proximal step is iterative: logistic regression and user-defined convex functions."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from scipy.optimize import Bounds, minimize
 from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError, checked_bounds
 
-_NEWTON = 60  # steps at most; five to ten are usual
+_NEWTON = 60  # iteration limit; five to ten are typical
 _HALVINGS = 40
-_STEEP = 1e-12  # gradient, as a share of what its parts cancel, at which a step ends
-_PROBES = 12  # pairs of points at which convexity is tried
-_SLACK = 1e-7  # of both sides: rounding of a user's function
+_STEEP = 1e-12  # gradient tolerance, relative to the size of its summands
+_PROBES = 12  # pairs of points at which convexity is tested
+_SLACK = 1e-7  # relative tolerance for rounding in a user's function
 
 
 @dataclass(slots=True)
 class Logistic:
-    r""":math:`\sum_k \log(1 + e^{-y_k a_k'x}) + \tfrac r2 |x|^2`: which side of a plane a measurement lies on.
+    r"""Logistic regression loss, :math:`\sum_k \log(1 + e^{-y_k a_k'x}) + \tfrac r2 |x|^2`.
 
-    The step is Newton's with halving, safe as the proximal weight makes it strongly convex.
+    The proximal step uses Newton's method with backtracking, which converges because the subproblem is strongly convex.
 
     Parameters
     ----------
@@ -32,12 +32,12 @@ class Logistic:
     labels
         y, shape (m,), -1 or 1.
     ridge
-        r, at least 0. With 0 data that a plane can part have no finite optimum.
+        r >= 0. With 0, linearly separable data have no finite optimum.
 
     Raises
     ------
     OptimizationError
-        If sizes do not fit, a feature is not finite, a label another number, or the ridge negative.
+        If the shapes do not match, a feature is not finite, a label is not -1 or 1, or the ridge is negative.
     """
 
     features: Array
@@ -63,72 +63,72 @@ class Logistic:
         self._signed = features * labels[:, None]
 
     def value(self, point: Array) -> float:
-        """Return the negative log likelihood and the ridge."""
+        """Return the negative log-likelihood plus the ridge term."""
         return float(np.logaddexp(0.0, -self._signed @ point).sum() + 0.5 * self.ridge * point @ point)
 
     def gradient(self, point: Array) -> Array:
         """Return the gradient, shape (d,)."""
-        return np.asarray(self.ridge * point - self._doubt(point) @ self._signed)
+        return np.asarray(self.ridge * point - self._error_probability(point) @ self._signed)
 
     def curvature(self) -> tuple[float, float]:
-        """Return the ridge, and the ridge plus a quarter of the largest eigenvalue of the sum of a a'."""
+        """Return the curvature bounds: r, and r plus a quarter of the largest eigenvalue of the sum of a a'."""
         steepest = float(np.linalg.norm(self._signed, 2)) ** 2 if len(self._signed) else 0.0
         return self.ridge, self.ridge + 0.25 * steepest
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the nearest good point."""
+        """Return the proximal step; see `Term.prox`."""
         point = centre.copy()
         for _ in range(_NEWTON):
-            doubt = self._doubt(point)
-            pulls = np.vstack((-doubt @ self._signed, self.ridge * point, weight * (point - centre)))
+            wrong = self._error_probability(point)
+            pulls = np.vstack((-wrong @ self._signed, self.ridge * point, weight * (point - centre)))
             slope = pulls.sum(axis=0)
             if abs(slope).max() <= _STEEP * (abs(pulls).max() + self.ridge + weight):
                 break
-            bend = (self._signed.T * (doubt * (1.0 - doubt))) @ self._signed
-            bend[np.diag_indices(self.size)] += self.ridge + weight
-            point = self._descended(point, np.linalg.solve(bend, -slope), slope, centre, weight)
+            hessian = (self._signed.T * (wrong * (1.0 - wrong))) @ self._signed
+            hessian[np.diag_indices(self.size)] += self.ridge + weight
+            point = self._descended(point, np.linalg.solve(hessian, -slope), slope, centre, weight)
         return point
 
-    def _doubt(self, point: Array) -> Array:
-        """Return the probability given to the wrong label, (m,)."""
+    def _error_probability(self, point: Array) -> Array:
+        """Return the predicted probability of the wrong label, shape (m,)."""
         return np.asarray(0.5 * (1.0 - np.tanh(0.5 * (self._signed @ point))))
 
-    def _descended(self, point: Array, way: Array, slope: Array, centre: Array, weight: float) -> Array:
+    def _descended(self, point: Array, move: Array, slope: Array, centre: Array, weight: float) -> Array:
         def cost(at: Array) -> float:
             return self.value(at) + 0.5 * weight * float((at - centre) @ (at - centre))
 
         before, part = cost(point), 1.0
-        gain = 1e-4 * float(slope @ way)
+        gain = 1e-4 * float(slope @ move)
         for _ in range(_HALVINGS):
-            after = cost(point + part * way)
+            after = cost(point + part * move)
             if after <= before + part * gain + 1e-13 * abs(before):
                 break
             part *= 0.5
-        return point + part * way
+        return point + part * move
 
 
 @dataclass(slots=True)
 class Smooth:
-    """A convex function of a user's, with its gradient, within limits; the step is L-BFGS-B's, to about 1e-8.
+    """A user-defined smooth convex function with optional bounds. The proximal step uses L-BFGS-B, to about 1e-8.
 
-    It is tried when the object is made: whether the gradient has the shape of a point, is the slope of the function,
-    and grows along every line tried. That finds a mistake, and proves nothing.
+    The constructor tests at a few points that the gradient has the right shape, matches the function and is monotone.
+    This catches mistakes but does not prove convexity.
 
     Parameters
     ----------
     function, slope
-        f of a point (d,), and its gradient (d,).
+        f and its gradient (d,), as functions of a point (d,).
     size
         d.
     low, high
-        Limits, shape (d,); None: none.
+        Bounds, shape (d,); None means unbounded.
     largest_curvature
-        L, a bound on the second derivative in any direction; only gradient methods need it.
+        Lipschitz constant of the gradient; needed only by gradient methods.
 
     Raises
     ------
     OptimizationError
-        If limits cross, or a trial shows the term is not convex or the gradient not its own.
+        If the bounds cross, or a test shows that the term is not convex or the gradient is wrong.
     """
 
     function: Callable[[Array], float]
@@ -141,7 +141,7 @@ class Smooth:
 
     def __post_init__(self) -> None:
         self._limits = checked_bounds(self.low, self.high, self.size)
-        self._try()
+        self._self_test()
 
     def value(self, point: Array) -> float:
         """Return f."""
@@ -152,11 +152,11 @@ class Smooth:
         return np.asarray(self.slope(point), dtype=float)
 
     def curvature(self) -> tuple[float, float]:
-        """Return 0 and the bound given."""
+        """Return the curvature bounds: 0 and `largest_curvature`."""
         return 0.0, self.largest_curvature
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the nearest good point."""
+        """Return the proximal step; see `Term.prox`."""
         low, high = self._limits
 
         def cost(at: Array) -> tuple[float, Array]:
@@ -174,8 +174,8 @@ class Smooth:
         )
         return np.asarray(found.x)
 
-    def _try(self) -> None:
-        """Try the function at fixed pairs of points within the limits."""
+    def _self_test(self) -> None:
+        """Test convexity and the gradient at fixed pairs of points within the bounds."""
         rng = np.random.default_rng(0)
         low, high = self._limits
         near = np.clip(0.0, low, high)
@@ -185,16 +185,16 @@ class Smooth:
             ends = self.gradient(first), self.gradient(second)
             if any(each.shape != (self.size,) or not np.isfinite(each).all() for each in ends):
                 raise OptimizationError(f"slope at {first.tolist()} must be {self.size} finite numbers, is {ends[0]}")
-            way = second - first
-            rise, steep = self.value(second) - self.value(first), float(max(abs(end @ way) for end in ends))
+            move = second - first
+            rise, steep = self.value(second) - self.value(first), float(max(abs(end @ move) for end in ends))
             slack = _SLACK * (steep + abs(rise) + 1e-12)
-            if (ends[1] - ends[0]) @ way < -slack:
+            if (ends[1] - ends[0]) @ move < -slack:
                 raise OptimizationError(
-                    f"the slope from {first.tolist()} to {second.tolist()} falls by {(ends[0] - ends[1]) @ way:g}, "
+                    f"the slope from {first.tolist()} to {second.tolist()} falls by {(ends[0] - ends[1]) @ move:g}, "
                     "must not fall: the term is not convex"
                 )
-            if not ends[0] @ way - slack <= rise <= ends[1] @ way + slack:
+            if not ends[0] @ move - slack <= rise <= ends[1] @ move + slack:
                 raise OptimizationError(
                     f"function rises by {rise:g} from {first.tolist()} to {second.tolist()}, must be from "
-                    f"{ends[0] @ way:g} to {ends[1] @ way:g} by its slope at both: slope is not the gradient"
+                    f"{ends[0] @ move:g} to {ends[1] @ move:g} by its slope at both: slope is not the gradient"
                 )

@@ -1,9 +1,9 @@
-r"""Least squares by averaging statistics: where a problem is a sum of squares, agree on its sums and solve at home.
+r"""Distributed least squares by averaging sufficient statistics and solving locally.
 
-The solution of :math:`\min_x \sum_i \tfrac12 |A_i x - b_i|^2` needs no more than the means of A_i'A_i and A_i'b_i,
-which are d (d + 3) / 2 numbers. They can be averaged by any law of `swarm_consensus.consensus`: by `chebyshev` with the
-fastest weights where the network stands still, which beats every iterative method by far, or by `running_sums` over any
-radio, exactly. Only sums leave a robot, never a measurement. What it costs is the size of the message.
+The solution of :math:`\min_x \sum_i \tfrac12 |A_i x - b_i|^2` depends only on the means of A_i'A_i and A_i'b_i, which
+are d (d + 3) / 2 numbers. Any protocol in `swarm_consensus.consensus` can average them. On a fixed network, `chebyshev`
+with the fastest weights is far quicker than the iterative solvers; `running_sums` is exact over lossy links. No raw
+measurement leaves a robot. The drawback is the message size.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.optimization.checks import OptimizationError
 from swarm_consensus.optimization.terms import Quadratic, least_squares
 
-_FLAT = 1e-13  # of the largest eigenvalue: what is flatter carries no information
+_FLAT = 1e-13  # relative to the largest eigenvalue; smaller ones count as singular
 
 
 def pack(inputs: ArrayLike, outputs: ArrayLike) -> Array:
-    """Return what to average, shape (..., d (d + 3) / 2), of measurements A (..., m, d) and b (..., m).
+    """Return the statistics to average, shape (..., d (d + 3) / 2), for measurements A (..., m, d) and b (..., m).
 
     Raises
     ------
     OptimizationError
-        If sizes do not fit, or a number is not finite.
+        If the shapes do not match or a number is not finite.
 
     Examples
     --------
@@ -35,18 +35,18 @@ def pack(inputs: ArrayLike, outputs: ArrayLike) -> Array:
 
 
 def pack_term(term: Quadratic) -> Array:
-    """Return what to average of a quadratic term, or of a batch: P row by row up to its diagonal, then -q."""
+    """Return the statistics of a quadratic term or batch: the lower triangle of P by rows, then -q."""
     rows, columns = np.tril_indices(term.size)
     return np.concatenate((term.hessian[..., rows, columns], -term.linear), axis=-1)
 
 
 def solve(statistics: ArrayLike) -> Array:
-    """Return the point (..., d) that is best for all, from averaged statistics.
+    """Return the least-squares solution (..., d) from averaged statistics.
 
     Raises
     ------
     OptimizationError
-        If the size is none that `pack` makes, or the measurements of all together leave a direction open.
+        If the length is not d (d + 3) / 2, or the combined measurements are rank-deficient.
 
     Examples
     --------

@@ -1,11 +1,11 @@
-r"""Local terms: what one robot wants, as methods ask for it.
+r"""Local cost terms, in the form that the optimisation methods need.
 
-A method of proximal steps asks for the nearest good point,
+Proximal methods use the proximal operator,
 
 .. math:: \mathrm{prox}(v, w) = \arg\min_x f(x) + \tfrac{w}{2} |x - v|^2,
 
-which needs no derivative and bears limits; a gradient method asks for the gradient and the range of the curvature. The
-forms here have their step in closed form; `smooth` has those that take a few iterations of their own.
+which needs no derivative and supports bounds. Gradient methods use the gradient and bounds on the curvature. The terms
+here have a direct proximal step; those in `smooth` need an iteration.
 
 References
 ----------
@@ -30,7 +30,7 @@ from swarm_consensus.optimization.checks import (
     checked_vector,
 )
 
-_SYMMETRIC = 1e-9  # of the largest entry
+_SYMMETRIC = 1e-9  # symmetry tolerance, relative to the largest entry
 
 
 class Term(Protocol):
@@ -38,21 +38,21 @@ class Term(Protocol):
 
     @property
     def size(self) -> int:
-        """Return d."""
+        """The number of unknowns, d."""
 
     def value(self, point: Array) -> float:
         """Return f at a point (d,)."""
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the point (d,) of the least f + weight/2 ``|x - centre|^2``; the weight is above 0."""
+        """Return the point (d,) that minimises f + weight/2 ``|x - centre|^2``, for a positive weight."""
 
 
 @dataclass(slots=True)
 class Quadratic:
-    r""":math:`\tfrac12 x'Px + q'x` within limits, of one robot or, with leading batch axes, of many.
+    r"""The quadratic :math:`\tfrac12 x'Px + q'x` with optional bounds, for one robot or a batch (leading axes).
 
-    The Hessian is taken apart once, so that a step costs two products whatever its weight. With limits the step is
-    clipping where P is diagonal, and otherwise a small programme that DAQP solves exactly.
+    The Hessian is diagonalised once, so a proximal step costs two matrix products for any weight. With bounds, the step
+    is a clip if P is diagonal, and otherwise a small QP that DAQP solves exactly.
 
     Parameters
     ----------
@@ -61,12 +61,12 @@ class Quadratic:
     vector
         q, shape (..., d).
     low, high
-        Limits, shape (..., d); None: none.
+        Bounds, shape (..., d); None means unbounded.
 
     Raises
     ------
     OptimizationError
-        If sizes do not fit, a number is not finite, P is not symmetric or has a negative eigenvalue, or limits cross.
+        If the shapes do not match, a number is not finite, P is not symmetric positive semidefinite, or bounds cross.
 
     Examples
     --------
@@ -82,8 +82,8 @@ class Quadratic:
     size: int = field(init=False)
     hessian: Array = field(init=False)  # (..., d, d)
     linear: Array = field(init=False)  # (..., d)
-    _modes: Array = field(init=False)  # (..., d, d), columns
-    _bends: Array = field(init=False)  # (..., d)
+    _modes: Array = field(init=False)  # (..., d, d), eigenvectors as columns
+    _eigenvalues: Array = field(init=False)  # (..., d)
     _limits: tuple[Array, Array] | None = field(init=False, default=None)
     _diagonal: bool = field(init=False)
 
@@ -91,15 +91,15 @@ class Quadratic:
         self.linear = checked_vector("vector", self.vector)
         self.size = self.linear.shape[-1]
         self.hessian = _symmetric(self.matrix, self.size)
-        bends, self._modes = np.linalg.eigh(self.hessian)
-        self._bends = checked_convex("matrix", bends)
+        curvatures, self._modes = np.linalg.eigh(self.hessian)
+        self._eigenvalues = checked_convex("matrix", curvatures)
         diagonal = np.eye(self.size) * self.hessian
         self._diagonal = bool((diagonal == self.hessian).all())
         if self.low is not None or self.high is not None:
             self._limits = checked_bounds(self.low, self.high, self.size)
 
     def value(self, point: Array) -> float:
-        """Return 1/2 x'Px + q'x, for batches their sum; limits are not looked at."""
+        """Return 1/2 x'Px + q'x, summed over a batch. Bounds are ignored."""
         bent = (self.hessian @ point[..., None])[..., 0]
         return float(np.sum(inner(0.5 * bent + self.linear, point)))
 
@@ -108,23 +108,23 @@ class Quadratic:
         return np.asarray((self.hessian @ point[..., None])[..., 0] + self.linear)
 
     def curvature(self) -> tuple[float, float]:
-        """Return the least and the largest eigenvalue of P, over a batch those of the flattest and the steepest."""
-        return float(self._bends.min()), float(self._bends.max())
+        """Return the smallest and the largest eigenvalue of P, over the whole batch."""
+        return float(self._eigenvalues.min()), float(self._eigenvalues.max())
 
     def prox(self, centre: Array, weight: float | Array) -> Array:
-        """Return the nearest good point; the weight is a number or, for batches, of shape (...)."""
+        """Return the proximal step. The weight is a scalar, or has the batch shape (...)."""
         heavy = np.asarray(weight, dtype=float)[..., None]
         aim = heavy * centre - self.linear
         if self._limits is None or not self._diagonal:
-            rotated = (aim[..., None, :] @ self._modes)[..., 0, :] / (self._bends + heavy)
+            rotated = (aim[..., None, :] @ self._modes)[..., 0, :] / (self._eigenvalues + heavy)
             free = np.asarray((self._modes @ rotated[..., None])[..., 0])
             return free if self._limits is None else self._within(free, aim, heavy)
         low, high = self._limits
-        bends = np.diagonal(self.hessian, axis1=-2, axis2=-1)
-        return np.asarray(np.minimum(np.maximum(aim / (bends + heavy), low), high))
+        curvatures = np.diagonal(self.hessian, axis1=-2, axis2=-1)
+        return np.asarray(np.minimum(np.maximum(aim / (curvatures + heavy), low), high))
 
     def _within(self, free: Array, aim: Array, heavy: Array) -> Array:
-        """Return the minimiser within limits where the one without limits is known."""
+        """Return the bounded minimiser, given the unbounded one, `free`."""
         assert self._limits is not None
         low, high = np.broadcast_arrays(*self._limits)
         low, high = np.broadcast_to(low, free.shape), np.broadcast_to(high, free.shape)
@@ -143,27 +143,27 @@ def _symmetric(matrix: ArrayLike, size: int) -> Array:
         raise OptimizationError(f"matrix has shape {array.shape}, must be ({size}, {size}), as vector has {size}")
     if not np.isfinite(array).all():
         raise OptimizationError("matrix has an entry that is not finite")
-    turned = np.swapaxes(array, -1, -2)
-    if (abs(array - turned) > _SYMMETRIC * abs(array).max()).any():
+    transposed = np.swapaxes(array, -1, -2)
+    if (abs(array - transposed) > _SYMMETRIC * abs(array).max()).any():
         raise OptimizationError(
-            f"matrix differs by {abs(array - turned).max():g} from its transpose, must be symmetric"
+            f"matrix differs by {abs(array - transposed).max():g} from its transpose, must be symmetric"
         )
-    return np.asarray(0.5 * (array + turned))
+    return np.asarray(0.5 * (array + transposed))
 
 
 def _boxed(hessian: Array, linear: Array, low: Array, high: Array) -> Array:
-    """Return the minimiser of a strictly convex quadratic within limits, (d,)."""
+    """Return the minimiser (d,) of a strictly convex quadratic with box bounds."""
     rows, sense = np.zeros((0, len(linear))), np.zeros(len(linear), dtype=np.int32)
     point, _, flag, _ = daqp.solve(
         np.ascontiguousarray(hessian), linear.copy(), rows, high.copy(), low.copy(), sense, primal_tol=1e-12
     )
-    if flag != 1:  # strictly convex, and limits that do not cross: there is one
+    if flag != 1:  # a solution exists, so this is a numerical failure
         raise OptimizationError(f"the step within limits was not found, DAQP says {flag}: scale the unknowns alike")
     return np.asarray(np.minimum(np.maximum(np.asarray(point), low), high))
 
 
 def box(low: ArrayLike, high: ArrayLike) -> Quadratic:
-    """Limits and nothing else: the step is to the nearest point of the box.
+    """Return the indicator function of a box, whose proximal step is the projection onto the box.
 
     Examples
     --------
@@ -175,21 +175,19 @@ def box(low: ArrayLike, high: ArrayLike) -> Quadratic:
 
 
 def least_squares(inputs: ArrayLike, outputs: ArrayLike, ridge: float = 0.0) -> Quadratic:
-    r""":math:`\tfrac12 |Ax - b|^2 + \tfrac r2 |x|^2`, but for the constant 1/2 ``|b|^2``.
+    r"""Return the term :math:`\tfrac12 |Ax - b|^2 + \tfrac r2 |x|^2`, without the constant 1/2 ``|b|^2``.
 
     Parameters
     ----------
-    inputs
-        A, shape (..., m, d): m measurements.
-    outputs
-        b, shape (..., m).
+    inputs, outputs
+        A, shape (..., m, d), and b, shape (..., m), for m measurements.
     ridge
-        r, at least 0.
+        r >= 0.
 
     Raises
     ------
     OptimizationError
-        If sizes do not fit, a number is not finite or the ridge is negative.
+        If the shapes do not match, a number is not finite or the ridge is negative.
     """
     design, aims = np.asarray(inputs, dtype=float), np.asarray(outputs, dtype=float)
     if design.ndim < 2 or design.shape[:-1] != aims.shape:
@@ -198,18 +196,18 @@ def least_squares(inputs: ArrayLike, outputs: ArrayLike, ridge: float = 0.0) -> 
         )
     if not ridge >= 0.0:
         raise OptimizationError(f"ridge is {ridge:g}, must be at least 0")
-    turned = np.swapaxes(design, -1, -2)
-    return Quadratic(turned @ design + ridge * np.eye(design.shape[-1]), -(turned @ aims[..., None])[..., 0])
+    transposed = np.swapaxes(design, -1, -2)
+    return Quadratic(transposed @ design + ridge * np.eye(design.shape[-1]), -(transposed @ aims[..., None])[..., 0])
 
 
 @dataclass(slots=True)
 class Absolute:
-    """Weight times the sum of ``|x - centre|``: the step is soft thresholding, and moves few unknowns at a time.
+    """The weighted l1 distance ``weight * sum |x - centre|``. Its proximal step, soft thresholding, favours sparsity.
 
     Raises
     ------
     OptimizationError
-        If the weight is not above 0 or the centre not finite.
+        If the weight is not positive or the centre is not finite.
 
     Examples
     --------
@@ -231,7 +229,7 @@ class Absolute:
         return self.weight * float(abs(point - self.centre).sum())
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the point drawn to the centre by weight / weight at most."""
+        """Move each coordinate of `centre` towards `self.centre` by at most `self.weight / weight`."""
         offset = centre - self.centre
         drawn = np.sign(offset) * np.maximum(abs(offset) - self.weight / weight, 0.0)
         return np.asarray(self.centre + drawn)
@@ -239,12 +237,12 @@ class Absolute:
 
 @dataclass(slots=True)
 class Scaled:
-    """A term counted so many times: a voice that weighs more.
+    """A term multiplied by a factor, which weights one robot's cost against the others.
 
     Raises
     ------
     OptimizationError
-        If the factor is not above 0.
+        If the factor is not positive.
     """
 
     term: Term
@@ -260,5 +258,5 @@ class Scaled:
         return self.factor * self.term.value(point)
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the nearest good point of the scaled term."""
+        """Return the proximal step of the scaled term."""
         return self.term.prox(centre, weight / self.factor)

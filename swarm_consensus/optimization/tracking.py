@@ -1,16 +1,17 @@
-r"""Gradient tracking: every robot goes down the slope of the *sum*, which it tracks by averaging.
+r"""Gradient tracking: each robot descends along an estimate of the mean gradient, which it tracks by consensus.
 
 .. math::
+
     x(k+1) = W (x(k) - \gamma y(k)), \qquad
     y(k+1) = W (y(k) + \nabla f(x(k+1)) - \nabla f(x(k))), \qquad y(0) = \nabla f(x(0))
 
-The mean of the y is the mean of the slopes at every round. *Two bounds on the step.* With terms that all have the
-curvature M each mode of W goes by itself, and by Jury's test it converges if and only if
+The mean of y equals the mean gradient in every round. If all terms have the curvature M, the modes of W decouple, and
+by Jury's test the method converges if and only if
 
 .. math:: \gamma M < \min\{2,\; (1 + \lambda)^2 / (2 \lambda^2) \text{ for each } \lambda < 0 \text{ of } W\},
 
-so that a larger step is refused. For terms that differ this is necessary and no proof; `rate_bound` is one, for steps
-that are far smaller than what works. It needs that every message arrives; over directed or lossy links use `pursuit`.
+so larger steps are rejected. For differing terms this condition is only necessary. `rate_bound` is sufficient, but very
+conservative. The method tolerates no packet loss; over directed or lossy links, use `pursuit`.
 
 References
 ----------
@@ -34,36 +35,30 @@ from swarm_consensus.optimization.terms import Quadratic
 
 @dataclass(frozen=True, slots=True)
 class TrackedGradient:
-    """What a robot, or a network, remembers."""
+    """The state of a robot, or of a whole network, between rounds."""
 
     point: Array  # (..., d) x
-    slope: Array  # (..., d) y, its estimate of the mean slope
-    own: Array  # (..., d) gradient of the own term at x
+    slope: Array  # (..., d) y, the estimate of the mean gradient
+    own: Array  # (..., d) gradient of the local term at x
 
 
 def start(point: Array, slopes: Array) -> TrackedGradient:
-    """Return the beginning: the own slope stands for the mean."""
+    """Return the initial state, with the local gradient as the estimate of the mean."""
     return TrackedGradient(point, slopes, slopes)
 
 
 def ahead(trail: TrackedGradient, size: float) -> Array:
-    """Return x - gamma y, (..., d): what a robot tells first; mixed it is the next point."""
+    """Return x - gamma y, (..., d): the first message of a round. Mixing it gives the next point."""
     return trail.point - size * trail.slope
 
 
 def updated(trail: TrackedGradient, slopes: Array) -> Array:
-    """Return y + change of the own slope, (..., d): what it tells second; `slopes` are at the next point."""
+    """Return the second message, (..., d): y plus the change of the local gradient. `slopes` is at the next point."""
     return trail.slope + slopes - trail.own
 
 
 def largest_step(weights: ArrayLike, curvature: float) -> float:
-    """Return the step that a step must stay below, whatever the terms of at most this curvature.
-
-    Raises
-    ------
-    OptimizationError
-        If the curvature is not above 0, or weights are not averaging weights.
-    """
+    """Return the strict step size bound for terms of this curvature. Errors are as for `descent.largest_step`."""
     least_eigenvalue(weights)
     values = np.linalg.eigvalsh(np.asarray(weights, dtype=float))
     negative = values[values < 0.0]
@@ -72,7 +67,7 @@ def largest_step(weights: ArrayLike, curvature: float) -> float:
 
 
 def run(weights: ArrayLike, terms: Quadratic, first: ArrayLike, rounds: int, size: float) -> Array:
-    """Points of a whole network after some rounds; parameters and errors as `descent.run`."""
+    """Return the iterates of all nodes after `rounds` rounds. Parameters and errors are as for `descent.run`."""
     inequality = "min(2, (1 + l)^2 / (2 l^2) over eigenvalues l < 0 of W) / largest curvature"
     checked_step(size, largest_step(weights, terms.curvature()[1]), inequality)
     matrix, begin = np.asarray(weights, dtype=float), np.asarray(first, dtype=float)
@@ -85,14 +80,15 @@ def run(weights: ArrayLike, terms: Quadratic, first: ArrayLike, rounds: int, siz
 
 
 def rate_bound(rho: float, size: float, curvature: tuple[float, float]) -> float:
-    r"""Factor by which the error is proven to fall each round in the long run; 1 or more proves nothing.
+    r"""Return the proven asymptotic convergence factor per round. A result of 1 or more proves nothing.
 
-    It is the spectral radius of a matrix that bounds how three errors feed each other: y and x from their means, and
-    the mean from the optimum. With m and M the least and the largest curvature of the terms, W of contraction rho:
+    It is the spectral radius of a matrix that couples three errors: the consensus errors of y and x, and the distance
+    of
+    the mean from the optimum. With curvatures between m and M, and weights with convergence factor rho:
 
     - :math:`|x^+ - \bar x^+| \le \rho |x - \bar x| + \rho\gamma |y - \bar y|`
     - :math:`|\bar x^+ - x^*| \le \max(|1 - \gamma m|, |1 - \gamma M|)\, |\bar x - x^*| + \gamma M |x - \bar x|`
-    - :math:`|y^+ - \bar y^+| \le \rho |y - \bar y| + \rho M |x^+ - x|`, and the last is at most
+    - :math:`|y^+ - \bar y^+| \le \rho |y - \bar y| + \rho M |x^+ - x|`, where the last norm is at most
       :math:`(2 + \gamma M) |x - \bar x| + \gamma\rho |y - \bar y| + \gamma M |\bar x - x^*|`.
     """
     least, most = curvature

@@ -242,6 +242,14 @@ def test_marks_come_back(tmp_path_factory: pytest.TempPathFactory, marks: dict[b
     assert file.load() == marks
 
 
+@pytest.mark.parametrize("mark", ["", "7", "7 x", "7 8 9"])
+def test_a_mark_that_is_not_two_integers_is_a_key_fault(tmp_path: Path, mark: str) -> None:
+    path = tmp_path / "scout.marks"
+    path.write_bytes(key_files._text("replay marks", {"ab": mark}))  # the checksum is valid
+    with pytest.raises(KeyFault, match="replay mark is malformed"):
+        key_files.MarkFile(path).load()
+
+
 def test_secrets_are_found_where_they_do_not_belong(tmp_path: Path) -> None:
     seed = bytes(range(SEED))
     (tmp_path / "deep").mkdir()

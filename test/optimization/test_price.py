@@ -129,8 +129,8 @@ def test_a_unit_that_fails_is_made_up_for_by_the_others() -> None:
 class Liar(Negotiator):
     """Says that it wants another price, whatever it hears."""
 
-    def _choose(self) -> None:
-        super()._choose()
+    def _proximal_step(self) -> None:
+        super()._proximal_step()
         self.point = np.array([50.0])
 
 

@@ -1,4 +1,4 @@
-"""Averaging weights of a graph: adjacency (n, n) in, weights (n, n) out, symmetric, rows that sum to one."""
+"""Averaging weights: each function maps an adjacency matrix (n, n) to symmetric weights whose rows sum to 1."""
 
 from swarm_consensus.graph.weights.fastest import fastest
 from swarm_consensus.graph.weights.rules import best_constant, local_degree, max_degree, metropolis

@@ -1,4 +1,4 @@
-"""Anderson's extrapolation of a fixed-point iteration from its last steps."""
+"""Anderson acceleration of a fixed-point iteration."""
 
 from __future__ import annotations
 
@@ -6,22 +6,15 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 
-_RIDGE = 1e-10  # of the trace: steps may be nearly parallel
-_WORSE = 2.0  # a step as many times as long as the shortest so far begins anew
+_RIDGE = 1e-10  # regularisation relative to the trace: steps may be nearly parallel
+_WORSE = 2.0  # restart when a step is this many times longer than the shortest so far
 
 
 class Anderson:
-    r"""Looks ahead in an iteration ``x <- x + f(x)``: to where a combination of its last points would stand still.
+    """Type-II Anderson acceleration of the iteration ``x <- x + f(x)``, where x has `size` entries.
 
-    Of differences between the last points and steps it takes the combination that makes the step f least, in the least
-    squares sense (type II). Where that leads astray, and steps grow, it begins anew with a plain step.
-
-    Parameters
-    ----------
-    memory
-        So many differences at the most.
-    size
-        Entries of x.
+    It combines the last `memory` differences of points and steps so as to minimise f in the least-squares sense. If the
+    steps grow, it restarts with a plain step.
 
     References
     ----------
@@ -30,23 +23,23 @@ class Anderson:
 
     def __init__(self, memory: int, size: int) -> None:
         self._moves, self._changes = np.empty((memory, size)), np.empty((memory, size))  # of x + f(x), and of f
-        self._products = np.empty((memory, memory))  # of changes with changes
+        self._products = np.empty((memory, memory))  # Gram matrix of `_changes`
         self.forget()
 
     def forget(self) -> None:
-        """Begin anew: the iteration is another."""
-        self._count = 0  # differences taken in
+        """Discard the history, for example because the iteration has changed."""
+        self._count = 0  # differences recorded
         self._shortest = np.inf
         self._last: tuple[Array, Array] | None = None
 
     def next(self, point: Array, step: Array) -> Array:
-        """Return the next point, (size,), after this one and its step."""
+        """Return the next iterate, shape (size,), from the current one and its step f(x)."""
         length = float(np.linalg.norm(step))
         if length > _WORSE * self._shortest:
             self.forget()
         self._shortest = min(self._shortest, length)
         if self._last is not None:
-            self._take_in(point - self._last[0], step - self._last[1])
+            self._record(point - self._last[0], step - self._last[1])
         self._last = point, step
         known = min(self._count, len(self._moves))
         if not known:
@@ -55,7 +48,7 @@ class Anderson:
         ridge = _RIDGE * float(np.trace(products)) * np.eye(known)
         return np.asarray(point + step - np.linalg.solve(products + ridge, changes @ step) @ self._moves[:known])
 
-    def _take_in(self, move: Array, change: Array) -> None:
+    def _record(self, move: Array, change: Array) -> None:
         row = self._count % len(self._moves)
         self._count += 1
         known = min(self._count, len(self._moves))

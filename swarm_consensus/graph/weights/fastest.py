@@ -1,4 +1,4 @@
-"""The fastest symmetric weights of a graph, by one of two methods made for this one problem."""
+"""Optimal symmetric averaging weights (fastest distributed linear averaging), with two dedicated solvers."""
 
 from __future__ import annotations
 
@@ -10,25 +10,23 @@ from swarm_consensus.graph.weights.interior import interior_point
 from swarm_consensus.graph.weights.links import Links, connected_links
 from swarm_consensus.graph.weights.splitting import split
 
-_MANY = 14  # links a node from which on splitting is faster
-_MOST = 6000  # links: a factor of so many takes 0.3 GB and some ten seconds
+_DENSE = 14  # links per node above which splitting is faster
+_MAX_LINKS = 6000  # links; a Cholesky factor of this size takes 0.3 GB and about ten seconds
 
 
 def fastest(adjacency: ArrayLike) -> Array:
-    r"""The symmetric weights that average a graph fastest: those of the smallest ``rho = |W - 11'/n|``.
+    r"""Return the symmetric averaging weights that minimise the convergence factor ``rho = |W - 11'/n|``.
 
-    Weights may be negative. They need the whole graph to be known, so they are made once, for a graph that stays.
+    Weights may be negative. They depend on the whole graph, so they suit a fixed, known network.
 
-    Up to 14 links a node an interior point method gets within 1e-6 of the optimum. With more, or with more than 6,000
-    links in all, a splitting method is faster, and stops within 5e-5 of a lower bound that it proves on the way; that
-    takes up to 500 rounds on graphs with many links, and of sparse ones with more than 6,000 it makes 2,000 at the
-    most.
+    With up to 14 links per node and 6,000 in total, an interior-point method gets within 1e-6 of the optimum. Otherwise
+    Douglas-Rachford splitting is faster, and stops within 5e-5 of a proven lower bound. It needs up to 500 iterations
+    on dense graphs; on large sparse graphs it may stop at its limit of 2,000.
 
     Parameters
     ----------
     adjacency
-        Shape (n, n), symmetric, non-negative, zero diagonal, connected. A link is a positive entry; its size does not
-        matter.
+        Shape (n, n), symmetric, non-negative, zero diagonal, connected. Any positive entry is a link.
 
     Returns
     -------
@@ -38,7 +36,7 @@ def fastest(adjacency: ArrayLike) -> Array:
     Raises
     ------
     GraphError
-        If it is no adjacency, or the graph is split.
+        If the adjacency matrix is invalid or the graph is disconnected.
 
     References
     ----------
@@ -57,9 +55,9 @@ def fastest(adjacency: ArrayLike) -> Array:
 
 
 def solved(links: Links) -> tuple[Array, Array]:
-    """Return the weights (m,), and a multiplier (n, n) that proves them (`Projection.least_norm`)."""
+    """Return the link weights (m,) and a dual certificate (n, n) for `Projection.least_norm`."""
     degree = links.degrees()
     weight = 1.0 / (1.0 + np.maximum(degree[links.first], degree[links.second]))
     size = len(links.first)
-    method = interior_point if size <= min(_MANY * links.count, _MOST) else split
+    method = interior_point if size <= min(_DENSE * links.count, _MAX_LINKS) else split
     return method(links, weight)

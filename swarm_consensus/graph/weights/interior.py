@@ -1,4 +1,4 @@
-"""An interior point method for the fastest weights of a graph with few links."""
+"""Interior-point solver for the fastest weights of a sparse graph."""
 
 from __future__ import annotations
 
@@ -13,45 +13,31 @@ from swarm_consensus.graph.weights.links import Links
 
 _Solver: TypeAlias = Callable[[Array], Array]  # right-hand side to solution, each (m + 1,)
 
-GAP = 1e-6  # how far the norm may be from the optimum
-_STEPS = 60  # 6 to 12 are usual
-_BOLD = 0.95  # part of the way to the border of what is feasible that a step goes
-_ROOM = 0.01  # of the first bound above the first norm
+GAP = 1e-6  # duality gap at which the solver stops
+_STEPS = 60  # iteration limit; 6 to 12 are typical
+_STEP_FRACTION = 0.95  # fraction of the distance to the boundary of the feasible set per step
+_MARGIN = 0.01  # initial margin of the bound t above the norm
 _SIGN = np.array([1.0, -1.0])
 _BLOCK = 64  # links
-_RIDGE = 1e-13  # of the diagonal: where several weights are as fast, the matrix is singular
+_RIDGE = 1e-13  # regularisation relative to the diagonal: the matrix is singular if the optimum is not unique
 
 
 def interior_point(links: Links, weight: Array) -> tuple[Array, Array]:
-    r"""Minimise the norm of W - 11'/n to within 1e-6.
+    """Minimise the norm of W - 11'/n to within 1e-6, starting from the link weights `weight`, shape (m,).
 
-    It is a predictor-corrector method for ``min t, -t I <= W - 11'/n <= t I`` (direction of Helmberg, Kojima and
-    Monteiro). Its slacks are two dense n x n matrices and its unknowns are the m link weights and t, so that one step
-    costs some n^3 + m^3 operations: a general solver, which works with the n (n + 1) entries of both slacks, takes many
-    times as long (``bench/weights.py``).
-
-    Parameters
-    ----------
-    links
-        m links of n nodes.
-    weight
-        To begin with, shape (m,).
-
-    Returns
-    -------
-    weight
-        Shape (m,).
-    multiplier
-        Shape (n, n), symmetric; `least_norm` makes a proof of it.
+    This is a predictor-corrector method for ``min t, -t I <= W - 11'/n <= t I`` with the Helmberg-Kojima-Monteiro
+    direction. The slacks are two dense n x n matrices and the unknowns are the m weights and t, so a step costs about
+    n^3 + m^3 operations. A general SDP solver, which works on all n (n + 1) slack entries, is many times slower
+    (``bench/weights.py``). Returns the weights and a symmetric dual certificate (n, n) for `Projection.least_norm`.
 
     References
     ----------
     C. Helmberg, F. Rendl, R. Vanderbei and H. Wolkowicz, "An interior-point method for semidefinite programming",
     SIAM J. Optim. 6, 1996.
     """
-    bound = float(np.linalg.norm(links.deviation(weight), 2)) + _ROOM
+    bound = float(np.linalg.norm(links.deviation(weight), 2)) + _MARGIN
     unknowns = np.append(weight, bound)
-    # feasible: its trace is 1, its stretches cancel
+    # Dual feasible: the trace is 1 and the link terms cancel.
     multiplier = np.stack([np.eye(links.count)] * 2) / (2 * links.count)
     for _ in range(_STEPS):
         slack = _slack(links, unknowns)
@@ -62,16 +48,16 @@ def interior_point(links: Links, weight: Array) -> tuple[Array, Array]:
 
 
 def _slack(links: Links, unknowns: Array) -> Array:
-    """Return S = t I -+ (W - 11'/n), both positive definite as long as t is above the norm, shape (2, n, n)."""
+    """Return the slacks S = t I -+ (W - 11'/n), shape (2, n, n); positive definite while t exceeds the norm."""
     deviation = links.deviation(unknowns[:-1])
     return np.asarray(unknowns[-1] * np.eye(links.count) + np.stack([-deviation, deviation]))
 
 
 def _stepped(links: Links, unknowns: Array, multiplier: Array, slack: Array) -> tuple[Array, Array]:
-    """Return unknowns (m + 1,) and multipliers X (2, n, n) one step further; X S falls to a fraction of the identity.
+    """Return the unknowns (m + 1,) and multipliers X (2, n, n) after one predictor-corrector step.
 
-    The predictor aims at X S = 0; how near it gets says how far the corrector may aim, which also makes up for the
-    predictor's product dX dS.
+    The predictor targets X S = 0. Its progress sets the corrector's target, a multiple of the identity. The corrector
+    also compensates for the predictor's second-order term dX dS.
     """
     root, dual_root = _inverse_roots(slack), _inverse_roots(multiplier)
     inverse = np.swapaxes(root, 1, 2) @ root
@@ -81,7 +67,7 @@ def _stepped(links: Links, unknowns: Array, multiplier: Array, slack: Array) -> 
 
     change = _constraints(links, solve(-cost))
     dual = -multiplier - _symmetric(multiplier @ change @ inverse)
-    length, dual_length = min(1.0, _way(root, change)), min(1.0, _way(dual_root, dual))
+    length, dual_length = min(1.0, _max_step(root, change)), min(1.0, _max_step(dual_root, dual))
     gap = float(np.vdot(multiplier, slack))
     reached = float(np.vdot(multiplier + dual_length * dual, slack + length * change)) / gap
     aim = min(1.0, reached**2) * gap / (2 * links.count)
@@ -90,18 +76,21 @@ def _stepped(links: Links, unknowns: Array, multiplier: Array, slack: Array) -> 
     step = solve(_adjoint(links, centre) - cost)
     change = _constraints(links, step)
     dual = centre - multiplier - _symmetric(multiplier @ change @ inverse)
-    length, dual_length = min(1.0, _BOLD * _way(root, change)), min(1.0, _BOLD * _way(dual_root, dual))
+    length, dual_length = (
+        min(1.0, _STEP_FRACTION * _max_step(root, change)),
+        min(1.0, _STEP_FRACTION * _max_step(dual_root, dual)),
+    )
     return unknowns + length * step, multiplier + dual_length * dual
 
 
 def _constraints(links: Links, step: Array) -> Array:
-    """Return how both slacks change, dt I +- L(dw), (2, n, n), when weights and bound change by a step (m + 1,)."""
+    """Return the change of the slacks, dt I +- L(dw), shape (2, n, n), for a step (m + 1,) in weights and bound."""
     change = _SIGN[:, None, None] * links.laplacian(step[:-1])
     return np.asarray(change + step[-1] * np.eye(links.count))
 
 
 def _adjoint(links: Links, matrices: Array) -> Array:
-    """Return the adjoint of `_constraints`: of the symmetric part of matrices (2, n, n), shape (m + 1,)."""
+    """Apply the adjoint of `_constraints` to the symmetric part of matrices (2, n, n); shape (m + 1,)."""
     return np.append(links.stretch(matrices[0] - matrices[1]), np.trace(matrices, axis1=1, axis2=2).sum())
 
 
@@ -110,33 +99,27 @@ def _symmetric(matrices: Array) -> Array:
 
 
 def _inverse_roots(matrices: Array) -> Array:
-    """Return R with R' R the inverse, lower triangular, of positive definite matrices (2, n, n)."""
+    """Return lower triangular R such that R' R is the inverse of each positive definite matrix (2, n, n)."""
     identity = np.eye(matrices.shape[-1])
     return np.stack([solve_triangular(root, identity, lower=True) for root in np.linalg.cholesky(matrices)])
 
 
-def _way(root: Array, change: Array) -> float:
-    """Return the longest step along a change (2, n, n) that keeps the matrices of these roots positive definite."""
+def _max_step(root: Array, change: Array) -> float:
+    """Return the longest step along `change` (2, n, n) that keeps the matrices with these roots positive definite."""
     lowest = float(np.linalg.eigvalsh(_symmetric(root @ change @ np.swapaxes(root, 1, 2)))[:, 0].min())
     return -1.0 / lowest if lowest < 0.0 else np.inf
 
 
 def _solver(links: Links, multiplier: Array, inverse: Array) -> _Solver:
-    r"""Return what solves H y = r for the matrix of a step, ``H y = adjoint(X constraints(y) S^-1)``.
+    """Return a solver for the Newton system H y = r, where ``H y = adjoint(X constraints(y) S^-1)``.
 
-    H is built, from (b_e' X b_f)(b_e' S^-1 b_f), and factored: some m^3 / 3 operations.
-
-    Parameters
-    ----------
-    links
-        m links of n nodes.
-    multiplier, inverse
-        X and S^-1, shape (2, n, n), symmetric and positive definite.
+    `multiplier` is X and `inverse` is S^-1, both of shape (2, n, n), symmetric and positive definite. H is built from
+    (b_e' X b_f)(b_e' S^-1 b_f) and factored in about m^3 / 3 operations.
     """
     size = len(links.first)
-    matrix = np.zeros((size + 1, size + 1))  # of which only the lower half is ever read
+    matrix = np.zeros((size + 1, size + 1))  # only the lower triangle is read
     rows = [links.rows(each) for each in (*multiplier, *inverse)]
-    for start in range(0, size, _BLOCK):  # in blocks that stay in the cache
+    for start in range(0, size, _BLOCK):  # blocks fit in the cache
         stop = min(start + _BLOCK, size)
         first, second = links.first[start:stop], links.second[start:stop]
         plus, minus, inverse_plus, inverse_minus = (row[first, :stop] - row[second, :stop] for row in rows)
@@ -149,7 +132,7 @@ def _solver(links: Links, multiplier: Array, inverse: Array) -> _Solver:
 
 
 def _factored(matrix: Array) -> tuple[Array, bool]:
-    """Return the Cholesky factor of a matrix that rounding may have made indefinite, with a ridge as low as works."""
+    """Return the Cholesky factor, adding just enough regularisation if rounding has made the matrix indefinite."""
     diagonal = np.diag_indices(len(matrix))
     ridge = _RIDGE * float(matrix[diagonal].max())
     while True:

@@ -1,4 +1,4 @@
-"""The links of a connected graph, and the matrices that weights on them make."""
+"""The edge list of a connected graph, and the matrices defined by link weights."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from swarm_consensus.graph.topology import GraphError, checked, components
 
 @dataclass(frozen=True, slots=True)
 class Links:
-    """The m links of a connected graph of n nodes; b_e has 1 at the first end of link e and -1 at its second."""
+    """The m links of a connected graph with n nodes. The incidence vector b_e is 1 at `first` and -1 at `second`."""
 
     count: int  # n
-    first: NDArray[np.intp]  # (m,) lower end of each link
-    second: NDArray[np.intp]  # (m,) higher end
+    first: NDArray[np.intp]  # (m,) lower node index of each link
+    second: NDArray[np.intp]  # (m,) higher node index
 
     def laplacian(self, weight: Array) -> Array:
         """Return L(w), the sum of w_e b_e b_e', shape (n, n), for weights (m,)."""
@@ -27,15 +27,14 @@ class Links:
         return matrix
 
     def averaging(self, weight: Array) -> Array:
-        """Return W = I - L(w), shape (n, n): symmetric, rows sum to one, no entry where there is no link."""
+        """Return W = I - L(w), shape (n, n): symmetric, rows summing to 1, and zero where there is no link."""
         return np.asarray(np.eye(self.count) - self.laplacian(weight))
 
     def deviation(self, weight: Array) -> Array:
-        """Return W - 11'/n, shape (n, n): its norm is the factor by which a round shrinks the distance to the mean."""
+        """Return W - 11'/n, shape (n, n), whose norm is the convergence factor per round."""
         return self.averaging(weight) - 1.0 / self.count
 
     def degrees(self) -> NDArray[np.intp]:
-        """Return each node's number of links, shape (n,)."""
         return np.bincount(np.concatenate((self.first, self.second)), minlength=self.count)
 
     def stretch(self, matrix: Array) -> Array:
@@ -45,22 +44,15 @@ class Links:
         return np.asarray(ends - matrix[..., self.first, self.second] - matrix[..., self.second, self.first])
 
     def rows(self, matrix: Array) -> Array:
-        """Return X b_f of a symmetric matrix (n, n) for all links f, side by side, shape (n, m)."""
+        """Return X b_f for all links f as columns, shape (n, m), for a symmetric X (n, n)."""
         return np.asarray(matrix[:, self.first] - matrix[:, self.second])
 
 
 def connected_links(adjacency: ArrayLike) -> Links:
-    """Return the links of a connected graph; how strong they are does not matter here.
+    """Return the links of a graph, ignoring their weights.
 
-    Parameters
-    ----------
-    adjacency
-        Shape (n, n), as for `swarm_consensus.graph.laplacian`.
-
-    Raises
-    ------
-    GraphError
-        If it is no adjacency of one graph, or the graph is split: no weights average a split network.
+    Raises `GraphError` if the adjacency matrix (n, n) is invalid or the graph is disconnected, so that it cannot
+    average.
     """
     matrix = checked(adjacency)
     if matrix.ndim != 2:

@@ -1,4 +1,4 @@
-"""Which of a graph's matrices is nearest to a given one, and what that proves about the fastest weights."""
+"""Projection onto the weight matrices of a graph, and the lower bound on the convergence factor that it gives."""
 
 from __future__ import annotations
 
@@ -10,15 +10,11 @@ from swarm_consensus.graph.weights.links import Links
 
 
 class Projection:
-    r"""The orthogonal projection, in the Frobenius norm, onto the matrices that the weights of a graph make.
+    """Orthogonal projection, in the Frobenius norm, onto the weighted Laplacians of a graph.
 
-    The weights of the Laplacian L(w) nearest to M solve ``2 w_e + d_i + d_j = b_e' M b_e`` for each link e = ij, with d
-    the row sums of the weights. Summed up at the nodes, these are n equations for d: ``(2 I + D + A) d = s``.
-
-    Parameters
-    ----------
-    links
-        m links of n nodes.
+    The weights of the L(w) nearest to M solve ``2 w_e + d_i + d_j = b_e' M b_e`` for each link e = ij, where d holds
+    the
+    weighted degrees. Summing over the links of each node gives n equations for d: ``(2 I + D + A) d = s``.
     """
 
     def __init__(self, links: Links) -> None:
@@ -43,10 +39,11 @@ class Projection:
         return np.asarray(self._mean_free - self.laplacian(self._mean_free - matrix))
 
     def least_norm(self, multiplier: Array) -> float:
-        r"""Return a lower bound of ``|W - 11'/n|`` for all weights of the graph, from any symmetric matrix (n, n).
+        """Return a lower bound on ``|W - 11'/n|`` over all weights of the graph, from any symmetric matrix (n, n).
 
-        What is left of it without the nearest Laplacian, D, has ``<D, L(w)> = 0`` for all w. So all weights have
-        ``|W - 11'/n| |D|_* >= <D, W - 11'/n> = <D, I - 11'/n>``; ``|D|_*`` is the sum of the sizes of D's eigenvalues.
+        The residual D of its projection satisfies ``<D, L(w)> = 0`` for all w. With ``|D|_*`` the nuclear norm, all
+        weights
+        therefore satisfy ``|W - 11'/n| |D|_* >= <D, W - 11'/n> = <D, I - 11'/n>``.
         """
         rest = multiplier - self.laplacian(multiplier)
         size = float(np.abs(np.linalg.eigvalsh(rest)).sum())

@@ -1,7 +1,7 @@
-"""Averaging weights by rule: two that know the whole graph, two that a pair of neighbours works out by itself.
+"""Closed-form averaging weights: two rules that need global knowledge of the graph, and two local ones.
 
-Plain averaging is x(k+1) = W x(k). With W symmetric and rows that sum to one, the sum of x never changes, and x tends
-to its mean if and only if ``|W - 11'/n| < 1``, by that factor in each round.
+Plain averaging is x(k+1) = W x(k). If W is symmetric with rows summing to 1, the sum of x is invariant, and x converges
+to its mean if and only if ``|W - 11'/n| < 1``. That norm is the convergence factor per round.
 
 References
 ----------
@@ -18,16 +18,15 @@ from swarm_consensus.graph.weights.links import connected_links
 
 
 def max_degree(adjacency: ArrayLike) -> Array:
-    """Weight 1/d_max on every link, d_max the largest number of neighbours.
+    """Return the weight 1/d_max on every link, where d_max is the maximum degree.
 
-    Everybody must know d_max. Averages every connected graph but the bipartite ones in which all nodes have the same
-    degree (an even ring, say): there values swap sides for ever.
+    Every node must know d_max. Averaging converges on every connected graph except regular bipartite ones, such as an
+    even cycle, where the values oscillate.
 
     Parameters
     ----------
     adjacency
-        Shape (n, n), symmetric, non-negative, zero diagonal, connected. A link is a positive entry; its size does not
-        matter.
+        Shape (n, n), symmetric, non-negative, zero diagonal, connected. Any positive entry is a link.
 
     Returns
     -------
@@ -37,7 +36,7 @@ def max_degree(adjacency: ArrayLike) -> Array:
     Raises
     ------
     GraphError
-        If it is no adjacency, or the graph is split.
+        If the adjacency matrix is invalid or the graph is disconnected.
 
     Examples
     --------
@@ -51,10 +50,10 @@ def max_degree(adjacency: ArrayLike) -> Array:
 
 
 def best_constant(adjacency: ArrayLike) -> Array:
-    """The same weight on every link, the best one: 2 / (lambda_2 + lambda_n) of the unweighted Laplacian.
+    """Return the optimal uniform link weight, 2 / (lambda_2 + lambda_n) of the unweighted Laplacian.
 
-    It makes ``|W - 11'/n| = (c - 1) / (c + 1)`` with c = lambda_n / lambda_2, the condition number of the graph.
-    Everybody must know it; averages every connected graph.
+    It gives ``|W - 11'/n| = (c - 1) / (c + 1)`` with c = lambda_n / lambda_2, the condition number of the graph.
+    Every node must know this weight. Averaging converges on every connected graph.
 
     Parameters, returns and errors are those of `max_degree`.
 
@@ -73,11 +72,10 @@ def best_constant(adjacency: ArrayLike) -> Array:
 
 
 def local_degree(adjacency: ArrayLike) -> Array:
-    """Weight 1 / max(d_i, d_j) on the link of i and j.
+    """Return the weight 1 / max(d_i, d_j) on each link (i, j).
 
-    Two neighbours only need to tell each other how many neighbours they have. Fails on the same graphs as
-    `max_degree`. Some authors call these weights, too, Metropolis; they are the Metropolis-Hastings chain that
-    proposes only neighbours.
+    Neighbours need to exchange only their degrees. It fails on the same graphs as `max_degree`. Some authors also call
+    these Metropolis weights: they form the Metropolis-Hastings chain that proposes only neighbours.
 
     Parameters, returns and errors are those of `max_degree`.
     """
@@ -87,11 +85,10 @@ def local_degree(adjacency: ArrayLike) -> Array:
 
 
 def metropolis(adjacency: ArrayLike) -> Array:
-    """Weight 1 / (1 + max(d_i, d_j)) on the link of i and j: Metropolis weights that count oneself as a neighbour.
+    """Return the Metropolis weight 1 / (1 + max(d_i, d_j)) on each link (i, j).
 
-    As local as `local_degree`, a little slower, and safe: every node keeps a positive weight on its own value, so
-    that it averages every connected graph, and every sequence of graphs that are jointly connected. For 1 / max(d_i,
-    d_j) take `local_degree`.
+    This rule is as local as `local_degree` and slightly slower. Every node keeps a positive self-weight, so averaging
+    converges on every connected graph and on every jointly connected sequence of graphs.
 
     Parameters, returns and errors are those of `max_degree`.
 

@@ -1,4 +1,4 @@
-"""Douglas-Rachford splitting for the fastest weights of a graph with many links."""
+"""Douglas-Rachford splitting for the fastest weights of a dense graph."""
 
 from __future__ import annotations
 
@@ -10,35 +10,21 @@ from swarm_consensus.graph.weights.anderson import Anderson
 from swarm_consensus.graph.weights.links import Links
 from swarm_consensus.graph.weights.projection import Projection
 
-GAP = 5e-5  # how far the norm may be from what is proved to be least
-_ROUNDS = 2000  # 40 to 500 are usual
-_EVERY = 20  # rounds between two looks at the gap
-_SCALED = (20, 40, 80, 160)  # rounds after which the radius is chosen anew
-_RADIUS, _CHANGE = 1.0 / 0.3, 1.3  # of the ratio of both parts' sizes; by less than this factor it stays
-_RELAXED = 1.7  # of a step; 1 is the plain method, 2 too far
-_MEMORY, _ENTRIES = 15, 4_000_000  # steps to extrapolate from, and their entries at the most
+GAP = 5e-5  # gap to the proven lower bound at which the solver stops
+_ROUNDS = 2000  # iteration limit; 40 to 500 are typical
+_EVERY = 20  # iterations between checks of the gap
+_SCALED = (20, 40, 80, 160)  # iterations at which the radius is adapted
+_RADIUS, _CHANGE = 1.0 / 0.3, 1.3  # scale of the primal-dual size ratio; smallest factor of change that is applied
+_RELAXED = 1.7  # over-relaxation; 1 is the plain method and 2 is unstable
+_MEMORY, _ENTRIES = 15, 4_000_000  # Anderson history: maximum steps, and maximum entries in total
 
 
 def split(links: Links, weight: Array) -> tuple[Array, Array]:
-    r"""Minimise the norm of W - 11'/n to within 5e-5 of a bound proved on the way, or for as long as 2,000 rounds.
+    """Minimise the norm of W - 11'/n to within 5e-5 of a proven lower bound, or for 2,000 iterations.
 
-    Near a given matrix the norm is easily made small, by its eigenvalues, and the nearest matrix that belongs to a
-    graph is easily found, from n linear equations. The method takes turns between both, and is extrapolated from its
-    last steps. One round costs some 10 n^3 operations, however many links there are; the more, the fewer rounds.
-
-    Parameters
-    ----------
-    links
-        m links of n nodes.
-    weight
-        To begin with, shape (m,).
-
-    Returns
-    -------
-    weight
-        Shape (m,).
-    multiplier
-        Shape (n, n), symmetric; `Projection.least_norm` makes the proof of it.
+    The method alternates between the proximal step of the norm (an eigendecomposition) and the projection onto the
+    graph's matrices (n linear equations), with Anderson acceleration. An iteration costs about 10 n^3 operations for
+    any number of links, and denser graphs need fewer iterations. Arguments and results are as for `interior_point`.
 
     References
     ----------
@@ -50,7 +36,7 @@ def split(links: Links, weight: Array) -> tuple[Array, Array]:
     multiplier = np.zeros_like(point)
     norm, least = _norm(point), 0.0
     radius = 0.5 * links.count * norm
-    ahead = Anderson(min(_MEMORY, max(_ENTRIES // point.size, 2)), point.size)
+    anderson = Anderson(min(_MEMORY, max(_ENTRIES // point.size, 2)), point.size)
     for number in range(1, _ROUNDS + 1):
         if norm - least <= GAP:
             break
@@ -66,10 +52,10 @@ def split(links: Links, weight: Array) -> tuple[Array, Array]:
             if not radius / _CHANGE < wanted < radius * _CHANGE:
                 point = near + (point - near) * wanted / radius
                 radius = wanted
-                ahead.forget()
+                anderson.forget()
                 continue
-        point = ahead.next(point.ravel(), _RELAXED * (small - near).ravel()).reshape(point.shape)
-        point = 0.5 * (point + point.T)  # else rounding grows, which no step takes back
+        point = anderson.next(point.ravel(), _RELAXED * (small - near).ravel()).reshape(point.shape)
+        point = 0.5 * (point + point.T)  # asymmetric rounding error would otherwise grow unchecked
     return best[links.first, links.second] + 1.0 / links.count, multiplier
 
 
@@ -78,9 +64,9 @@ def _norm(matrix: Array) -> float:
 
 
 def _shrunk(matrix: Array, radius: float) -> tuple[Array, Array]:
-    """Return the Z that minimises ``radius |Z| + |Z - matrix|_F^2 / 2``, and what it leaves of a symmetric matrix.
+    """Return the Z that minimises ``radius |Z| + |Z - matrix|_F^2 / 2`` for a symmetric matrix, and the residual.
 
-    What it leaves is the nearest matrix whose eigenvalues have sizes that sum to the radius at most (Moreau).
+    By Moreau's decomposition, the residual is the projection onto the nuclear-norm ball of that radius.
     """
     values, vectors = eigh(matrix, driver="evd", check_finite=False)
     left = (vectors * _within(values, radius)) @ vectors.T
@@ -88,11 +74,11 @@ def _shrunk(matrix: Array, radius: float) -> tuple[Array, Array]:
 
 
 def _within(values: Array, radius: float) -> Array:
-    """Return the values nearest to these, (n,), whose sizes sum to at most a radius."""
+    """Project a vector (n,) onto the l1 ball of the given radius."""
     sizes = np.abs(values)
     if sizes.sum() <= radius:
         return values
     largest = np.sort(sizes)[::-1]
-    excess = (np.cumsum(largest) - radius) / np.arange(1, len(largest) + 1)  # of each, if so many are not 0
+    excess = (np.cumsum(largest) - radius) / np.arange(1, len(largest) + 1)  # threshold if k entries stay nonzero
     cut = excess[np.flatnonzero(largest > excess)[-1]]
     return np.asarray(np.sign(values) * np.maximum(sizes - cut, 0.0))
