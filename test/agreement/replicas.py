@@ -1,4 +1,4 @@
-"""Replicas with real files, in lockstep."""
+"""Test fixture: Raft replicas with real database files, stepped in lockstep."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ wire: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
 class Robots:
-    """Robots in lockstep, each with a file; their messages travel as bytes."""
+    """Replicas in lockstep, each with its own file. Messages are encoded and decoded in transit."""
 
     def __init__(self, folder: Path, count: int = 3, alone_after: int = 0) -> None:
         self.folder = folder
         self.config = members(range(count))
-        self.cut: set[int] = set()  # hear nobody, and are not heard
-        self.alone_after = alone_after  # ticks; of those who are started from now on
+        self.cut: set[int] = set()  # partitioned in both directions
+        self.alone_after = alone_after  # ticks; applies to replicas started afterwards
         self.disks: dict[int, Storage] = {}
         self.replicas: dict[int, Replica] = {}
         self.counters: dict[int, Counters] = {}
@@ -70,7 +70,7 @@ class Robots:
         return total
 
     def lose(self, number: int) -> None:
-        """Put an empty disk into a robot, and start it."""
+        """Restart a robot with an empty disk."""
         self.stop(number)
         for file in self.folder.glob(f"{number}.sqlite*"):
             file.unlink()

@@ -1,4 +1,4 @@
-"""A bundle counts from one index on, for all, or not at all."""
+"""Bundle activation is atomic: all robots switch at the same log index, or none does."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def told(each: Activations, index: int, request: Announce | Whole) -> str:
     return answer_of(each.apply(index, pack(request)))
 
 
-def test_it_counts_from_the_entry_of_the_last_robot_on() -> None:
+def test_bundle_activates_at_the_last_robots_report() -> None:
     one = machine()
     assert told(one, 1, Announce(FIRST, (0, 2))) == ""
     assert told(one, 2, Whole("map", 1, 0)) == ""
@@ -31,7 +31,7 @@ def test_it_counts_from_the_entry_of_the_last_robot_on() -> None:
     assert one.coming == {}
 
 
-def test_the_old_one_counts_until_all_have_the_new_one() -> None:
+def test_old_bundle_stays_active_until_all_have_the_new_one() -> None:
     one = machine()
     for index, request in enumerate(
         [Announce(FIRST, (0,)), Whole("map", 1, 0), Announce(SECOND, (0, 1)), Whole("map", 2, 1)]

@@ -1,4 +1,4 @@
-"""Agreement among liars: counts, refusals, attackers one by one and in pairs, mutants, proofs. About 20 s."""
+"""PBFT and reliable broadcast: message counts, bad input, simulated attackers, mutants and proofs. About 20 s."""
 
 from __future__ import annotations
 
@@ -38,12 +38,12 @@ def decider(own: int, members: int = 4, liars: int = 1, saved: DecisionState | N
     return Decider(own, members, liars, b"x", b"value %d" % own, bool, NOTARY.signer(own), NOTARY, saved=saved, **more)  # type: ignore[arg-type]
 
 
-# counts
+# message counts
 
 
 @pytest.mark.parametrize(("members", "broadcast", "decision"), [(4, 36, 24), (7, 105, 84), (10, 210, 180)])
 def test_message_counts_are_those_of_the_formulas(members: int, broadcast: int, decision: int) -> None:
-    """n + 2 n^2, those to oneself included; 2 n (n - 1) in three steps: proposal, prepare, commit."""
+    """Broadcast: n + 2 n^2, including those to oneself. Decision: 2 n (n - 1) for proposal, prepare and commit."""
     assert bench.count_broadcast(members, NOTARY.signer, NOTARY)[0] == broadcast == members + 2 * members**2
     messages, _, steps = bench.count_decision(members, NOTARY.signer, NOTARY)
     assert (messages, steps) == (decision, 3)
@@ -58,11 +58,11 @@ def test_it_works_with_real_signatures() -> None:
     assert not ring.verify(4, b"", bytes(64))
 
 
-# refusals
+# bad input
 
 
 @pytest.mark.parametrize(("members", "liars", "bears"), [(3, 1, 0), (6, 2, 1), (7, 3, 2), (9, 3, 2)])
-def test_more_liars_than_n_bears_are_refused(members: int, liars: int, bears: int) -> None:
+def test_too_many_byzantine_members_are_rejected(members: int, liars: int, bears: int) -> None:
     words = f"{members} members tolerate f = {bears} Byzantine faults, not {liars}"
     with pytest.raises(AgreementError, match=words):
         decider(0, members, liars)
@@ -70,7 +70,7 @@ def test_more_liars_than_n_bears_are_refused(members: int, liars: int, bears: in
         Broadcast(0, members, liars, 0, b"x", NOTARY.signer(0), NOTARY)
 
 
-def test_wrong_input_is_a_sentence() -> None:
+def test_invalid_arguments_raise_clear_errors() -> None:
     with pytest.raises(AgreementError, match="member 4 does not exist, must be from 0 to 3"):
         decider(4)
     with pytest.raises(AgreementError, match="sender 4 is not a member"):
@@ -134,7 +134,7 @@ def test_the_runs_are_not_idle() -> None:
 
 
 @pytest.mark.parametrize("play", PLAYS, ids=lambda play: play.__name__)
-def test_the_protocol_stands_each_play(play: Callable[[captured.Components], None]) -> None:
+def test_protocol_passes_each_scripted_attack(play: Callable[[captured.Components], None]) -> None:
     play(captured.Components())
 
 
@@ -151,8 +151,8 @@ def test_a_planted_bug_in_broadcasts_is_found(name: str) -> None:
     assert bench.first_violation(lambda seed: broadcasts.run(seed, parts), range(100))
 
 
-def test_three_liars_among_seven_or_two_among_four_make_the_honest_disagree() -> None:
-    """What the refusal is for: forced with one more than n bears, the honest decide differently."""
+def test_more_than_f_byzantine_members_break_agreement() -> None:
+    """Shows why n >= 3f + 1 is enforced: with one more Byzantine member, the honest ones decide differently."""
     parts = captured.Components(extra_liars=1)
     ways = ("schemes",)
     assert bench.first_violation(lambda seed: captured.run(seed, parts, ways), range(100), "agreement")
@@ -165,7 +165,7 @@ def vote(member: int = 1, value: bytes = b"a", view: int = 0, instance: bytes = 
     return cast(NOTARY.signer(member), "commit", instance, view, digest_of(value), member)
 
 
-def test_two_votes_for_two_values_prove_a_lie_and_nothing_else_does() -> None:
+def test_only_conflicting_signed_votes_prove_equivocation() -> None:
     assert is_proof(Conflict(vote(), vote(value=b"b")), NOTARY)
     innocent = [vote(), vote(member=2, value=b"b"), vote(value=b"b", view=1), vote(value=b"b", instance=b"y")]
     assert not any(is_proof(Conflict(vote(), other), NOTARY) for other in innocent)
@@ -174,7 +174,7 @@ def test_two_votes_for_two_values_prove_a_lie_and_nothing_else_does() -> None:
     assert not is_proof(Conflict(forged, vote()), NOTARY)
 
 
-def test_a_primary_of_two_values_is_found_out_by_the_prepare_of_another() -> None:
+def test_prepare_exposes_an_equivocating_primary() -> None:
     group = {number: decider(number) for number in (1, 2)}
     for number, value in ((1, b"a"), (2, b"b")):
         proposed = cast(NOTARY.signer(0), "propose", b"x", 0, digest_of(value), 0)
@@ -186,7 +186,7 @@ def test_a_primary_of_two_values_is_found_out_by_the_prepare_of_another() -> Non
     assert is_proof(group[2].conflicts[0], NOTARY)
 
 
-def test_who_floods_takes_the_place_of_its_own_votes_only() -> None:
+def test_flooding_displaces_only_the_senders_votes() -> None:
     poll = Poll(b"x", NOTARY)
     assert poll.take(vote(member=2))
     for view in range(6000):
@@ -214,7 +214,7 @@ GROUP, SAID = decided_group()
 @given(st.sampled_from(SAID), st.integers(0, 5000))
 @settings(max_examples=400)
 def test_a_message_with_any_bit_flipped_is_another_message_or_has_no_effect(message: Message, bit: int) -> None:
-    """A member that takes the flipped message in stays as it was: nothing to store, nothing to say."""
+    """A member that receives a corrupted message has nothing to persist and nothing to send."""
     data = bytearray(msgspec.msgpack.encode(message))
     data[bit // 8 % len(data)] ^= 1 << bit % 8
     try:
@@ -240,7 +240,7 @@ def test_a_decision_needs_the_commits_of_a_quorum() -> None:
     assert late.decided == b"value 0"
 
 
-def test_a_silent_primary_is_replaced_and_costs_its_patience() -> None:
+def test_silent_primary_is_replaced_after_one_timeout() -> None:
     group = {number: decider(number) for number in (1, 2, 3)}
     ticks = 0
     while any(member.decided is None for member in group.values()):
@@ -262,7 +262,7 @@ def test_a_member_that_is_cut_off_does_not_run_ahead() -> None:
     assert alone.view == 1
 
 
-def test_what_is_stored_is_enough_to_go_on_after_a_crash() -> None:
+def test_persisted_state_suffices_to_resume_after_a_crash() -> None:
     member = decider(1)
     proposed = cast(NOTARY.signer(0), "propose", b"x", 0, digest_of(b"a"), 0)
     member.step(Proposal(proposed, b"a"))

@@ -1,4 +1,4 @@
-"""The record of a campaign: what is in it is not run again, and what is not whole or of other code does not count."""
+"""The record of a simulation campaign: finished batches are skipped, unless incomplete or from other code."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def tally(first: int, code: str = "now") -> clusters.Tally:
     return clusters.Tally(code, first, first + clusters.BATCH, 1.0, {}, [])
 
 
-def test_no_record_is_an_empty_one(tmp_path: Path) -> None:
+def test_missing_record_is_empty(tmp_path: Path) -> None:
     assert clusters.recorded(None, "now") == clusters.recorded(tmp_path / "none", "now") == {}
 
 
@@ -32,7 +32,7 @@ def test_only_whole_batches_of_this_code_count(tmp_path: Path) -> None:
     assert sorted(clusters.recorded(path, "now")) == [0, 100]
 
 
-def test_it_goes_on_where_it_ended_and_ends_in_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_campaign_resumes_and_keeps_its_time_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def ran(name: str, first: int, last: int) -> clusters.Tally:
         return clusters.Tally(name, first, last, 1.0, {}, [])
 
@@ -57,7 +57,7 @@ def test_a_violation_is_kept_and_the_batch_goes_on() -> None:
     assert clusters.batch("now", 3, 5, broken).violations == ["seed 3", "seed 4"]
 
 
-def test_a_change_of_the_log_is_other_code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_changing_the_raft_source_changes_the_code_digest(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "raft").mkdir()
     (tmp_path / "raft" / "node.py").write_text("one")
     monkeypatch.setattr(clusters.agreement, "__file__", str(tmp_path / "__init__.py"))

@@ -1,4 +1,4 @@
-"""Claims at a place that arbitrates alone: never two holders, whatever comes twice, late or not at all."""
+"""Compare-and-set reservations: never two holders, under duplication, delay and packet loss."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ def place(stored: tuple[Held, ...] = (), now: int = 0, places: int = 1) -> Arbit
 
 
 def after(found: Arbiter, *requests: tuple[int, Request]) -> Held:
-    """The first place after requests, each at a tick of its clock."""
+    """Return the state of slot 0 after the requests, each at a given tick of the arbiter's clock."""
     for now, request in requests:
         found.decide(request, now)
     return found.state[0]
 
 
-def test_the_first_one_gets_it_and_the_second_learns_who_has_it() -> None:
+def test_first_claim_wins_and_the_loser_learns_the_holder() -> None:
     found = place()
     assert after(found, (5, Claim(3, 0, 0, 100))) == Held(1, 100, 3)
     assert after(found, (6, Claim(4, 0, 0, 101))) == Held(1, 100, 3)
@@ -50,7 +50,7 @@ def test_nobody_is_admitted_to_a_free_place() -> None:
     assert not any(found.admits(0, version) for version in range(4))
 
 
-def test_a_copy_changes_nothing_and_a_late_one_takes_nothing() -> None:
+def test_duplicate_and_delayed_requests_have_no_effect() -> None:
     found = place()
     first = Claim(3, 0, 0, 100)
     assert after(found, (5, first), (6, first)) == Held(1, 100, 3)
@@ -59,25 +59,25 @@ def test_a_copy_changes_nothing_and_a_late_one_takes_nothing() -> None:
         assert after(found, (10, late)) == Held(3, 100, 4)
 
 
-def test_a_late_renewal_does_not_take_a_place_back_that_was_given_back() -> None:
+def test_delayed_renewal_does_not_reacquire_a_released_slot() -> None:
     found = place()
     after(found, (5, Claim(3, 0, 0, 100)), (8, Release(3, 0, 1, 104)))
     assert after(found, (9, Claim(3, 0, 1, 103))) == Held(2)
 
 
-def test_a_release_that_a_holder_forgot_in_a_crash_takes_nothing_from_it() -> None:
+def test_delayed_release_from_before_a_crash_is_ignored() -> None:
     found = place()
     forgotten = Release(3, 0, 1, 104)
     assert after(found, (5, Claim(3, 0, 0, 100)), (9, Claim(3, 0, 1, 110)), (10, forgotten)) == Held(1, 110, 3)
     assert after(found, (11, Release(3, 0, 1, 111))) == Held(2)
 
 
-def test_who_holds_it_may_keep_it_and_who_is_silent_loses_it() -> None:
+def test_lease_is_kept_by_renewal_and_expires_without() -> None:
     found = place()
     after(found, (5, Claim(3, 0, 0, 100)), (14, Claim(3, 0, 1, 108)))
     found.look(23)
     assert found.admits(0, 1)
-    found.look(24)  # a lease after the last word
+    found.look(24)  # one lease after the last request
     assert not found.admits(0, 1)
     assert after(found, (24, Claim(4, 0, 2, 60))) == Held(3, 60, 4)
 
@@ -89,7 +89,7 @@ def test_a_copy_of_an_old_renewal_prolongs_nothing() -> None:
     assert found.state[0].robot == NOBODY
 
 
-def test_a_place_that_starts_anew_knows_its_holder_and_gives_it_a_whole_lease() -> None:
+def test_restarted_arbiter_gives_its_holder_a_full_lease() -> None:
     found = place()
     after(found, (5, Claim(3, 0, 0, 100)))
     again = place(found.state, now=1000)
@@ -98,7 +98,7 @@ def test_a_place_that_starts_anew_knows_its_holder_and_gives_it_a_whole_lease() 
     assert again.state[0] == Held(2)
 
 
-def test_of_places_side_by_side_the_older_claim_has_the_lower_version() -> None:
+def test_versions_increase_across_slots() -> None:
     found = place(places=2)
     found.decide(Claim(3, 1, 0, 100), 5)
     found.decide(Claim(4, 0, 0, 100), 6)
@@ -110,11 +110,11 @@ def test_of_places_side_by_side_the_older_claim_has_the_lower_version() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"\xc0", b"\x94\x02\x00\x00\x00", b"\x95\x02\x00\x00\x00\x00", b"\x91\x01"])
-def test_bytes_that_are_no_request_are_none(data: bytes) -> None:
+def test_malformed_request_decodes_to_none(data: bytes) -> None:
     assert read_request(data) is None
 
 
-def test_bytes_that_are_no_state_are_none_and_others_are_read_back() -> None:
+def test_state_round_trips_and_malformed_state_decodes_to_none() -> None:
     state = (Held(7, 100, 3), Held(2))
     assert read_state(pack(state)) == state
     assert read_request(pack(Release(3, 0, 1, 104))) == Release(3, 0, 1, 104)
@@ -123,10 +123,10 @@ def test_bytes_that_are_no_state_are_none_and_others_are_read_back() -> None:
 
 
 class LastOneWins(Arbiter):
-    """A baseline: whoever asks gets it, if it is free as far as he knows."""
+    """Baseline without compare-and-set: the last request wins."""
 
     def fits(self, held: Held, request: Request) -> bool:
-        """Compare nothing."""
+        """Accept every request."""
         return True
 
 
@@ -143,7 +143,7 @@ REQUESTS = st.lists(
 
 
 def told_twice(kind: type[Arbiter], requests: list[tuple[int, Request]]) -> bool:
-    """Tell whether it went from one holder to another before that one released it or its lease was over."""
+    """Return whether a slot changed holder before it was released or its lease expired."""
     found, now, since = kind(1, LEASE), 0, 0
     versions: dict[int, int] = {}
     for passed, request in requests:
@@ -167,5 +167,5 @@ def test_it_never_has_two_holders_at_a_time_nor_in_one_version(requests: list[tu
     assert not told_twice(Arbiter, requests)
 
 
-def test_the_last_one_wins_is_no_arbitration() -> None:
+def test_last_writer_wins_baseline_violates_mutual_exclusion() -> None:
     assert told_twice(LastOneWins, [(0, Claim(1, 0, 0, 1)), (1, Claim(2, 0, 0, 1))])

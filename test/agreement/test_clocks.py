@@ -1,4 +1,4 @@
-"""The log's time: what no one clock can move, and keys that all robots find expired alike."""
+"""Log time: no single clock can move it, and all robots agree on when a key expires."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def register(count: int = 4) -> Commands:
 
 
 def state(machine: Commands, *seconds: int) -> Commands:
-    """Let each robot state its time."""
+    """Let each robot report its time."""
     for robot, second in enumerate(seconds):
         assert machine.apply(robot + 1, bring(robot, second * RATE, b"")) == b""
     return machine
@@ -42,7 +42,7 @@ def asked(
     return ruling_of(machine.apply(100 + number, bring(robot, second * RATE, request)))
 
 
-def test_statements_are_no_lines_of_the_journal_and_change_nothing_else() -> None:
+def test_time_reports_are_not_journalled_and_change_nothing_else() -> None:
     machine = state(register(), 10, 11, 12)
     assert (machine.lines, machine.clocks.now, machine.roles.people) == ([], 11, dict(sorted(PEOPLE.items())))
 
@@ -54,7 +54,7 @@ def test_statements_are_no_lines_of_the_journal_and_change_nothing_else() -> Non
         ((990, 990, 990), 0, 999, ""),
         ((990, 990, 990), 0, 1000, GONE + "by the robot that brought the request it is 1000"),
         ((1001, 1002, 990), 2, 990, GONE + "by the log it is 1001"),
-        ((990, 990, 9999), 0, 991, ""),  # one clock ahead kills no key
+        ((990, 990, 9999), 0, 991, ""),  # one fast clock expires no key
         ((990, 990, 9999), 2, 9999, GONE + "by the robot that brought the request it is 9999"),
         (
             (990, 990, 990), 3, 990 - APART - 1,
@@ -74,7 +74,7 @@ def test_a_key_that_expires_is_judged_by_the_log_and_the_ruling_is_journalled(
     assert ("goal" in machine.standing) == (not why)
 
 
-def test_who_never_expires_needs_no_clock_and_an_expired_key_may_still_halt() -> None:
+def test_permanent_key_needs_no_clock_and_expired_key_may_still_halt() -> None:
     assert asked(register(), 0, 5, ALICE).allowed
     assert asked(state(register(), 2000, 2000, 2000), 0, 2000, BOB, what="halt").allowed
 
@@ -98,7 +98,7 @@ SECONDS = st.integers(0, 5000)
 def test_one_wrong_clock_neither_pushes_the_time_nor_holds_it_back(
     steps: list[tuple[int, int]], wrong: int, lies: list[int]
 ) -> None:
-    """True time goes on by some seconds from statement to statement; the wrong clock says anything."""
+    """True time advances a few seconds between reports; the faulty clock reports arbitrary values."""
     clocks, true = Clocks(4), 0
     last: dict[int, int] = {}
     for (robot, passed), lie in zip(steps, lies, strict=False):
@@ -114,14 +114,14 @@ def test_one_wrong_clock_neither_pushes_the_time_nor_holds_it_back(
 
 
 class Newest(Clocks):
-    """A mutant: the newest statement counts."""
+    """Mutant: uses the highest report."""
 
     def state(self, robot: int, second: int) -> None:
         self.now = max(self.now or 0, second)
 
 
 class Bringer(Clocks):
-    """A mutant: the robot that brings a request is believed."""
+    """Mutant: trusts the robot that submits the request."""
 
     def state(self, robot: int, second: int) -> None:
         self.now = second
@@ -142,7 +142,7 @@ def test_with_fewer_than_three_robots_the_newest_counts() -> None:
         clocks.state(0, 50)
         assert clocks.now == 50
     clocks.state(1, 70)
-    clocks.state(7, 9999)  # no robot of the swarm
+    clocks.state(7, 9999)  # not in the roster
     assert clocks.now == 70
 
 
@@ -156,7 +156,7 @@ EVENTS = st.lists(
 
 
 @given(EVENTS, st.integers(0, 25))
-def test_no_two_robots_rule_differently_and_none_from_a_snapshot(events: list[tuple[str, int, int]], cut: int) -> None:
+def test_replicas_agree_on_rulings_even_after_a_snapshot(events: list[tuple[str, int, int]], cut: int) -> None:
     one, two = register(), register()
     for index, (what, robot, second) in enumerate(events):
         if index == cut:
@@ -170,7 +170,7 @@ def test_no_two_robots_rule_differently_and_none_from_a_snapshot(events: list[tu
     assert (one.lines, one.snapshot()) == (two.lines, two.snapshot())
 
 
-# what is refused is a sentence, a line of the journal, and nothing else
+# A rejected request yields a reason and a journal line, and has no other effect.
 
 
 @pytest.mark.parametrize(
@@ -187,9 +187,7 @@ def test_no_two_robots_rule_differently_and_none_from_a_snapshot(events: list[tu
         (ALICE, Grant(ALICE.public.raw, "alice", "administrator", 9), "that would leave no administrator"),
     ],
 )
-def test_bad_input_is_refused_with_a_sentence_and_journalled_and_nothing_is_half_applied(
-    key: PrivateKey, body: Body, words: str
-) -> None:
+def test_bad_input_is_rejected_atomically_and_journalled(key: PrivateKey, body: Body, words: str) -> None:
     machine = state(register(), 2000, 2000, 2000)
     people = dict(machine.roles.people)
     ruling = ruling_of(machine.apply(9, bring(1, 2000 * RATE, sign(key, 1, body, SWARM))))

@@ -1,7 +1,7 @@
-"""Permits over the simulated log, as the dock sees it: who touches it when, with which token. About 6 s.
+"""Leases over the simulated log, checked at the dock: which robot uses it when, and with which token. About 6 s.
 
-Robots ask for the dock, renew, use it for a while and give it back, while the network and the robots fail as in the
-other simulations. Robots that sleep touch nothing; when they wake they look at their clock first.
+Robots request the dock, renew, use it and release it, under the network and robot faults of the other simulations. A
+suspended robot does nothing, and checks its clock first when it resumes.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ PLACES = 2
 
 
 class Permits(Sessions):
-    """The docks straight behind the log: their requests may come twice."""
+    """The semaphores without sessions, so that requests may be duplicated."""
 
     permits = PLACES
 
@@ -46,7 +46,7 @@ class OnePermit(Permits):
 
 
 class Dock:
-    """What the dock sees."""
+    """The uses observed at the dock."""
 
     def __init__(self) -> None:
         self.gate = TokenGate()
@@ -64,7 +64,7 @@ class Dock:
 
 
 class Robot:
-    """Wants the dock, uses it, gives it back."""
+    """A client that repeatedly requests, uses and releases the dock."""
 
     def __init__(self, cluster: Cluster, host: Host, dock: Dock) -> None:
         self._cluster, self._host, self._dock = cluster, host, dock
@@ -77,13 +77,13 @@ class Robot:
         self._replica = self._host.replica
 
     def _now(self) -> int:
-        return 1 + self._cluster.clock.now // self._host.tick_length  # goes on in a crash, and drifts like the other
+        return 1 + self._cluster.clock.now // self._host.tick_length  # keeps running through a crash, and drifts
 
     def _turn(self) -> None:
         clock, host = self._cluster.clock, self._host
         clock.after(host.tick_length, self._turn)
         if host.replica is not self._replica:
-            self._forget()  # it has crashed, and knows nothing any more
+            self._forget()  # a crash erases its memory
         if host.replica is None or host.is_asleep:
             return
         now = self._now()
@@ -104,7 +104,7 @@ class Robot:
             self._token, self._used = grant.token, 0
         if self._used > 12:
             self._resting = self._cluster.dice.between(5, 30)
-            if now % 4 == 0:  # a crash or a loss may keep it from arriving: then the lease ends
+            if now % 4 == 0:  # if the release is lost, the lease expires
                 self._say(GiveBack("dock", self._host.number, now))
             return
         if self._holder.renewal_due(now):
@@ -123,14 +123,14 @@ class Robot:
 
 
 class Careless(Robot):
-    """A mutant: goes on as long as it has not heard that its permit is gone."""
+    """Mutant: uses the dock until it learns that its permit was revoked."""
 
     def _may_use(self, grant: PermitGrant, now: int) -> bool:
         return True
 
 
 class Forgetful(Robot):
-    """A mutant: goes on after a crash with what it may have given back before."""
+    """Mutant: after a crash, resumes using a permit that it may have released."""
 
     def _forget(self) -> None:
         super()._forget()
@@ -138,7 +138,7 @@ class Forgetful(Robot):
 
 
 def sail(seed: int, kind: type[Robot] = Robot, sessions: type[Permits] = Permits) -> tuple[Cluster, Dock]:
-    """Let a swarm sail through the bad time and some good time after it."""
+    """Simulate a period of faults, followed by a period of recovery."""
     cluster, dock = Cluster(seed, Components(sessions=sessions)), Dock()
     for client in cluster.clients:
         client.resting = True
@@ -171,13 +171,13 @@ def test_tokens_never_go_backwards_at_a_single_dock() -> None:
 
 
 @pytest.mark.slow
-def test_a_holder_without_a_clock_shares_the_dock_and_its_token_gives_it_away() -> None:
+def test_fencing_token_exposes_a_holder_that_ignores_lease_expiry() -> None:
     docks = [sail(seed, Careless, OnePermit)[1] for seed in range(24)]
     assert any(dock.most > 1 for dock in docks)
     assert any(dock.refused for dock in docks)
 
 
-def test_a_robot_that_goes_on_after_a_crash_with_what_it_gave_back_is_caught() -> None:
-    # one seed of sixty shows it; these are three that do
+def test_mutant_that_reuses_a_released_permit_after_a_crash_is_caught() -> None:
+    # About one seed in sixty exposes this mutant; these three do.
     assert any(sail(seed, Forgetful, OnePermit)[1].most > 1 for seed in (18, 31, 76))
     assert all(sail(seed, Robot, OnePermit)[1].most == 1 for seed in (18, 31, 76))

@@ -1,4 +1,4 @@
-"""Leases: the holder stops before anybody else is let in, whatever the delays, by clocks within the stated drift."""
+"""Leases: given bounded clock drift, the holder stops before the lease is reclaimed, at any latency."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from swarm_consensus.agreement.semaphore import Ask, GiveBack, Renew, Semaphores
 SETTINGS = LeaseSettings(lease_ticks=20, renew_ticks=3, delay_ticks=5, clock_drift=0.1)
 
 
-def test_times_that_do_not_fit_are_a_sentence() -> None:
+def test_inconsistent_lease_settings_are_rejected() -> None:
     SETTINGS.validate()
     LeaseSettings().validate()
     with pytest.raises(
@@ -32,7 +32,7 @@ def test_a_permit_is_not_used_before_a_renewal_of_it_was_committed() -> None:
     assert not Holder(SETTINGS).may_use(7, renewed=0)
 
 
-def test_a_permit_is_used_for_so_long_after_its_renewal_was_proposed() -> None:
+def test_lease_runs_from_the_proposal_of_its_renewal() -> None:
     # (20 - 1) 0.9 / 1.1 = 15.5
     assert [Holder(SETTINGS).may_use(now, renewed=10) for now in (9, 10, 24, 25)] == [False, True, True, False]
 
@@ -41,7 +41,7 @@ def test_what_was_renewed_before_a_crash_is_not_used_after_it() -> None:
     assert [Holder(SETTINGS, since=12).may_use(13, renewed=at) for at in (10, 11, 12)] == [False, False, True]
 
 
-def test_a_give_back_that_comes_late_does_not_take_what_was_renewed_after_it() -> None:
+def test_delayed_release_loses_to_a_later_renewal() -> None:
     semaphores = Semaphores({"dock": 1})
     for request in (Ask("dock", 7), Renew("dock", 1, 30), GiveBack("dock", 7, 29)):
         semaphores.apply(1, pack(request))
@@ -50,19 +50,19 @@ def test_a_give_back_that_comes_late_does_not_take_what_was_renewed_after_it() -
     assert not semaphores.places["dock"].grants
 
 
-def test_a_renewal_is_proposed_now_and_then() -> None:
+def test_renewals_are_proposed_periodically() -> None:
     holder = Holder(SETTINGS)
     assert [holder.renewal_due(now) for now in range(5, 12)] == [True, False, False, True, False, False, True]
 
 
-def test_a_place_refuses_what_is_older_than_what_it_saw() -> None:
+def test_gate_rejects_stale_tokens() -> None:
     gate = TokenGate(highest=3)
     assert [gate.admits(token) for token in (0, 2, 3, 5, 4, 5)] == [False, False, True, True, False, True]
     assert gate.highest == 5
     assert not TokenGate().admits(0)
 
 
-def test_only_the_leader_asks_back_and_a_new_one_waits_for_a_whole_lease() -> None:
+def test_only_the_leader_reclaims_and_a_new_one_waits_a_full_lease() -> None:
     semaphores, grantor = Semaphores({"dock": 1}), Grantor(SETTINGS)
     semaphores.apply(1, pack(Ask("dock", 7)))
     for now in range(20):
@@ -75,10 +75,10 @@ def test_only_the_leader_asks_back_and_a_new_one_waits_for_a_whole_lease() -> No
 
 
 def longest_overlap(counted_from: str, delay: int, fast: float, slow: float, phase: float, answer_delay: int) -> float:
-    """Nominal ticks for which the holder goes on after the grantor asked back.
+    """Return the nominal ticks for which the holder continues after the grantor has reclaimed the lease.
 
-    The holder renews once, as its tick 1 begins, and is cut off then. The renewal is applied at the grantor after a
-    delay, and its answer reaches the holder after another. A mutant counts from the answer.
+    The holder renews once, at the start of its tick 1, and is then partitioned. The grantor applies the renewal after
+    one delay, and the reply reaches the holder after another. The mutant measures its lease from the reply.
     """
     holder, grantor, semaphores = Holder(SETTINGS), Grantor(SETTINGS), Semaphores({"dock": 1})
     semaphores.apply(1, pack(Ask("dock", 7)))
@@ -102,7 +102,7 @@ def longest_overlap(counted_from: str, delay: int, fast: float, slow: float, pha
 
 @settings(max_examples=300, deadline=None)
 @given(st.integers(0, 12), st.floats(0.9, 1.1), st.floats(0.9, 1.1), st.floats(0.0, 1.0), st.integers(0, 12))
-def test_the_holder_has_stopped_when_the_grantor_asks_back(
+def test_holder_stops_before_the_grantor_reclaims(
     delay: int, fast: float, slow: float, phase: float, answer_delay: int
 ) -> None:
     assert longest_overlap("proposal", delay, fast, slow, phase, answer_delay) <= 1e-9

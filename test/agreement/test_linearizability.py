@@ -1,4 +1,4 @@
-"""The checker itself: histories whose verdict is known, and the search by hand over all orders."""
+"""The linearizability checker, tested on known histories and against a brute-force search."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ def read(answer: int, called: int, returned: int) -> Operation:
     return Operation(0, 0, None, called, returned, answer)
 
 
-def test_nothing_is_linearizable() -> None:
+def test_empty_history_is_linearizable() -> None:
     assert is_linearizable([])
 
 
-def test_one_after_the_other() -> None:
+def test_sequential_history_is_linearizable() -> None:
     assert is_linearizable([add(1, 0, 1, 1), add(2, 2, 3, 3), read(3, 4, 5)])
 
 
@@ -56,7 +56,7 @@ def test_an_unanswered_command_may_have_happened_or_not_but_not_before_it_was_as
     assert not is_linearizable([add(1, 0), read(1, 2, 3), read(0, 4, 5)])
 
 
-def test_keys_are_judged_apart() -> None:
+def test_keys_are_checked_independently() -> None:
     good, bad = Operation(0, 1, 1, 0, 1, 1), Operation(0, 2, 1, 0, 1, 9)
     assert faulty_keys([good, bad]) == [2]
 

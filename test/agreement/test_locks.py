@@ -1,11 +1,11 @@
 """The lock workload of the Jepsen study of etcd 3.4.3: leases of 2 s, five processes, pauses of 5 s. About 4 s.
 
-Each process takes the lock, reads a number, adds one and writes it back. Some are paused between: they looked at their
-clocks before, and write when they wake up. No lease can help against that, only the place where they write.
+Each process takes the lock, reads a number, increments it and writes it back. Some are paused after checking their
+lease and write when they resume. A lease cannot prevent this; only a fencing check at the resource can.
 
 References
 ----------
-K. Kingsbury, "Jepsen: etcd 3.4.3", 2020: locks lost up to 18 % of acknowledged updates, as nobody checks a token.
+K. Kingsbury, "Jepsen: etcd 3.4.3", 2020: locks lost up to 18 % of acknowledged updates, as no token was checked.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ TICKS = 60 * SECOND
 
 
 class Number:
-    """Where the number is kept, and maybe the highest token that was seen."""
+    """Stores the number and, if fencing is enabled, the highest token seen."""
 
     def __init__(self, checks: bool) -> None:
         self.value = self.acknowledged = self.refused = 0
@@ -46,7 +46,7 @@ class Number:
 
 
 class Process:
-    """Adds one, again and again."""
+    """A process that repeatedly increments the number."""
 
     def __init__(self, cluster: Cluster, host: Host, number: Number) -> None:
         self._cluster, self._host, self._number = cluster, host, number
@@ -59,7 +59,7 @@ class Process:
         clock.after(host.tick_length, self._turn)
         if host.replica is None or host.is_asleep:
             return
-        if self._read is not None:  # it goes on where it was
+        if self._read is not None:  # resumes after a pause
             token, value = self._read
             self._number.write(token, value + 1)
             self._read = None
@@ -118,7 +118,7 @@ def test_with_the_token_checked_no_update_is_lost() -> None:
         assert number.refused > 0, f"seed {seed}"
 
 
-def test_without_it_updates_are_lost() -> None:
+def test_updates_are_lost_without_fencing() -> None:
     for seed in SEEDS:
         number = work(seed, checks=False)
         assert number.value < number.acknowledged, f"seed {seed}"

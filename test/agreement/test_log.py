@@ -1,4 +1,4 @@
-"""The log in memory, and what a leader sends of it."""
+"""The in-memory Raft log, and the leader's replication of it."""
 
 from __future__ import annotations
 
@@ -70,8 +70,8 @@ TERMS = st.lists(st.integers(1, 4), max_size=8).map(sorted)
 
 
 @given(TERMS, TERMS)
-def test_a_leader_finds_where_the_logs_agree_within_one_question_a_term(leader: list[int], follower: list[int]) -> None:
-    """Logs of which equal terms at an index mean equal beginnings: what Raft keeps."""
+def test_leader_finds_the_match_index_with_one_probe_per_term(leader: list[int], follower: list[int]) -> None:
+    """Logs that satisfy Raft's Log Matching property: equal terms at an index imply equal prefixes."""
     common = 0
     while common < min(len(leader), len(follower)) and leader[common] == follower[common]:
         common += 1
@@ -88,8 +88,8 @@ def test_a_leader_finds_where_the_logs_agree_within_one_question_a_term(leader: 
     assert questions <= 1 + len(set(leader))
 
 
-def test_a_full_window_over_a_compacted_log_sends_nothing_that_hangs_in_the_air() -> None:
-    """Found by the simulator: an append whose previous entry the leader did not have any more."""
+def test_full_window_never_refers_to_a_compacted_entry() -> None:
+    """Regression from the simulator: AppendEntries referred to an entry that the leader had compacted."""
     stage = Stage(range(3))
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
@@ -110,7 +110,7 @@ def test_a_full_window_over_a_compacted_log_sends_nothing_that_hangs_in_the_air(
     assert stage.node(2).state.log.applied == stage.node(0).state.log.last
 
 
-def test_entries_go_ahead_of_answers_up_to_a_window() -> None:
+def test_entries_are_pipelined_up_to_a_window() -> None:
     stage = Stage(range(2))
     stage.elect(0, 1)
     stage.flow(0, 1)
@@ -122,7 +122,7 @@ def test_entries_go_ahead_of_answers_up_to_a_window() -> None:
     assert stage.node(0).state.log.commit == 1 + 2 * SETTINGS.window
 
 
-def test_what_was_lost_shows_at_the_next_heartbeat() -> None:
+def test_lost_entries_are_detected_at_the_next_heartbeat() -> None:
     stage = Stage(range(2))
     stage.elect(0, 1)
     stage.flow(0, 1)
@@ -135,7 +135,7 @@ def test_what_was_lost_shows_at_the_next_heartbeat() -> None:
     assert stage.node(0).state.log.commit == 3
 
 
-def test_an_answer_about_more_than_the_leader_has_is_not_believed() -> None:
+def test_acknowledgement_beyond_the_leaders_log_is_ignored() -> None:
     stage = Stage(range(3))
     stage.elect(0, 1, 2)
     stage.deliver(AppendReply(1, 1, 0, True, 99, 1))
@@ -143,11 +143,11 @@ def test_an_answer_about_more_than_the_leader_has_is_not_believed() -> None:
     assert stage.node(0).state.faults == 1
 
 
-def test_what_comes_after_a_snapshot_is_kept_until_that_has_arrived() -> None:
+def test_entries_after_a_snapshot_are_retained_during_its_transfer() -> None:
     stage, sent = Stage(range(3), [3]), set()
     stage.elect(0, 1, 2)
     for _ in range(60):
-        for _ in range(5):  # the log grows faster than a snapshot travels, and is cut off behind it again and again
+        for _ in range(5):  # the log grows and is compacted repeatedly during the snapshot transfer
             stage.propose(0)
             stage.flow(0, 1, 2)
         stage.compact(0)

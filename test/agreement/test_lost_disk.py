@@ -1,4 +1,4 @@
-"""A robot whose file is gone, older than it was, or of 0.1.0: it votes only with the memory that it voted with."""
+"""Raft stays safe if a robot's database is lost, rolled back, or from version 0.1.0."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ STORED = Path(__file__).parents[1] / "data" / "log_format_1"
 
 
 def added(robots: Robots, amount: int) -> None:
-    """Add to counter 0 at the leader; whoever is in reach carries it out."""
+    """Add to counter 0 through the leader; every reachable member applies it."""
     leader = robots.leader()
     robots.replicas[leader].node.propose(pack(Open(amount)))
     (opened,) = robots.settle()[leader].outcomes
@@ -37,8 +37,8 @@ def values(robots: Robots) -> list[int]:
 
 @pytest.mark.parametrize("count", [3, 5])
 @pytest.mark.parametrize("leads", [True, False])
-def test_who_lost_its_file_does_not_help_to_forget(tmp_path: Path, count: int, leads: bool) -> None:
-    """An entry is known to a bare majority, one of which loses its file, and the others of which can't be heard."""
+def test_lost_disk_does_not_lose_a_committed_entry(tmp_path: Path, count: int, leads: bool) -> None:
+    """A bare majority stores an entry; one of them loses its file, and the others are unreachable."""
     robots = Robots(tmp_path, count)
     robots.tick(60)
     leader = robots.leader()
@@ -61,7 +61,7 @@ def test_who_lost_its_file_does_not_help_to_forget(tmp_path: Path, count: int, l
     assert robots.counters[lost].value(0) == 9
 
 
-def test_a_log_begins_once_so_many_are_there_that_one_may_have_forgotten(tmp_path: Path) -> None:
+def test_bootstrap_waits_for_a_founding_quorum(tmp_path: Path) -> None:
     robots = Robots(tmp_path, 5)
     robots.cut = {3, 4}
     robots.tick(100)
@@ -75,7 +75,7 @@ def test_a_log_begins_once_so_many_are_there_that_one_may_have_forgotten(tmp_pat
     assert len(robots.replicas[0].node.state.members.current.disks) == 5
 
 
-def test_a_voter_that_never_comes_keeps_the_others_from_a_log_only_for_a_while(tmp_path: Path) -> None:
+def test_absent_voter_only_delays_the_bootstrap(tmp_path: Path) -> None:
     robots = Robots(tmp_path, alone_after=150)
     robots.cut = {2}
     robots.tick(140)
@@ -87,30 +87,30 @@ def test_a_voter_that_never_comes_keeps_the_others_from_a_log_only_for_a_while(t
     assert values(robots) == [1, 1, 1]
 
 
-def test_who_lost_its_disk_begins_no_second_log_with_one_that_comes_late(tmp_path: Path) -> None:
+def test_lost_disk_and_late_voter_do_not_bootstrap_a_second_log(tmp_path: Path) -> None:
     robots = Robots(tmp_path, alone_after=150)
     robots.cut = {2}
     robots.tick(300)
     added(robots, 1)
-    robots.cut = {0}  # which alone knows then
-    robots.alone_after = 0  # who comes back while others go on is told so
+    robots.cut = {0}  # the only member that still has the log
+    robots.alone_after = 0  # a robot that rejoins a running swarm is started as such
     robots.lose(1)
     robots.tick(600)
     assert robots.replicas[1].node.lead is None
     assert robots.replicas[2].node.lead is None
     robots.cut = set()
     robots.tick(100)
-    assert values(robots) == [1, 0, 0]  # of three voters one is left, and goes on as little as if two had died
+    assert values(robots) == [1, 0, 0]  # one voter of three remains, so there is no quorum
 
 
 @pytest.mark.parametrize("count", range(1, 9))
-def test_who_begins_a_log_shares_two_with_any_majority(count: int) -> None:
+def test_founding_quorum_shares_two_members_with_any_majority(count: int) -> None:
     least = founding_quorum(count)
     assert least == count or (2 * least - count >= 2 and least + majority(count) - count >= 2)
     assert least <= majority(count) + 1
 
 
-def test_who_got_an_older_copy_of_its_file_is_taken_in_anew(tmp_path: Path) -> None:
+def test_member_with_a_rolled_back_file_is_readmitted(tmp_path: Path) -> None:
     robots = Robots(tmp_path)
     robots.tick(60)
     leader = robots.leader()
@@ -127,12 +127,12 @@ def test_who_got_an_older_copy_of_its_file_is_taken_in_anew(tmp_path: Path) -> N
     robots.tick(60)
     assert values(robots) == [5, 5, 5]
     state = robots.replicas[leader].node.state
-    assert state.members.index >= before + 2  # it went, and came again
+    assert state.members.index >= before + 2  # demoted, then promoted
     assert state.members.current.voters == (0, 1, 2)
 
 
-def test_robots_with_files_of_the_first_version_go_on(tmp_path: Path) -> None:
-    """Their files have no number; one of them is lost later."""
+def test_files_of_the_first_version_keep_working(tmp_path: Path) -> None:
+    """These files have no disk ID; one of them is lost later."""
     for file in STORED.glob("*.gz"):
         (tmp_path / file.stem).write_bytes(gzip.decompress(file.read_bytes()))
 

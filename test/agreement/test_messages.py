@@ -1,4 +1,4 @@
-"""Messages: they fit beside a beacon in a frame, and no message that can be decoded makes a member raise."""
+"""Raft messages fit into a frame next to the beacon, and no decodable message makes a node raise."""
 
 from __future__ import annotations
 
@@ -52,10 +52,10 @@ EACH: list[Message] = [
 
 
 @pytest.mark.parametrize("message", EACH, ids=lambda message: type(message).__name__)
-def test_each_comes_back_as_it_was_and_leaves_room_in_a_frame(message: Message) -> None:
+def test_each_message_round_trips_and_fits_a_frame(message: Message) -> None:
     data = msgspec.msgpack.encode(message)
     assert decoder.decode(data) == message
-    # header and beacon of 100 robots take 98 bytes, and news of four others as many again
+    # With 100 robots, header and beacon take 98 bytes, and the relayed states of four others take as many.
     assert len(data) <= MTU - 2 * 98 - 5
 
 
@@ -71,7 +71,7 @@ def test_many_small_entries_fit_as_well() -> None:
     assert longest <= 64 + 40  # message_bytes of the stage, and the fields around the entries
 
 
-def test_a_command_that_would_not_fit_is_a_sentence() -> None:
+def test_oversized_command_is_rejected() -> None:
     stage = Stage([0])
     with pytest.raises(AgreementError, match="a command of 65 bytes, must be at most 64"):
         stage.node(0).propose(bytes(65))
@@ -134,7 +134,7 @@ def chunks(snapshot: Snapshot, size: int) -> list[Chunk]:
     return found
 
 
-def test_a_snapshot_arrives_in_pieces_whatever_comes_twice() -> None:
+def test_snapshot_transfer_tolerates_duplicate_chunks() -> None:
     snapshot = Snapshot(7, 3, members([0, 1, 2]), bytes(range(256)) * 4)
     pieces, incoming, rng = chunks(snapshot, 100), Incoming(), np.random.default_rng(1)
     assert len(pieces) == 11  # 1024 bytes of state and 13 around them
@@ -159,7 +159,7 @@ def test_a_newer_snapshot_takes_the_place_of_one_half_arrived() -> None:
 
 
 @pytest.mark.parametrize("end", [b"", b"\xc0"])
-def test_a_snapshot_with_something_nested_too_deep_behind_it_is_none(end: bytes) -> None:
+def test_snapshot_with_a_deeply_nested_extra_field_is_rejected(end: bytes) -> None:
     whole = msgspec.msgpack.encode(Snapshot(7, 3, members([0]), b""))
     assert whole[0] == 0x94  # array of 4: with one more element, which a reader passes over
     deep = b"\x95" + whole[1:] + b"\x91" * 100_000 + end

@@ -1,4 +1,4 @@
-"""Each rule of the log is needed: taken out, a scene or a seed shows it. About 5 s."""
+"""Mutation tests: removing any rule of Raft is detected by a scripted scene or a seed. About 5 s."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from simulator.scenes import SCENES
 
 
 @pytest.mark.parametrize("scene", SCENES, ids=lambda scene: scene.__name__)
-def test_the_log_as_it_should_be_stands_the_scene(scene: Callable[[Components], None]) -> None:
+def test_unmutated_raft_passes_the_scene(scene: Callable[[Components], None]) -> None:
     scene(Components())
 
 
@@ -21,7 +21,7 @@ def test_a_planted_bug_is_found(name: str) -> None:
     assert mutants.killing_scene(parts) or mutants.killing_seed(parts, range(100))
 
 
-def test_each_scene_finds_something() -> None:
+def test_each_scene_detects_a_mutant() -> None:
     found = {
         scene.__name__: any(mutants.killing_scene(parts, (scene,)) for parts in mutants.MUTANTS.values())
         for scene in SCENES

@@ -1,4 +1,4 @@
-"""Members that share locks, lines and jobs, in lockstep: a bad radio, cuts, crashes, clocks that differ. About 3 s."""
+"""Locks, lines and jobs in lockstep, under packet loss, partitions, crashes and clock offsets. About 3 s."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ DOCK = "dock"
 
 
 class Trusting(LockTurns):
-    """Holds what its copy of the log says that it holds."""
+    """Mutant: holds a lock for as long as its replica shows the grant."""
 
     def _grant(self, lock: str) -> PermitGrant | None:
         place = self._locks.places.get(lock)
@@ -28,13 +28,13 @@ class Trusting(LockTurns):
 
 
 class Naive(LogParticipant):
-    """A mutant."""
+    """A participant that uses the mutant lock client."""
 
     turns = Trusting
 
 
 class Yard:
-    """Members whose clocks differ by hours; each takes the dock, uses it for a while and gives it back."""
+    """Members whose clocks differ by hours; each repeatedly acquires, uses and releases the dock."""
 
     def __init__(self, seed: int, count: int = 3, kind: type[LogParticipant] = LogParticipant) -> None:
         self.rng, self.count, self.kind = np.random.default_rng(seed), count, kind
@@ -44,8 +44,8 @@ class Yard:
         self.ahead = [20 * 3600 * (1 + int(self.rng.integers(9))) for _ in range(count)]  # ticks
         self.all = [self.start(number) for number in range(count)]
         self.post: list[tuple[int, Message]] = []
-        self.until: dict[int, int] = {}  # by member that uses the dock: when it is done
-        self.turns: list[int] = []  # tokens, as turns began
+        self.until: dict[int, int] = {}  # by current holder: when it finishes
+        self.turns: list[int] = []  # tokens, in order of acquisition
 
     def start(self, number: int) -> LogParticipant:
         rng = np.random.default_rng([number, self.now])
@@ -61,7 +61,7 @@ class Yard:
                     self.post.append((self.now + int(self.rng.integers(1, self.latest + 1)), message))
 
     def use(self, ticks: int) -> None:
-        """Let everybody take turns; nobody may be on the dock beside another."""
+        """Run the members, and check mutual exclusion at the dock."""
         for _ in range(ticks):
             self.tick()
             for number, member in enumerate(self.all):
@@ -78,7 +78,7 @@ class Yard:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_turns_never_overlap_whatever_is_lost_cut_off_or_crashes(seed: int) -> None:
+def test_mutual_exclusion_holds_under_loss_partitions_and_crashes(seed: int) -> None:
     yard = Yard(seed, count=3 + 2 * (seed % 2))
     yard.use(200)
     for _ in range(6):
@@ -91,7 +91,7 @@ def test_turns_never_overlap_whatever_is_lost_cut_off_or_crashes(seed: int) -> N
     before, yard.loss, yard.cut = len(yard.turns), 0.0, set()
     yard.use(400)
     assert len(yard.turns) > before + 8
-    assert yard.turns == sorted(set(yard.turns))  # a turn has a token of its own, higher than all before
+    assert yard.turns == sorted(set(yard.turns))  # tokens increase strictly
 
 
 def crowded(kind: type[LogParticipant]) -> None:
@@ -102,7 +102,7 @@ def crowded(kind: type[LogParticipant]) -> None:
         assert yard.turns
 
 
-def test_who_goes_by_its_copy_of_the_log_alone_comes_back_without_a_turn() -> None:
+def test_mutant_that_trusts_its_replica_violates_mutual_exclusion() -> None:
     crowded(LogParticipant)
     with pytest.raises(AssertionError, match="are on the dock"):
         crowded(Naive)
@@ -132,7 +132,7 @@ def test_a_full_ledger_takes_nothing_and_is_restored_whole() -> None:
     assert other.lines == one.lines != []
 
 
-def test_a_job_is_done_once_by_one_of_all_and_again_where_it_failed() -> None:
+def test_job_runs_once_and_is_retried_on_failure() -> None:
     yard, done = Yard(2), []
     yard.ahead = [20 * 3600] * 3
     for member in yard.all:

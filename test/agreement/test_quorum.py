@@ -1,4 +1,4 @@
-"""Quorums: the numbers, and that any two of them meet."""
+"""Quorum sizes and quorum intersection."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from swarm_consensus.agreement.quorum import (
 )
 
 
-def test_nobody_has_no_majority() -> None:
+def test_empty_cluster_has_no_majority() -> None:
     with pytest.raises(AgreementError, match="at least 1"):
         majority(0)
     assert not has_majority([], [])
@@ -30,13 +30,13 @@ def test_a_majority_is_more_than_half(members: int, enough: int) -> None:
     assert not has_majority(everybody, range(enough - 1))
 
 
-def test_who_says_yes_twice_or_does_not_belong_counts_for_nothing() -> None:
+def test_duplicate_and_non_member_votes_are_ignored() -> None:
     assert not has_majority([0, 1, 2], [0, 0, 0])
     assert not has_majority([0, 1, 2], [0, 7, 8, 9])
 
 
 @pytest.mark.parametrize("members", range(1, 8))
-def test_any_two_majorities_meet_also_after_one_came_or_went(members: int) -> None:
+def test_majorities_intersect_across_a_single_voter_change(members: int) -> None:
     for other in (members, members + 1):
         for one in combinations(range(members), majority(members)):
             assert all(set(one) & set(two) for two in combinations(range(other), majority(other)))
@@ -52,7 +52,7 @@ def test_what_a_majority_has_reached(values: list[int], reached: int) -> None:
 
 @pytest.mark.parametrize(("members", "liars", "enough"), [(1, 0, 1), (4, 1, 3), (7, 2, 5), (10, 3, 7), (6, 1, 4)])
 def test_a_byzantine_quorum(members: int, liars: int, enough: int) -> None:
-    # 2f + 1 where n = 3f + 1; of 6 with one liar 3 would not do, since 3 and 3 need not meet
+    # 2f + 1 for n = 3f + 1; for n = 6 and f = 1, two sets of 3 can be disjoint
     assert byzantine_quorum(members, liars) == enough
     assert liars_tolerated(members) == liars
 
@@ -66,6 +66,6 @@ def test_two_byzantine_quorums_share_an_honest_member_and_the_honest_can_fill_on
     assert 2 * (enough - 1) - members <= liars  # one fewer would not do
 
 
-def test_too_many_liars_is_a_sentence() -> None:
+def test_too_many_byzantine_members_raise() -> None:
     with pytest.raises(AgreementError, match="3 members tolerate f = 0 Byzantine faults, not 1"):
         byzantine_quorum(3, 1)

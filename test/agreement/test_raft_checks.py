@@ -1,4 +1,4 @@
-"""What the checks of the simulation take for leader completeness: entries of earlier terms, whoever comes first."""
+"""The simulator's Leader Completeness check covers entries of earlier terms, in any order of events."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FIRST = Entry(1, NOTHING, b"")
 
 
 def leader(term: int, *entries: Entry) -> Node:
-    """Return a member that was just elected in a term, by itself alone, with entries that it had before."""
+    """Return a member with the given entries that has just elected itself in a term."""
     saved = Saved(Vote(term - 1), Snapshot(0, 0, members([0]), b""), entries)
     node = Node(0, Settings(), saved, np.random.default_rng(0))
     while node.lead is None:
@@ -29,7 +29,7 @@ def leader(term: int, *entries: Entry) -> Node:
 
 @pytest.fixture
 def checks() -> Checks:
-    """Return checks that have seen nothing."""
+    """Return a fresh checker."""
     return Checks(lambda: Sessions(Counters()))
 
 
@@ -40,14 +40,14 @@ def test_a_leader_that_lacks_what_was_committed_before_is_found(checks: Checks) 
 
 
 def test_what_is_committed_in_a_term_that_is_over_is_found(checks: Checks) -> None:
-    """The leader of term 3 is in office, and the one of term 1 commits what the other never had."""
+    """The leader of term 1 commits an entry that the already elected leader of term 3 lacks."""
     checks.look(0, leader(3))
     with pytest.raises(Violation, match="leader 0 of term 3 lacks committed entry 1"):
         checks.apply(1, leader(1), 1, FIRST, None)
 
 
 def test_a_leader_needs_nothing_that_was_committed_in_a_later_term(checks: Checks) -> None:
-    """Its last vote came late: its successor was elected, and committed something, before."""
+    """The deciding vote arrives late, after the next leader has been elected and has committed an entry."""
     checks.apply(1, leader(5), 1, Entry(5, NOTHING, b""), None)
     checks.look(0, leader(4))
 
@@ -60,5 +60,5 @@ def test_a_leader_that_has_what_was_committed_is_complete(checks: Checks) -> Non
 
 @pytest.mark.parametrize("seed", [2792, 93380])
 def test_vote_that_came_after_the_next_election(seed: int) -> None:
-    """Seeds of a campaign: these were taken for violations."""
+    """Regression: a campaign falsely reported these seeds as violations."""
     run(seed)

@@ -1,4 +1,4 @@
-"""A node with its disk: three robots on three files, and a disk that refuses."""
+"""`Replica` with real storage: three robots with a file each, and write failures."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def robots(tmp_path: Path) -> Robots:
 
 
 def counted(robots: Robots, times: int) -> None:
-    """Add 1 to counter 0 so many times, by way of a follower."""
+    """Increment counter 0 repeatedly through a follower."""
     leader = robots.leader()
     asking = next(number for number in robots.replicas if number != leader)
     robots.replicas[asking].node.propose(pack(Open(7)))
@@ -57,7 +57,7 @@ def test_everything_is_there_after_all_were_switched_off(robots: Robots) -> None
     assert all(replica.node.state.log.snapshot.index > 0 for replica in robots.replicas.values())
 
 
-def test_who_was_away_gets_a_snapshot_over_the_air(robots: Robots) -> None:
+def test_lagging_follower_receives_a_snapshot(robots: Robots) -> None:
     away = next(number for number in range(3) if number != robots.leader())
     robots.stop(away)
     counted(robots, 20)
@@ -83,7 +83,7 @@ def test_the_journal_lies_in_the_same_file(robots: Robots) -> None:
     assert Journal(robots.disks[0]).head() == head
 
 
-def test_when_the_disk_refuses_nothing_leaves_and_nothing_goes_on() -> None:
+def test_storage_failure_stops_the_replica_before_it_sends() -> None:
     disk = MemoryStorage(CONFIG)
     replica = Replica(0, Settings(), disk, Sessions(Counters()), np.random.default_rng(0))
     while not replica.node.state.outbox:
@@ -91,7 +91,7 @@ def test_when_the_disk_refuses_nothing_leaves_and_nothing_goes_on() -> None:
     asked = replica.pump().messages
     assert len(asked) == 2
     disk.broken = "the disk is full"
-    for message in asked:  # both say yes to the pre-vote: now its term and its vote are to be stored
+    for message in asked:  # both grant the pre-vote, so the new term and vote must be persisted
         reply = {"term": message.term, "sender": message.to, "to": 0, "granted": True, "pre": True}
         replica.node.step(wire.decode(msgspec.msgpack.encode(["rw", *reply.values()])))
     for _ in range(2):

@@ -1,4 +1,4 @@
-"""Permits: never too many, first come first served, tokens only grow, and a circle is broken by one side."""
+"""Semaphores: permit limits, FIFO order, increasing fencing tokens and deadlock resolution."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_a_place_without_permits_is_refused() -> None:
         Semaphores({"dock": -1})
 
 
-def test_what_is_no_request_or_names_no_place_is_answered_with_nothing() -> None:
+def test_malformed_request_or_unknown_resource_returns_zero() -> None:
     semaphores = Semaphores({"dock": 1})
     assert told(semaphores, Ask("moon", 1)) == 0
     assert msgspec.msgpack.decode(semaphores.apply(1, b"what the cat typed")) == 0
@@ -48,12 +48,12 @@ def test_first_come_first_served() -> None:
     told(semaphores, GiveBack("dock", 5))
     assert holders(semaphores) == [3, 4]
     assert told(semaphores, Ask("dock", 4)) == 3  # it learns its token by asking again
-    told(semaphores, GiveBack("dock", 1))  # waits no more
+    told(semaphores, GiveBack("dock", 1))  # leaves the queue
     told(semaphores, GiveBack("dock", 3))
     assert holders(semaphores) == [4]
 
 
-def test_asking_twice_is_asking_once() -> None:
+def test_ask_is_idempotent() -> None:
     semaphores = Semaphores({"dock": 1})
     told(semaphores, Ask("dock", 1))
     for _ in range(2):
@@ -83,7 +83,7 @@ def test_an_old_renewal_does_not_count_as_a_new_one() -> None:
     assert semaphores.places["dock"].grants[0].renewed == 2
 
 
-def test_who_can_not_use_its_place_gets_the_next_one_that_is_free_and_keeps_others_off_until_then() -> None:
+def test_exchange_gets_the_next_free_slot_and_blocks_the_old_one_until_then() -> None:
     semaphores = Semaphores({"dock": 2})
     for robot in range(4):
         told(semaphores, Ask("dock", robot))
@@ -150,15 +150,15 @@ def test_nobody_is_stuck_where_nobody_waits() -> None:
 
 
 @pytest.mark.parametrize("robots", [2, 3, 5])
-def test_a_circle_is_found_and_broken_by_one_robot(robots: int) -> None:
+def test_deadlock_is_detected_and_broken_by_one_robot(robots: int) -> None:
     semaphores = circle(robots)
     assert deadlocked(semaphores.places) == frozenset(range(robots))
-    assert who_yields(semaphores.places) == robots - 1  # its token is the youngest
+    assert who_yields(semaphores.places) == robots - 1  # it has the latest token
     told(semaphores, GiveBack(str(robots - 1), robots - 1))
     assert deadlocked(semaphores.places) == frozenset()
 
 
-def test_a_chain_is_no_circle() -> None:
+def test_wait_chain_is_not_a_deadlock() -> None:
     semaphores = Semaphores({"a": 1, "b": 1})
     told(semaphores, Ask("a", 1))
     told(semaphores, Ask("b", 2))
@@ -166,7 +166,7 @@ def test_a_chain_is_no_circle() -> None:
     assert deadlocked(semaphores.places) == frozenset()
 
 
-def test_a_second_permit_with_somebody_who_goes_on_opens_the_circle() -> None:
+def test_second_permit_with_an_unblocked_holder_prevents_deadlock() -> None:
     semaphores = Semaphores({"a": 2, "b": 1})
     for place, robot in (("a", 1), ("a", 9), ("b", 2), ("b", 1), ("a", 2)):
         told(semaphores, Ask(place, robot))
@@ -175,7 +175,7 @@ def test_a_second_permit_with_somebody_who_goes_on_opens_the_circle() -> None:
     assert deadlocked(semaphores.places) == {1, 2, 9}
 
 
-def test_who_waits_behind_a_circle_is_stuck_but_does_not_yield() -> None:
+def test_robot_waiting_behind_a_deadlock_is_blocked_but_does_not_yield() -> None:
     semaphores = circle(2)
     told(semaphores, Ask("0", 7))
     assert deadlocked(semaphores.places) == {0, 1, 7}

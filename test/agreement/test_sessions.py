@@ -1,4 +1,4 @@
-"""Sessions: each command once, also after a snapshot, and in a bounded table."""
+"""Client sessions: exactly-once commands, also across snapshots, with a bounded table."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Settings and members that can't work are refused in sentences."""
+"""Validation of Raft settings and membership, and the history of configurations."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def test_the_defaults_fit_together() -> None:
         ({"election_ticks": 7, "clock_drift": 0.2}, "a lease lasts 4 ticks and is renewed every 4: it would expire"),
     ],
 )
-def test_what_does_not_fit_is_a_sentence(change: dict[str, Any], sentence: str) -> None:
+def test_invalid_settings_are_rejected(change: dict[str, Any], sentence: str) -> None:
     with pytest.raises(SettingsError, match=sentence.replace("(", r"\(")):
         replace(Settings(), **change).validate()
 
@@ -48,7 +48,7 @@ def test_without_lease_reads_a_short_lease_is_no_problem() -> None:
 
 
 @pytest.mark.parametrize(("drift", "ticks"), [(0.0, 9), (0.01, 8), (0.1, 7), (0.2, 6)])
-def test_the_lease_is_shorter_than_the_patience_of_the_fastest_clock(drift: float, ticks: int) -> None:
+def test_lease_is_shorter_than_the_election_timeout_of_the_fastest_clock(drift: float, ticks: int) -> None:
     # (10 - 1) (1 - d) / (1 + d) = 9, 8.82, 7.36, 6
     settings = Settings(clock_drift=drift)
     assert settings.lease_ticks == ticks
@@ -67,7 +67,7 @@ def test_one_member_twice_is_refused() -> None:
         members([300])
 
 
-def test_an_even_number_of_voters_is_worth_a_sentence() -> None:
+def test_even_number_of_voters_gives_a_warning() -> None:
     assert advice(members([1, 2, 3])) == ""
     assert advice(members([1, 2, 3, 4])) == "4 voters tolerate no more failures than 3 would (1); use an odd number"
 
@@ -77,7 +77,7 @@ def test_one_voter_may_come_or_go(new: list[int]) -> None:
     check_step(members([1, 2, 3]), members(new))
 
 
-def test_two_at_once_or_the_last_may_not() -> None:
+def test_changing_two_voters_or_removing_the_last_is_rejected() -> None:
     with pytest.raises(AgreementError, match=r"voters \[3, 4\] would change at once"):
         check_step(members([1, 2, 3]), members([1, 2, 4]))
     with pytest.raises(AgreementError, match="the last voter cannot be removed"):
@@ -96,7 +96,7 @@ def test_the_last_configuration_in_the_log_is_in_force() -> None:
     assert history().at(11) == members([1, 2, 3])
 
 
-def test_a_cut_brings_back_the_one_before() -> None:
+def test_truncation_restores_the_previous_configuration() -> None:
     config = history()
     config.cut(13)
     assert (config.index, config.current) == (12, members([1, 2, 3], [4]))
@@ -104,14 +104,14 @@ def test_a_cut_brings_back_the_one_before() -> None:
     assert (config.index, config.current) == (10, members([1, 2, 3]))
 
 
-def test_a_snapshot_keeps_the_one_at_its_index() -> None:
+def test_compaction_keeps_the_configuration_at_the_snapshot_index() -> None:
     config = history()
     config.compact(13)
     config.cut(14)
     assert (config.index, config.current) == (13, members([1, 2, 3], [4]))
 
 
-def test_who_was_removed_may_lead_until_it_knows_that_this_is_committed() -> None:
+def test_removed_voter_may_lead_until_its_removal_is_committed() -> None:
     assert history().may_lead(3, committed=13)
     assert not history().may_lead(3, committed=14)
     assert not history().may_lead(4, committed=13)  # a learner never did

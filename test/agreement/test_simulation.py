@@ -1,4 +1,4 @@
-"""Whole clusters under everything that may go wrong. About 10 s; `swarm bench clusters` runs more seeds."""
+"""Whole clusters under random faults. About 10 s; `swarm bench clusters` runs more seeds."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def test_nothing_is_violated_and_everybody_recovers(first: int) -> None:
 
 
 def test_a_late_copy_of_an_answer_is_no_answer_to_the_next_read() -> None:
-    """Seed 5843 of a campaign: a client that could not ask at once took its last read's answer for this one's."""
+    """Regression, seed 5843: a client whose read was delayed accepted the reply to its previous read."""
     run(5843)
 
 
@@ -31,7 +31,7 @@ def test_a_seed_gives_the_same_run_again() -> None:
 
 @pytest.mark.slow
 def test_the_runs_are_not_idle() -> None:
-    """What is not exercised is not tested: elections, changes of members, snapshots over the air, expired sessions."""
+    """The runs must exercise elections, membership changes, snapshot transfers and session expiry."""
     clusters: list[Cluster] = [run(seed) for seed in range(100, 112)]
     assert sum(len(each.checks.leaders) for each in clusters) > 30
     assert sum(entry.kind == MEMBERS for each in clusters for entry in each.checks.applied.values()) > 10

@@ -1,4 +1,4 @@
-"""The disk: what was stored comes back, and whatever is not what was stored is refused in a sentence."""
+"""Log storage: persisted state is recovered, and any corruption is rejected with a clear error."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def altered(path: Path, statement: str) -> None:
     base.close()
 
 
-def test_a_new_file_holds_the_beginning(path: Path) -> None:
+def test_new_file_holds_the_initial_state(path: Path) -> None:
     saved = opened(path).load()
     assert (saved.vote, saved.snapshot, saved.entries) == (Vote(0), Snapshot(0, 0, CONFIG), ())
 
@@ -72,7 +72,7 @@ def test_what_was_stored_is_there_after_opening_again(path: Path) -> None:
     assert list(storage.journal()) == [b"take-off", b"landed"]
 
 
-def test_a_snapshot_swallows_what_it_covers_and_the_chain_goes_on(path: Path) -> None:
+def test_compaction_preserves_the_checksum_chain(path: Path) -> None:
     filled(path)
     storage = opened(path)
     storage.save(ready(snapshot=Snapshot(3, 2, CONFIG, b"state")))
@@ -202,7 +202,7 @@ def test_a_file_that_was_cut_off_is_refused(path: Path, share: float) -> None:
         list(opened(path).journal())
 
 
-def test_a_full_disk_is_a_sentence_and_loses_nothing(path: Path) -> None:
+def test_full_disk_raises_and_loses_nothing(path: Path) -> None:
     storage = opened(path)
     storage.save(ready(Vote(1, 0), 1, entries(1)))
     (pages,) = storage._base.execute("PRAGMA page_count").fetchone()
@@ -245,7 +245,7 @@ def test_what_was_acknowledged_is_there_after_the_process_was_killed(path: Path)
     assert saved.vote.term == len(saved.entries) == saved.entries[-1].term
 
 
-def test_a_folder_that_is_not_there_is_a_sentence(tmp_path: Path) -> None:
+def test_missing_folder_raises_a_storage_error(tmp_path: Path) -> None:
     with pytest.raises(StorageError, match="can't be used"):
         opened(tmp_path / "nowhere" / "log.sqlite")
 

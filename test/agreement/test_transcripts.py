@@ -1,7 +1,7 @@
-"""Transcripts: what members say to each other in a few situations, reviewed as text.
+"""Golden transcripts of the Raft messages in a few scenes.
 
-Each scene below gives the file of its name in `transcripts/`. After a change that is meant, `python
-test/agreement/test_transcripts.py` writes them anew; the difference is for a human to read.
+Each scene produces the file of the same name in `transcripts/`. After an intended change, regenerate them with `python
+test/agreement/test_transcripts.py` and review the diff.
 """
 
 from __future__ import annotations
@@ -143,7 +143,7 @@ def transcript(scene: Callable[[], Recorded]) -> str:
 
 
 @pytest.mark.parametrize("scene", SCENES, ids=lambda scene: scene.__name__)
-def test_members_say_what_they_said(scene: Callable[[], Recorded]) -> None:
+def test_messages_match_the_golden_transcript(scene: Callable[[], Recorded]) -> None:
     assert transcript(scene) == (FOLDER / f"{scene.__name__}.txt").read_text()
 
 

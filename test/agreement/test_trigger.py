@@ -1,4 +1,4 @@
-"""Jobs: what the log says of attempts, and what the executor sees while everything fails. About 8 s."""
+"""Jobs: the attempts recorded in the log, and the effects at the executor under random faults. About 8 s."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def told(triggers: Triggers, index: int, request: Request) -> int:
     return msgspec.msgpack.decode(triggers.apply(index, pack(request)), type=int)
 
 
-def test_what_is_no_request_or_names_no_job_is_answered_with_nothing() -> None:
+def test_malformed_request_or_unknown_job_returns_zero() -> None:
     triggers = Triggers(["report"])
     assert told(triggers, 1, Begin("tea", 5, 0)) == 0
     assert msgspec.msgpack.decode(triggers.apply(2, b"now")) == 0
@@ -62,13 +62,13 @@ def test_an_outcome_that_was_lost_stays_in_the_log_as_unknown_until_it_is_found_
     assert told(triggers, 8, Begin("report", 61, 1)) == 0  # the one before must take effect first
     assert told(triggers, 9, Begin("report", 60, 1)) == 9
     assert [each.outcome for each in triggers.jobs["report"].attempts] == ["unknown", "open"]
-    told(triggers, 10, End("report", 4, "done"))  # the word of the first one comes after all
+    told(triggers, 10, End("report", 4, "done"))  # the first attempt's outcome arrives late
     assert triggers.jobs["report"].done == 60
     told(triggers, 11, End("report", 4, "failed"))  # nothing undoes an effect
     assert triggers.jobs["report"].attempts[0].outcome == "done"
 
 
-def test_several_that_notice_the_same_make_one_occurrence() -> None:
+def test_duplicate_notices_create_one_occurrence() -> None:
     triggers = Triggers(["alarm"])
     assert [told(triggers, k, Notice("alarm", 1)) for k in (1, 2, 3)] == [1, 0, 0]
     assert told(triggers, 4, Notice("alarm", 5)) == 0
@@ -97,7 +97,7 @@ REQUESTS = st.one_of(
 
 
 @given(st.lists(REQUESTS, max_size=30))
-def test_what_took_effect_is_never_begun_again_and_one_attempt_is_open_at_most(requests: list[Request]) -> None:
+def test_done_occurrence_never_restarts_and_at_most_one_attempt_is_open(requests: list[Request]) -> None:
     triggers, done = Triggers(["a"]), 0
     for index, request in enumerate(requests, 1):
         answer = told(triggers, index, request)
@@ -111,7 +111,7 @@ def test_what_took_effect_is_never_begun_again_and_one_attempt_is_open_at_most(r
             assert answer == index
 
 
-def test_the_executor_refuses_what_is_older_and_what_is_done() -> None:
+def test_executor_rejects_stale_tokens_and_done_occurrences() -> None:
     executor = Executor()
     assert executor.admits(Attempt(5, 60, 0), "report") == "go"
     assert executor.admits(Attempt(9, 60, 1), "report") == "done"
@@ -122,7 +122,7 @@ def test_the_executor_refuses_what_is_older_and_what_is_done() -> None:
     assert again.admits(Attempt(10, 120, 1), "report") == "go"
 
 
-def test_only_the_leader_begins_what_is_due_and_takes_over_what_is_open_for_too_long() -> None:
+def test_only_the_leader_starts_due_jobs_and_retries_overdue_attempts() -> None:
     triggers, foreman = Triggers(["report"]), Foreman(1, {"report": Every(60)}, since=0, patience=20)
     told(triggers, 1, Start("report", 99))
     assert foreman.due(triggers.jobs, 119, 1, leads=True) == []
@@ -133,25 +133,25 @@ def test_only_the_leader_begins_what_is_due_and_takes_over_what_is_open_for_too_
     assert [foreman.due(triggers.jobs, 121, tick, leads=True) for tick in range(5, 25)] == [[]] * 20
     assert foreman.due(triggers.jobs, 122, 25, leads=True) == [Begin("report", 120, 1)]
     told(triggers, 2, End("report", 1, "done"))
-    # all that was missed is made up for, one after the other, and the next at once
+    # missed occurrences run in order, without a pause between them
     assert foreman.due(triggers.jobs, 300, 26, leads=True) == [Begin("report", 180, 1)]
 
 
-def test_what_was_due_before_anybody_was_there_never_was_and_that_is_said_once() -> None:
-    """On a real clock seconds count from 1970: without this a job would be made up for since then."""
+def test_occurrences_before_startup_are_skipped_once() -> None:
+    """Real clocks count from 1970; without this, every occurrence since then would be run."""
     now = 1_800_000_030
     triggers, foreman = Triggers(["report"]), Foreman(1, {"report": Every(60)}, since=now, patience=20)
     assert foreman.due(triggers.jobs, now, 1, leads=True) == [Start("report", now - 1)]
     assert foreman.due(triggers.jobs, now, 2, leads=True) == []
     assert foreman.due(triggers.jobs, now, 21, leads=True) == [Start("report", now - 1)]  # it was lost
     assert told(triggers, 3, Start("report", now - 1)) == 1
-    assert told(triggers, 4, Start("report", now + 500)) == 0  # of a robot that was switched on later
+    assert told(triggers, 4, Start("report", now + 500)) == 0  # from a robot that started later
     assert foreman.due(triggers.jobs, now + 1, 22, leads=True) == []
-    later = Foreman(2, {"report": Every(60)}, since=now + 500, patience=20)  # it leads, and was not there at the time
+    later = Foreman(2, {"report": Every(60)}, since=now + 500, patience=20)  # a leader that started later
     assert later.due(triggers.jobs, now + 501, 23, leads=True) == [Begin("report", now + 30, 2)]
 
 
-def test_a_new_leader_waits_for_an_attempt_that_is_open_and_asks_again_for_what_was_not_taken() -> None:
+def test_new_leader_waits_for_an_open_attempt_and_repeats_lost_proposals() -> None:
     triggers, foreman = Triggers(["report"]), Foreman(1, {"report": Every(60)}, since=0, patience=20)
     told(triggers, 1, Begin("report", 120, 0))
     assert [foreman.due(triggers.jobs, 121, tick, leads=True) for tick in range(5, 25)] == [[]] * 20
@@ -162,8 +162,8 @@ def test_a_new_leader_waits_for_an_attempt_that_is_open_and_asks_again_for_what_
 
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("rule", [MissedRule(), MissedRule(latest=True), MissedRule(expires=25), MissedRule(True, 25)])
-def test_what_nobody_could_do_in_time_is_done_by_its_rule(rule: MissedRule, seed: int) -> None:
-    """The executor, or the leader, is away for times of up to three minutes; a job is due every 10 s."""
+def test_missed_occurrences_follow_their_rule(rule: MissedRule, seed: int) -> None:
+    """The executor or the leader is unavailable for up to three minutes at a time; a job is due every 10 s."""
     rng = np.random.default_rng(seed)
     triggers, executor, index = Triggers([NAME]), Executor(), 0
     foreman = Foreman(0, {NAME: Every(10)}, since=0, patience=3, missed={NAME: rule})
@@ -195,10 +195,10 @@ def test_what_nobody_could_do_in_time_is_done_by_its_rule(rule: MissedRule, seed
         assert len(effects) < 1200 // 10 - 10
 
 
-# when
+# schedules
 
 
-def test_a_period_of_nothing_is_refused() -> None:
+def test_zero_period_is_rejected() -> None:
     with pytest.raises(SettingsError, match="a period is 0 s, must be at least 1"):
         Every(0)
 
@@ -219,41 +219,41 @@ def test_day_and_weekday_together_mean_what_they_do_in_a_crontab() -> None:
 
 
 @pytest.mark.parametrize("expression", ["every day", "61 * * * *", "", "* * *"])
-def test_a_malformed_schedule_is_a_sentence(expression: str) -> None:
+def test_malformed_schedule_is_rejected(expression: str) -> None:
     pytest.importorskip("croniter")
     with pytest.raises(SettingsError, match=f"schedule '{expression}' can't be read".replace("*", r"\*")):
         Schedule(expression)
 
 
-def test_a_schedule_that_is_never_due_is_a_sentence() -> None:
+def test_schedule_that_is_never_due_is_rejected() -> None:
     pytest.importorskip("croniter")
     with pytest.raises(SettingsError, match="is never due"):
         Schedule("0 0 31 2 *")
 
 
 @pytest.mark.parametrize("expression", ["R * * * *", "0 r(0-6) * * *", "0 0 * * R/2", "0,R 0 * * *"])
-def test_a_schedule_by_chance_is_refused_since_each_robot_would_draw_another_time(expression: str) -> None:
+def test_random_schedule_is_rejected(expression: str) -> None:
     pytest.importorskip("croniter")
     with pytest.raises(SettingsError, match="R is a random value, so robots would disagree on when it is due"):
         Schedule(expression)
     assert Schedule("0 0 * MAR FRI").after(0) == 64 * 86400  # Friday, 6 March 1970
 
 
-def test_a_schedule_with_years_is_refused_since_behind_the_last_one_there_is_no_next_time() -> None:
+def test_schedule_with_a_year_field_is_rejected() -> None:
     pytest.importorskip("croniter")
     with pytest.raises(SettingsError, match="its seventh field is a year"):
         Schedule("0 0 1 1 * 0 1971")
     assert Schedule("0 0 1 1 * 30").after(0) == 30
 
 
-# while everything fails
+# fault injection
 
 EVERY = 25  # ticks between two occurrences
 NAME = "report"
 
 
 class Jobs(Sessions):
-    """The jobs straight behind the log: their requests may come twice, late, and in any order."""
+    """The job state machine without sessions, so that requests may be duplicated, delayed and reordered."""
 
     machine = Triggers
 
@@ -273,7 +273,7 @@ class Jobs(Sessions):
 
 
 class NeverAgain(Triggers):
-    """A mutant: an attempt whose outcome was lost is left at that."""
+    """Mutant: never retries an attempt whose outcome was lost."""
 
     def _begin(self, index: int, job: object, request: Begin) -> int:
         return 0 if job.open is not None else super()._begin(index, job, request)  # type: ignore[attr-defined, arg-type]
@@ -284,14 +284,14 @@ class Abandoning(Jobs):
 
 
 class Gullible(Executor):
-    """A mutant: does whatever it is told."""
+    """Mutant: performs every attempt."""
 
     def admits(self, attempt: Attempt, job: str) -> str:  # type: ignore[override]
         return "go"
 
 
 class NoMemory(Executor):
-    """A mutant: looks at the token only."""
+    """Mutant: checks only the token."""
 
     def admits(self, attempt: Attempt, job: str) -> str:  # type: ignore[override]
         self.done.clear()
@@ -300,7 +300,7 @@ class NoMemory(Executor):
 
 @dataclass
 class Office:
-    """Where the job takes effect, as seen there."""
+    """The executor, with a record of the effects."""
 
     executor: Executor
     effects: list[int] = field(default_factory=list)  # occurrences, in the order in which they took effect
@@ -315,7 +315,7 @@ class Office:
 
 
 class Worker:
-    """Has what is due begun while it leads, and does what it began. Whatever it says to the office may be late."""
+    """Starts due jobs while it leads, and runs its own attempts. Its messages to the executor may be delayed."""
 
     def __init__(self, cluster: Cluster, host: Host, office: Office) -> None:
         self._cluster, self._host, self._office = cluster, host, office
@@ -346,7 +346,7 @@ class Worker:
         host.pump()
 
     def _carry_out(self, attempt: Attempt) -> None:
-        """The attempt arrives; its outcome is lost if the robot is down, as after "killed right after sending"."""
+        """Deliver an attempt. Its outcome is lost if the robot has crashed since sending it."""
         verdict = self._office.hear(attempt)
         replica = self._host.replica
         if replica is not None and verdict != "stale" and not self._host.is_asleep:
@@ -354,7 +354,7 @@ class Worker:
 
 
 def work(seed: int, executor: type[Executor] = Executor, sessions: type[Jobs] = Jobs) -> tuple[Cluster, Office]:
-    """Let a swarm do its job through the bad time and some good time after it."""
+    """Simulate a period of faults, followed by a period of recovery."""
     cluster, office = Cluster(seed, Components(sessions=sessions)), Office(executor())
     for client in cluster.clients:
         client.resting = True
@@ -375,7 +375,7 @@ def test_each_occurrence_takes_effect_exactly_once_and_in_order() -> None:
     refused = 0
     for seed in SEEDS:
         _, office = work(seed)
-        # every one up to the last is there once: none is left out, and the last is of the good time
+        # Every occurrence up to the last took effect once, and the last one falls in the recovery period.
         assert office.effects == list(range(EVERY, office.effects[-1] + 1, EVERY)), f"seed {seed}"
         assert office.effects[-1] > BAD + 200, f"seed {seed}"
         refused += office.refused
@@ -383,7 +383,7 @@ def test_each_occurrence_takes_effect_exactly_once_and_in_order() -> None:
 
 
 @pytest.mark.parametrize("executor", [Gullible, NoMemory])
-def test_an_executor_that_believes_what_it_is_told_does_things_twice(executor: type[Executor]) -> None:
+def test_executor_without_checks_repeats_effects(executor: type[Executor]) -> None:
     assert any(len(effects) > len(set(effects)) for effects in (work(seed, executor)[1].effects for seed in SEEDS))
 
 

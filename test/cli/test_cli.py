@@ -1,4 +1,4 @@
-"""The command line: help for every verb, one sentence and exit 2 for bad input, 0 and 1 for verdicts."""
+"""The command line: help for every subcommand, one-line errors with exit status 2, and 0 or 1 for verdicts."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ def status(*arguments: str) -> int:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_every_verb_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_every_subcommand_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert status(verb, "--help") == 0
     assert f"swarm {verb}" in capsys.readouterr().out
 
 
-def test_help_names_every_verb(capsys: pytest.CaptureFixture[str]) -> None:
+def test_help_lists_every_subcommand(capsys: pytest.CaptureFixture[str]) -> None:
     assert status("--help") == 0
     out = capsys.readouterr().out
     assert all(verb in out for verb in VERBS)
@@ -83,7 +83,7 @@ def test_a_check_tells_how_large_a_world_becomes(world: Path, capsys: pytest.Cap
 @pytest.mark.parametrize(
     ("engine", "module", "extra"), [("pybullet", "bullet", "sim"), ("mujoco", "mujoco_world", "mujoco")]
 )
-def test_a_missing_engine_is_a_sentence_that_says_what_to_install(
+def test_missing_physics_engine_gives_an_install_hint(
     engine: str, module: str, extra: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, engine, None)
@@ -106,7 +106,7 @@ def test_a_run_has_rigid_bodies_if_an_engine_is_installed(
 
 
 def loaded_by(program: str) -> set[str]:
-    """Return which packages a program has loaded at its end, in a Python of its own."""
+    """Return the packages that a program imports, run in a fresh interpreter."""
     program = f"import sys; {program}; print(*{{name.partition('.')[0] for name in sys.modules}})"
     result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
     return set(result.stdout.splitlines()[-1].split())
@@ -130,7 +130,7 @@ def test_nothing_heavy_is_loaded_where_it_is_not_needed(program: str, needless: 
     assert not loaded_by(program) & needless
 
 
-def test_what_builds_messages_of_ros_is_not_loaded_to_use_them() -> None:
+def test_ros_message_generators_are_not_imported() -> None:
     pytest.importorskip("rclpy")
     loaded = loaded_by("import swarm_consensus.ros.station.ground_station")
     assert "rclpy" in loaded
@@ -175,7 +175,7 @@ def test_what_builds_messages_of_ros_is_not_loaded_to_use_them() -> None:
         (("bench", "tikc"), "did you mean 'tick'?"),
     ],
 )
-def test_bad_input_is_a_sentence_and_exit_2(
+def test_bad_input_prints_an_error_and_exits_with_2(
     arguments: tuple[str, ...], words: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delenv("DISPLAY", raising=False)
@@ -185,9 +185,7 @@ def test_bad_input_is_a_sentence_and_exit_2(
     assert "Traceback" not in shown
 
 
-def test_what_the_system_refuses_is_a_sentence(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_os_error_is_reported_in_one_line(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse() -> None:
         raise PermissionError(13, "Permission denied", "/closed/worlds")
 
@@ -197,7 +195,7 @@ def test_what_the_system_refuses_is_a_sentence(
 
 
 @pytest.mark.slow
-def test_what_is_no_world_in_a_folder_of_worlds_is_passed_over(
+def test_other_files_in_a_worlds_folder_are_skipped(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A ROS package often has a folder of this name."""
@@ -220,7 +218,7 @@ def test_an_interrupted_command_ends_with_130(monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.mark.slow
 @pytest.mark.parametrize("arguments", [("worlds",), ("graph", "swap")], ids=["words", "a table"])
-def test_a_reader_that_leaves_early_gets_no_traceback(arguments: tuple[str, ...]) -> None:
+def test_broken_pipe_gives_no_traceback(arguments: tuple[str, ...]) -> None:
     read, write = os.pipe()
     os.close(read)
     command = [sys.executable, "-m", "swarm_consensus.cli", *arguments]
@@ -230,7 +228,7 @@ def test_a_reader_that_leaves_early_gets_no_traceback(arguments: tuple[str, ...]
 
 
 @pytest.mark.slow
-def test_a_run_that_holds_ends_with_0_and_a_run_folder(
+def test_passing_run_exits_with_0_and_writes_a_run_folder(
     world: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     out = tmp_path / "out"
@@ -243,7 +241,7 @@ def test_a_run_that_holds_ends_with_0_and_a_run_folder(
 
 
 @pytest.mark.slow
-def test_a_run_that_does_not_hold_ends_with_1(world: Path, tmp_path: Path) -> None:
+def test_failing_run_exits_with_1(world: Path, tmp_path: Path) -> None:
     world.write_text(WORLD.replace("arrived_within_m: 1.0", "arrived_within_m: 0.2"))  # they keep 0.72 m apart
     assert status("run", str(world), *MEMORY, "--out", str(tmp_path / "out")) == 1
 
@@ -266,7 +264,7 @@ def test_without_a_folder_named_each_run_gets_its_own(
     assert sorted(path.name for path in Path("runs").iterdir()) == ["pair-seed0", "pair-seed0-2", "pair-seed0-3"]
 
 
-def test_check_tells_what_a_world_does_without(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_check_notes_weakened_guarantees(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["check", str(world)]) == 0
     assert "note" not in capsys.readouterr().out
     world.write_text(world.read_text() + "control: {redundancy: 0}\n")
@@ -297,9 +295,7 @@ def test_a_map_becomes_a_world_that_checks(tmp_path: Path, capsys: pytest.Captur
     assert "latitude_deg is 138" in capsys.readouterr().err
 
 
-def test_a_place_in_a_grid_of_the_earth_is_told_from_one_in_a_world(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_utm_coordinates_are_diagnosed(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = tmp_path / "utm.yaml"
     world.write_text(WORLD.replace("[-1, 0]", "[-1, 4649710]"))
     assert status("check", str(world)) == 2
@@ -372,7 +368,7 @@ def test_keys_are_where_the_environment_says(
         (("lst",), "did you mean 'list'?"),
     ],
 )
-def test_bad_input_about_keys_is_one_sentence(
+def test_bad_keys_input_prints_an_error_and_changes_nothing(
     arguments: tuple[str, ...], words: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert status("keys", "new", "scout", "--dir", str(tmp_path)) == 0
@@ -383,7 +379,7 @@ def test_bad_input_about_keys_is_one_sentence(
     assert sorted(path.name for path in tmp_path.iterdir()) == before
 
 
-def test_what_is_piped_keeps_its_names(
+def test_piped_output_does_not_truncate_names(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.delenv("COLUMNS", raising=False)

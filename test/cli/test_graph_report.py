@@ -1,4 +1,4 @@
-"""`swarm graph`: edge lists and worlds in, tables and a picture out, and a sentence for whatever is wrong."""
+"""`swarm graph`: reading edge lists and worlds, the tables and the plot, and errors for bad input."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ def test_blanks_commas_quotes_and_comments() -> None:
         ("\n".join(f"{i}" for i in range(2001)), "has 2001 nodes"),
     ],
 )
-def test_what_is_wrong_in_a_list_is_a_sentence(text: str, words: str) -> None:
+def test_invalid_edge_list_is_rejected(text: str, words: str) -> None:
     with pytest.raises(InputError, match=words):
         parse_edges(text, "x.txt")
 
 
-def test_all_wrong_lines_are_told_at_once() -> None:
+def test_all_invalid_lines_are_reported_at_once() -> None:
     with pytest.raises(InputError) as caught:
         parse_edges("a a\nb c\nb c zero", "x")
     assert len(caught.value.problems) == 2
@@ -67,7 +67,7 @@ def test_the_graph_of_a_world_is_that_of_its_start() -> None:
     assert not (read_graph("rendezvous", 1).position == read_graph("rendezvous", 2).position).all()
 
 
-def test_the_report_tells_the_trap(trap: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_report_shows_that_a_well_connected_graph_is_not_robust(trap: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["graph", str(trap)]) == 0
     lines = capsys.readouterr().out.splitlines()
 
@@ -82,7 +82,7 @@ def test_the_report_tells_the_trap(trap: Path, capsys: pytest.CaptureFixture[str
 
 @pytest.mark.parametrize(("ending", "start"), [("svg", b"<?xml"), ("png", b"\x89PNG"), ("pdf", b"%PDF")])
 @pytest.mark.parametrize("source", ["list", "swap"])
-def test_a_picture_is_drawn(source: str, ending: str, start: bytes, trap: Path, tmp_path: Path) -> None:
+def test_plot_is_written(source: str, ending: str, start: bytes, trap: Path, tmp_path: Path) -> None:
     out = tmp_path / f"graph.{ending}"
     assert main(["graph", str(trap) if source == "list" else source, "--draw", str(out)]) == 0
     assert out.read_bytes().startswith(start)

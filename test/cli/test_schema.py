@@ -1,4 +1,4 @@
-"""The schema by which editors check world files: it takes what the program takes, and has words for fields."""
+"""The JSON schema of world files accepts what the loader accepts, and describes the fields."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ def test_every_world_that_ships_is_valid_by_the_schema(path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_what_the_program_refuses_by_its_form_the_schema_does_too() -> None:
+def test_schema_rejects_what_the_loader_rejects_structurally() -> None:
     world = yaml.safe_load((ROOT / "worlds" / "swap.yaml").read_text())
     for wrong in ({"radius": 3}, {"duration_s": -1}, {"radio": {"range_m": "8 m"}}, {"robots": None}):
         with pytest.raises(ValidationError):
             validate(world | wrong, schema())
 
 
-def test_the_command_prints_it_with_words_for_fields(capsys: pytest.CaptureFixture[str]) -> None:
+def test_command_prints_the_schema_with_field_descriptions(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["schema"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert (
@@ -39,7 +39,7 @@ def test_the_command_prints_it_with_words_for_fields(capsys: pytest.CaptureFixtu
     assert told["$defs"]["Scenario"]["properties"]["obstacles"]["type"] == "array"
 
 
-def test_editors_take_places_in_degrees_but_not_for_what_counts_from_a_centre() -> None:
+def test_schema_accepts_degrees_for_positions_but_not_for_offsets() -> None:
     world = yaml.safe_load((ROOT / "worlds" / "swap.yaml").read_text())
     place = {"latitude_deg": 52.0, "longitude_deg": 4.0}
     validate(world | {"mission": {"goal_m": place, "goals_m": {"a": place}, "points_m": [place, [1, 2]]}}, schema())

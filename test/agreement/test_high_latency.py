@@ -1,4 +1,4 @@
-"""A round trip that takes longer than anybody's patience: many slow hops, and still a leader, who commits."""
+"""Raft elects a leader and commits even if the round trip exceeds the election timeout, as over many slow hops."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ TICKS = 1000
 
 
 def ran(delay: int, seed: int, kind: type[Node] = Node) -> list[Node]:
-    """Let voters run that hear each other so many ticks late; whoever leads proposes something every five ticks."""
+    """Run voters with the given latency in ticks; the leader proposes a command every five ticks."""
     beginning = Saved(Vote(0), Snapshot(0, 0, members(VOTERS)))
     nodes = [kind(number, Settings(), beginning, np.random.default_rng([seed, number])) for number in VOTERS]
     under_way: dict[int, list[Message]] = defaultdict(list)
@@ -44,7 +44,7 @@ def commits(nodes: list[Node]) -> int:
 @pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("delay", [1, 5, 12, 25])
 def test_a_leader_is_found_and_stays_however_slow_the_network_is(delay: int, seed: int) -> None:
-    """Patience is drawn from 10 to 19 ticks; a round trip takes up to 50."""
+    """Election timeouts are 10 to 19 ticks; a round trip takes up to 50."""
     nodes = ran(delay, seed)
     (leader,) = [node for node in nodes if node.lead]
     assert leader.lead is not None
@@ -53,7 +53,7 @@ def test_a_leader_is_found_and_stays_however_slow_the_network_is(delay: int, see
     assert commits(nodes) >= 80
 
 
-def test_the_usual_patience_alone_is_never_enough(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_election_fails_without_timeout_back_off(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(election, "MOST", 1)
     nodes = ran(25, 0)
     assert max(node.state.term for node in nodes) > 10

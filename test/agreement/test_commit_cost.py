@@ -1,4 +1,4 @@
-"""What a commit costs, counted: messages, and how often anybody looks whether something is to be done."""
+"""The cost of a commit, in messages and in checks for pending work."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ COUNT = 5
 
 
 class Group:
-    """Five members in one thread, that hand each other messages at once and store nothing."""
+    """Five members in one thread, without latency or storage."""
 
     def __init__(self) -> None:
         beginning = Saved(Vote(0), Snapshot(0, 0, members(range(COUNT))))
@@ -47,7 +47,7 @@ class Group:
             node.advance()
 
     def commit(self, commands: int) -> None:
-        """Propose commands together and let everybody learn that they are committed."""
+        """Propose a batch of commands and run until every member knows that they are committed."""
         self.sent.clear()
         for _ in range(commands):
             self.leader.propose(b"some command of a robot")
@@ -57,13 +57,13 @@ class Group:
 
 @pytest.mark.parametrize("together", [1, 8])
 def test_commands_that_come_together_cost_as_many_messages_as_one(together: int) -> None:
-    """The entries, the answers, and that it is settled: 3 (n - 1)."""
+    """Entries, acknowledgements and the commit index: 3 (n - 1) messages."""
     group = Group()
     group.commit(together)
     assert group.sent == {Append: 2 * (COUNT - 1), AppendReply: COUNT - 1}
 
 
-def test_who_has_heard_nothing_new_has_nothing_to_say_and_does_not_even_look() -> None:
+def test_idle_node_does_no_work_in_ready() -> None:
     group = Group()
     for node in group.nodes:
         assert node.ready() is None

@@ -1,6 +1,6 @@
-"""The rules of Raft, sentence by sentence; sections of Ongaro's dissertation in the names' comments.
+"""The rules of Raft, one test each. The comments cite sections of Ongaro's dissertation.
 
-Nodes are driven by hand on a `Stage`: what is tested is what one member answers to one message.
+Nodes are stepped explicitly on a `Stage`, so that each test checks one member's reply to one message.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def append(
 
 
 def answers(node: Node, message: Message) -> list[Message]:
-    """Return what a node answers, once it has stored what it must."""
+    """Return a node's replies to a message, after it has persisted its state."""
     node.step(message)
     found: list[Message] = []
     while ready := node.ready():
@@ -61,12 +61,12 @@ def stage() -> Stage:
 
 @pytest.fixture
 def voter(stage: Stage) -> Node:
-    """Member 1 of three, which has heard nothing yet."""
+    """Member 1 of three, in its initial state."""
     return stage.node(1)
 
 
 # 3.3: "if one server's current term is smaller than the other's, then it updates its current term to the larger value"
-def test_a_larger_term_is_taken_over(voter: Node) -> None:
+def test_higher_term_is_adopted(voter: Node) -> None:
     answers(voter, append(5, (0, 0)))
     assert voter.state.term == 5
 
@@ -91,7 +91,7 @@ def test_a_request_of_an_older_term_is_refused_with_the_newer(voter: Node) -> No
 def test_one_vote_a_term(voter: Node) -> None:
     assert answers(voter, request(3, 0)) == [VoteReply(3, 1, 0, True, False)]
     assert answers(voter, request(3, 2)) == [VoteReply(3, 1, 2, False, False)]
-    assert answers(voter, request(3, 0)) == [VoteReply(3, 1, 0, True, False)]  # who asks again gets the same answer
+    assert answers(voter, request(3, 0)) == [VoteReply(3, 1, 0, True, False)]  # a retry gets the same reply
     assert answers(voter, request(4, 2)) == [VoteReply(4, 1, 2, True, False)]
 
 
@@ -125,7 +125,7 @@ def test_a_candidate_refuses_an_older_leader(stage: Stage) -> None:
 
 
 # 3.4: "Raft uses randomized election timeouts"; here from E to 2E - 1
-def test_nobody_stands_before_its_patience_is_over(stage: Stage) -> None:
+def test_no_campaign_before_the_election_timeout(stage: Stage) -> None:
     stage.tick(1, times=2 * SETTINGS.election_ticks - 2)
     assert stage.post == []
     stage.tick(1)
@@ -134,7 +134,7 @@ def test_nobody_stands_before_its_patience_is_over(stage: Stage) -> None:
 
 # 3.5: "if the follower does not find an entry in its log with the same index and term, then it refuses the new entries"
 @pytest.mark.parametrize("previous", [(3, 2), (2, 2), (7, 1)])
-def test_entries_after_what_is_not_there_are_refused(voter: Node, previous: tuple[int, int]) -> None:
+def test_append_with_a_missing_previous_entry_is_rejected(voter: Node, previous: tuple[int, int]) -> None:
     answers(voter, append(3, (0, 0), 1, 1))
     (reply,) = answers(voter, append(3, previous, 3))
     assert isinstance(reply, AppendReply)
@@ -144,14 +144,14 @@ def test_entries_after_what_is_not_there_are_refused(voter: Node, previous: tupl
 
 
 # 3.5: "the leader handles inconsistencies by forcing the followers' logs to duplicate its own"
-def test_what_conflicts_is_cut_off_with_all_that_follows(voter: Node) -> None:
+def test_conflicting_suffix_is_truncated(voter: Node) -> None:
     answers(voter, append(2, (0, 0), 1, 2, 2))
     answers(voter, append(3, (1, 1), 3, sender=2))
     assert terms(voter) == [1, 3]
 
 
 # 3.5: what does not conflict stays: the message may be an old one
-def test_what_agrees_is_not_cut_off(voter: Node) -> None:
+def test_matching_entries_are_not_truncated(voter: Node) -> None:
     answers(voter, append(1, (0, 0), 1, 1, 1))
     assert answers(voter, append(1, (0, 0), 1)) == [AppendReply(1, 1, 0, True, 1, 1)]
     assert terms(voter) == [1, 1, 1]
@@ -179,7 +179,7 @@ def test_a_leader_does_not_listen_to_entries_of_its_own_term(stage: Stage) -> No
     ("last", "granted"),
     [((2, 2), True), ((3, 2), True), ((1, 3), True), ((1, 2), False), ((9, 1), False), ((0, 0), False)],
 )
-def test_a_vote_is_denied_to_who_knows_less(voter: Node, last: tuple[int, int], granted: bool) -> None:
+def test_vote_is_denied_to_a_less_up_to_date_log(voter: Node, last: tuple[int, int], granted: bool) -> None:
     answers(voter, append(2, (0, 0), 1, 2))
     assert answers(voter, request(5, 2, last)) == [VoteReply(5, 1, 2, granted, False)]
 
@@ -203,7 +203,7 @@ def test_a_term_begins_with_a_noop(stage: Stage) -> None:
 
 
 # 3.8: "each server persists its current term and vote ... before responding to RPCs"
-def test_a_vote_is_to_be_stored_with_the_answer_that_tells_of_it(voter: Node) -> None:
+def test_vote_is_persisted_before_the_reply(voter: Node) -> None:
     voter.step(request(3, 2))
     ready = voter.ready()
     assert ready is not None
@@ -227,7 +227,7 @@ def test_a_leader_counts_itself_only_once_it_has_stored() -> None:
 
 
 # 3.10: "the prior leader stops accepting new client requests" and "sends a TimeoutNow request"
-def test_a_transfer_stops_commands_and_makes_the_heir_stand_at_once(stage: Stage) -> None:
+def test_leadership_transfer_blocks_proposals_and_sends_timeout_now(stage: Stage) -> None:
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
     stage.node(0).transfer(1)
@@ -303,7 +303,7 @@ def test_a_leader_that_is_removed_leads_until_that_is_committed_by_the_others(st
     assert stage.node(0).state.log.commit == 1
     stage.flow(0, 1, 2)
     assert stage.node(0).lead is None
-    assert stage.node(1).state.log.commit == 2  # heard of it before the leader left
+    assert stage.node(1).state.log.commit == 2  # sent before the leader stepped down
 
 
 # 4.2.3: "if a server receives a RequestVote within the minimum election timeout of hearing from a leader, it does not
@@ -400,7 +400,7 @@ def test_a_snapshot_of_what_is_there_keeps_what_follows(stage: Stage) -> None:
     stage.flow(0, 1, 2)
     for _ in range(3):
         stage.propose(0)
-    stage.flow(0, 1, kind=Append)  # member 1 stores them all, but nobody hears of it
+    stage.flow(0, 1, kind=Append)  # member 1 stores them all, but its replies are lost
     stage.flow(0, 2, until=lambda: stage.node(0).state.log.applied == 4)
     node, leader = stage.node(1), stage.node(0)
     leader.compact(b"state")
@@ -410,8 +410,8 @@ def test_a_snapshot_of_what_is_there_keeps_what_follows(stage: Stage) -> None:
     assert (node.state.log.commit, node.state.log.snapshot.index) == (4, 0)
 
 
-# not in the paper, which has no full air: what waits for its turn is not said twice
-def test_while_the_air_is_full_entries_wait_and_heartbeats_speak_of_what_is_there(stage: Stage) -> None:
+# Not in the paper: under congestion, queued entries are not sent twice.
+def test_congestion_holds_entries_back_and_heartbeats_use_the_match_index(stage: Stage) -> None:
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
     leader = stage.node(0)

@@ -1,7 +1,7 @@
-"""Members that say what no member says: whatever it is, nobody's tick ends by it.
+"""Fuzzing with messages that violate the Raft protocol: none may make a node raise.
 
-The log is not made for liars, so they may keep it from going on; `agreement/byzantine` is. Letters here are well
-formed, with terms and places near those in force, so that they are not turned away at the door.
+Raft does not tolerate Byzantine members (`agreement/byzantine` does), so these messages may block progress. They are
+well formed, with terms and indexes near the current ones, so that they pass the first checks.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ DATA = [b"", b"\xc1", b"\x91" * 900, *map(msgspec.msgpack.encode, CONFIGS)]
 
 
 class Robots:
-    """Three members, each heard by the others at once."""
+    """Three members connected without latency."""
 
     def __init__(self, seed: int) -> None:
         rngs = np.random.default_rng(seed).spawn(3)
@@ -43,7 +43,7 @@ class Robots:
         for replica in self.replicas:
             replica.node.tick()
         post: list[Message] = []
-        for _ in range(12):  # a liar may keep them talking for ever
+        for _ in range(12):  # bounded, since a forged message can cause an endless exchange
             for message in post:
                 self.replicas[message.to].node.step(message)
             post = [each for replica in self.replicas for each in replica.pump().messages if each.to < 3]
@@ -55,7 +55,7 @@ class Robots:
 
 
 def letter(rng: np.random.Generator, node: Node) -> Message:
-    """Draw what a liar says to a member."""
+    """Draw a forged message for a member."""
     kind = KINDS[rng.integers(len(KINDS))]
     fields = {each.name: _field(rng, node, each.name, each.type) for each in msgspec.structs.fields(kind)}
     return kind(**(fields | {"sender": (node.state.own + 1) % 3, "to": node.state.own}))
@@ -83,7 +83,7 @@ def _data(rng: np.random.Generator) -> bytes:
 
 
 def lied_to(seed: int) -> None:
-    """Let a member hear lies for a while."""
+    """Send a member a sequence of forged messages."""
     rng = np.random.default_rng(seed)
     robots = Robots(seed)
     node = robots.leader() if seed % 2 else robots.replicas[0].node
@@ -97,11 +97,11 @@ def lied_to(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(60))
-def test_no_letter_ends_a_tick(seed: int) -> None:
+def test_no_forged_message_raises(seed: int) -> None:
     lied_to(seed)
 
 
-def test_a_member_that_takes_in_any_configuration_is_ended_by_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_mutant_without_configuration_check_raises(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(follower, "is_sound", lambda _: True)
     with pytest.raises(msgspec.MsgspecError):
         list(map(lied_to, range(60)))
