@@ -14,7 +14,7 @@ import pytest
 from swarm_consensus.cli import main
 from swarm_consensus.run import options
 
-VERBS = ("run", "worlds", "check", "import", "report", "sweep", "graph", "keys", "bench")
+SUBCOMMANDS = ("run", "worlds", "check", "import", "report", "sweep", "graph", "keys", "bench")
 WORLD = """
 file_version: 1
 name: pair
@@ -45,7 +45,7 @@ def status(*arguments: str) -> int:
         return int(end.code or 0)
 
 
-@pytest.mark.parametrize("verb", VERBS)
+@pytest.mark.parametrize("verb", SUBCOMMANDS)
 def test_every_subcommand_has_help(verb: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert status(verb, "--help") == 0
     assert f"swarm {verb}" in capsys.readouterr().out
@@ -54,7 +54,7 @@ def test_every_subcommand_has_help(verb: str, capsys: pytest.CaptureFixture[str]
 def test_help_lists_every_subcommand(capsys: pytest.CaptureFixture[str]) -> None:
     assert status("--help") == 0
     out = capsys.readouterr().out
-    assert all(verb in out for verb in VERBS)
+    assert all(verb in out for verb in SUBCOMMANDS)
 
 
 @pytest.mark.slow
@@ -80,17 +80,15 @@ def test_a_check_tells_how_large_a_world_becomes(world: Path, capsys: pytest.Cap
     assert f"swarm: {world}: --vehicle is copter_450, a multirotor, but all robots of 'pair' are rovers" in told.err
 
 
-@pytest.mark.parametrize(
-    ("engine", "module", "extra"), [("pybullet", "bullet", "sim"), ("mujoco", "mujoco_world", "mujoco")]
-)
+@pytest.mark.parametrize(("engine", "module"), [("pybullet", "bullet"), ("mujoco", "mujoco_world")])
 def test_missing_physics_engine_gives_an_install_hint(
-    engine: str, module: str, extra: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+    engine: str, module: str, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, engine, None)
     monkeypatch.delitem(sys.modules, f"swarm_consensus.simulation.physics.{module}", raising=False)
     assert status("run", "swap", "--transport", "memory", "--physics", engine) == 2
     shown = capsys.readouterr().err
-    assert f"needs {engine}: pip install 'swarm_consensus[{extra}]'" in shown
+    assert f"needs {engine}: pip install {engine}" in shown
     assert len(shown.splitlines()) == 1
 
 
@@ -264,7 +262,7 @@ def test_without_a_folder_named_each_run_gets_its_own(
     assert sorted(path.name for path in Path("runs").iterdir()) == ["pair-seed0", "pair-seed0-2", "pair-seed0-3"]
 
 
-def test_check_notes_weakened_guarantees(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_check_lists_weakened_guarantees(world: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["check", str(world)]) == 0
     assert "note" not in capsys.readouterr().out
     world.write_text(world.read_text() + "control: {redundancy: 0}\n")
