@@ -209,7 +209,7 @@ def _add_calibrate(parser: argparse.ArgumentParser) -> None:
 
 def _run(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options, usual_physics  # noqa: PLC0415
-    from swarm_consensus.run.run import run, show  # noqa: PLC0415
+    from swarm_consensus.runner import run, show  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
     console = terminal()
@@ -319,7 +319,7 @@ def _report(args: argparse.Namespace) -> int:
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
     from swarm_consensus.run.progress import as_they_come  # noqa: PLC0415
-    from swarm_consensus.run.run import resolve  # noqa: PLC0415
+    from swarm_consensus.runner import resolve  # noqa: PLC0415
     from swarm_consensus.run.sweep import judged_runs  # noqa: PLC0415
     from swarm_consensus.run.tally import Tally  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
