@@ -38,26 +38,26 @@ def problems(scenario: Scenario) -> Iterator[str]:
     agreement, docks, expect, claims = scenario.agreement, scenario.docks, scenario.expect, scenario.claims
     given = None if agreement is None else agreement.permits
     if expect.patrol_within_s is not None and not scenario.mission.points_m:
-        yield "expect.patrol_within_s is given, but mission.points_m, which are to be visited, is missing"
+        yield "expect.patrol_within_s is given, but mission.points_m is missing: there are no patrol points"
     if not docks:
         for field in _JUDGED:
             if getattr(expect, field) is not None:
-                yield f"expect.{field} is given, but docks, which it judges, is missing"
+                yield f"expect.{field} is given, but docks is missing"
         if given is not None:
-            yield "agreement.permits is given, but docks, for which they would be, is missing"
+            yield "agreement.permits is given, but docks is missing"
         if claims is not None:
-            yield "claims is given, but docks, which would be claimed, is missing"
+            yield "claims is given, but docks is missing"
         return
     if claims is not None:
         yield from _claim_problems(scenario, claims)
     elif agreement is None:
-        yield "docks is given, but agreement is missing: who may go onto a dock is decided in the log, or by claims"
+        yield "docks is given, but agreement is missing: access to docks needs agreement.permits or claims"
     elif given is None:
-        yield "docks is given, but agreement.permits is missing: who may go onto a dock is given by permits, or claims"
+        yield "docks is given, but agreement.permits is missing: access to docks needs permits or claims"
     if claims is None and expect.claim_back_s is not None:
-        yield "expect.claim_back_s is given, but claims, which it judges, is missing"
+        yield "expect.claim_back_s is given, but claims is missing"
     if scenario.battery is None:
-        yield "docks is given, but battery, which is charged there, is missing"
+        yield "docks is given, but battery is missing: there is nothing to charge"
     yield from _form_problems(docks)
     if agreement is not None and given is not None:
         yield from _permit_problems(scenario, agreement, given)
@@ -79,7 +79,7 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
     places = [dock.places for dock in scenario.docks]
     most = min(places) if given.per == "dock" else sum(places)
     if given.count is not None and given.count > most:
-        yield f"agreement.permits.count is {given.count}, must be at most {most}: there are no more places for them"
+        yield f"agreement.permits.count is {given.count}, must be at most {most}, the number of places"
     rate = scenario.control.rate_hz
     try:
         lease = lease_of(given, agreement.clock_drift, rate)
@@ -87,14 +87,14 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
         yield from _leave_problems(scenario, "agreement.permits", given, lease)
     except SettingsError as error:
         for problem in error.problems:
-            yield f"agreement.permits has times that can't work, in ticks of 1/{rate} s: {problem}"
+            yield f"agreement.permits has infeasible timing, in ticks of 1/{rate} s: {problem}"
     if scenario.expect.tours_done is not None and not given.tours:
-        yield "expect.tours_done is given, but agreement.permits.tours is missing: there is nothing to be done"
+        yield "expect.tours_done is given, but agreement.permits.tours is missing"
     queues, robots = [dock.name for dock in scenario.docks], robot_names(scenario)
     for robot, tour in given.tours.items():
         path = f"agreement.permits.tours.{robot}"
         if given.per == "swarm":
-            yield f"{path} is given, but agreement.permits.per is swarm: docks are not asked for one by one"
+            yield f"{path} is given, but agreement.permits.per is swarm: tours need one queue per dock"
         if robot not in robots:
             yield f"{path} is given, but there is no such robot{nearest(robot, robots)}"
         for name in tour:
@@ -108,10 +108,10 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
     """Check self-arbitrating docks: no competing permits, feasible lease times, and no walls that block radio."""
     agreement, rate = scenario.agreement, scenario.control.rate_hz
     if agreement is not None and agreement.permits is not None:
-        yield "claims is given, and so is agreement.permits: one of them decides who may go onto a dock; leave one out"
+        yield "claims is given, and so is agreement.permits: only one may control access to docks; remove the other"
     for field in ("permit_back_s", "tours_done"):
         if getattr(scenario.expect, field) is not None:
-            yield f"expect.{field} is given, but agreement.permits, which it judges, is missing"
+            yield f"expect.{field} is given, but agreement.permits is missing"
     if len(scenario.docks) > MOST:
         yield f"docks has {len(scenario.docks)} entries, must have at most {MOST} with claims"
     try:
@@ -120,14 +120,14 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
         yield from _leave_problems(scenario, "claims", given, lease)
     except SettingsError as error:
         for problem in error.problems:
-            yield f"claims has times that can't work, in ticks of 1/{rate} s: {problem}"
+            yield f"claims has infeasible timing, in ticks of 1/{rate} s: {problem}"
     others = {*robot_names(scenario), *(operator.name for operator in scenario.operators)}
     for index, dock in enumerate(scenario.docks):
         key = dock_device(dock.name)
         if key in others:
             yield f"docks[{index}].name is {dock.name!r}, whose key {key!r} is a robot's or an operator's"
     if scenario.radio.walls == "block" and scenario.obstacles:
-        yield "radio.walls is block, and obstacles may hide a dock from who claims it; with claims they must pass"
+        yield "radio.walls is block, so obstacles may cut a robot off from a dock; with claims it must be pass"
 
 
 def _range_problems(scenario: Scenario) -> Iterator[str]:
@@ -140,7 +140,7 @@ def _range_problems(scenario: Scenario) -> Iterator[str]:
         if far > scenario.radio.range_m:
             yield (
                 f"docks[{index}] is up to {far:.2f} m from a robot, farther than radio.range_m, "
-                f"{scenario.radio.range_m:g}: with claims robots ask it themselves; take agreement.permits"
+                f"{scenario.radio.range_m:g}: claims need a direct link; use agreement.permits"
             )
 
 
@@ -172,7 +172,10 @@ def place_problems(scenario: Scenario) -> Iterator[str]:
         gap = hypot(*(a - b for a, b in zip(first.position_m, second.position_m, strict=True)))
         least = first.reach_m + second.reach_m + 2.0 * (reach + SLACK + AWAY)
         if gap < least:
-            yield f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be {least:.2f}: one is left beside the other"
+            yield (
+                f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be {least:.2f}: a robot that leaves one would "
+                "enter the other"
+            )
     if scenario.claims is not None:
         yield from _range_problems(scenario)
     if scenario.docks and scenario.battery is not None:
@@ -203,18 +206,18 @@ def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
     if radius + reach + SLACK > dock.reach_m:
         least = ceil(100.0 * (radius + reach + SLACK)) / 100.0  # rounded up, so the suggested value passes
         yield (
-            f"{path}.reach_m is {dock.reach_m:g}, must be at least {least:.2f}: as far away are "
-            f"{dock.places} robots that keep {apart:.2f} m apart"
+            f"{path}.reach_m is {dock.reach_m:g}, must be at least {least:.2f} to fit {dock.places} robots "
+            f"that keep {apart:.2f} m apart"
         )
     radius = max(radius, 0.0 if dock.places == 1 else dock.reach_m - reach - SLACK)
     gap = min([fence.exterior.distance(middle), *(wall.distance(middle) for wall in walls)])
     if gap < radius + clear:
-        yield f"{path} is {gap:.2f} m from a wall or the fence, must be {radius + clear:.2f}: its places need that"
+        yield f"{path} is {gap:.2f} m from a wall or the fence, must be {radius + clear:.2f} to keep its places clear"
         return
     free = fence.buffer(-clear).difference(shapely.union_all([wall.buffer(clear) for wall in walls]))
     edge = middle.buffer(dock.reach_m + reach + SLACK + AWAY).exterior
     if edge.intersection(free).length <= 0.0:
-        yield f"{path} has no way out: walls or the fence are nearer than its reach on all sides"
+        yield f"{path} has no exit: walls or the fence are too close on all sides"
 
 
 def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
@@ -236,8 +239,8 @@ def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
     least = reserve(battery_model, orders.docks, len(robot_names(scenario)), speed, away, frozen, permits=permits)
     if least >= FULL * battery.capacity_j:
         yield (
-            f"battery.capacity_j is {battery.capacity_j:g}: a robot would ask for a permit at {least:.0f} J, which it "
-            f"needs for the way and the wait where all others are before it, and leaves a dock at {FULL:.0%}"
+            f"battery.capacity_j is {battery.capacity_j:g}: a robot needs a reserve of {least:.0f} J to reach "
+            f"a dock and wait behind all others, but charges only to {FULL:.0%}; increase the capacity"
         )
 
 

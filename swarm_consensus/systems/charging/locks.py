@@ -125,7 +125,7 @@ def locks_of(log: SharedLog, scenario: Scenario, where: str | Path) -> Locks:
     names = () if scenario.agreement is None else scenario.agreement.locks
     orders = permits_of(scenario) or DockConfig((), ())
     if not orders.queues and not names:
-        why = "one with agreement.permits or agreement.locks has some"
+        why = "add agreement.permits or agreement.locks to the world file"
         raise InputError([f"{where}: this world has neither permits nor locks; {why}"])
     robot, committed = _committed(log)
     saved = log.saved[robot]
@@ -182,7 +182,7 @@ def tenures_table(locks: Locks) -> Table:
 
 def queues_table(locks: Locks) -> Table:
     """Return one row per queue with its holders and waiters, as of the last committed entry."""
-    shown = Table("queue", "permits", "held by", "waiting, first first")
+    shown = Table("queue", "permits", "held by", "waiting, in order")
     names = locks.log.names
     for queue, place in locks.queues.items():
         held = ", ".join(f"{name_of(names, grant.robot)} ({grant.token})" for grant in place.grants)

@@ -27,7 +27,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     """Check the choices and all references to them."""
     count = len(scenario.choices)
     if count > MOST:
-        yield f"choices has {count} entries, must have at most {MOST}: a frame has no room for more"
+        yield f"choices has {count} entries, must have at most {MOST}: no more fit into a frame"
         return
     seen = {quantity.name: f"quantities[{index}]" for index, quantity in enumerate(scenario.quantities)}
     for index, choice in enumerate(scenario.choices):
@@ -83,7 +83,10 @@ def _policy_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[
 
 
 def _map_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str]:
-    for field, what in (("field", "it says what there is to be sensed"), ("bump_m", "of such bumps the map is made")):
+    for field, what in (
+        ("field", "it defines the field to be measured"),
+        ("bump_m", "it sets the width of the basis functions"),
+    ):
         if getattr(choice, field) is None:
             yield f"{path}.{field} is missing: kind is map, and {what}"
     for number, peak in enumerate(choice.field.peaks if choice.field else ()):
@@ -97,21 +100,23 @@ def _map_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str
     shapes = bumps if bumps > _MANY * most else basis_of(choice, scenario.bounds_m).size
     if shapes > most:
         yield (
-            f"{path}.bump_m is {choice.bump_m:g}, which makes {shapes} shapes within bounds_m, must make at most "
-            f"{most}: a frame has no room for more"
+            f"{path}.bump_m is {choice.bump_m:g}, which gives {shapes} basis functions within bounds_m, must "
+            f"give at most {most}: no more fit into a frame"
         )
 
 
 def _power_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str]:
     if choice.limit_w is None:
-        yield f"{path}.limit_w is missing: kind is power, and it says what the charger can give"
+        yield f"{path}.limit_w is missing: kind is power, and it sets the charger's maximum output"
     if scenario.battery is None:
         yield f"{path}.kind is power, but there is no battery to charge"
     if not choice.saturation_1_w > 0.0:
         given = f"{path}.saturation_1_w is {choice.saturation_1_w:g}"
         yield f"{given}, must be above 0: the gain is not strictly concave"
     if choice.reach_m <= NEAR:
-        yield f"{path}.reach_m is {choice.reach_m:g}, must be above {NEAR:g}: so far inside it a robot begins to draw"
+        yield (
+            f"{path}.reach_m is {choice.reach_m:g}, must be above {NEAR:g}: a robot draws power only that far inside it"
+        )
     ticks = choice.loan_s * scenario.control.rate_hz
     if ticks < 3 * RENEW:
         least = 3 * RENEW / scenario.control.rate_hz
@@ -150,7 +155,7 @@ def _reference_problems(scenario: Scenario) -> Iterator[str]:
     if expect.flown_within_m_s is not None and mission.agreed_speed is None:
         yield "expect.flown_within_m_s is given, but mission.agreed_speed, the speed to fly, is missing"
     if expect.chosen_after_s is not None and not expect.chosen_within and expect.flown_within_m_s is None:
-        yield "expect.chosen_after_s says from when on, but expect.chosen_within is missing"
+        yield "expect.chosen_after_s is given, but expect.chosen_within is missing"
     if expect.chosen_after_s is not None and expect.chosen_after_s > scenario.duration_s:
         yield f"expect.chosen_after_s is {expect.chosen_after_s:g}, must be at most duration_s, {scenario.duration_s:g}"
 

@@ -287,7 +287,7 @@ class ChoiceJudge(Judge):
         words += "" if wait is None else f", {wait:g} s after the start and each change on"
         error, times = np.array(judge.track.error)[late], np.array(self._time)[late]
         if not len(error) or np.isnan(error).any():
-            return Expectation(name, words, "somebody tells no choice", False, "")
+            return Expectation(name, words, "a robot reports no value", False, "")
         worst = int(error.argmax())
         return Expectation(
             name, words, f"{error[worst]:.2g}{unit}", bool(error[worst] <= bound), f"at {times[worst]:.2f} s"

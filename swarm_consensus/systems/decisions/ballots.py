@@ -52,7 +52,9 @@ def read_decisions(folder: str | Path) -> list[Row]:
     scenario = load(folder / "world.yaml")
     names = robot_names(scenario)
     if not scenario.decisions:
-        raise InputError([f"{folder}: the robots of this run decided nothing; a world with a section decisions does"])
+        raise InputError(
+            [f"{folder}: the robots of this run decided nothing, because its world file has no section decisions"]
+        )
     rows = []
     for decision in scenario.decisions:
         reader = BallotReader(question_of(scenario, decision), ring_of(scenario, decision), names)

@@ -32,7 +32,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
         yield from problems or _member_problems(path, decision, names)
         yield from _field_problems(path, decision, scenario)
     if scenario.decisions and scenario.security is None:
-        yield "decisions is given, but security is missing: votes are signed, say by which keys: {seal: identity}"
+        yield "decisions is given, but security is missing: votes are signed, so add security: {seal: identity}"
     subjects = {decision.about for decision in scenario.decisions}
     if expect.decided_alike is not None and not subjects:
         yield "expect.decided_alike is given, but decisions is missing: there is nothing to decide"
@@ -51,15 +51,17 @@ def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) ->
     members = members_of(decision, names)
     count, tolerated = len(members), liars_tolerated(len(members))
     if count > MOST:
-        yield f"{path}.members are {count} robots, must be at most {MOST}; the others take what these can prove"
+        yield (
+            f"{path}.members are {count} robots, must be at most {MOST}; other robots learn the result without voting"
+        )
     for field in ("abort", "captured"):
         for name in named(getattr(decision, field), names):
             if name not in members:
                 yield f"{path}.{field} has '{name}', which is no member: it has no vote"
     if decision.liars is not None and decision.liars > tolerated:
         yield (
-            f"{path}.liars is {decision.liars}, but {count} members can't stand {decision.liars} liars; "
-            f"they stand {tolerated} (n >= 3f + 1)"
+            f"{path}.liars is {decision.liars}, but {count} members tolerate f = {tolerated} Byzantine faults, "
+            f"not {decision.liars} (n >= 3f + 1)"
         )
         return
     captured, configured = len(named(decision.captured, names)), liars_of(decision, names)
@@ -70,14 +72,16 @@ def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) ->
             f"{why}; unsafe: true runs it all the same, without a promise"
         )
     if captured <= configured and decision.unsafe:
-        yield f"{path}.unsafe is given, but no more robots are captured than the {configured} that are borne"
+        yield f"{path}.unsafe is given, but no more robots are captured than the {configured} that are tolerated"
 
 
 def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> Iterator[str]:
     """Check for missing and unused fields."""
     if decision.about == "mission":
         if decision.lures_m:
-            yield f"{path}.lures_m is given, but about the mission captured robots say commit and abort"
+            yield (
+                f"{path}.lures_m is given, but the decision is about the mission, where the values are commit and abort"
+            )
         return
     if decision.abort:
         yield f"{path}.abort is given, but the decision is about a meeting_point"
@@ -89,7 +93,7 @@ def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> It
         )
     if not decision.captured:
         if decision.lures_m:
-            yield f"{path}.lures_m is given, but nobody is captured who would name these places"
+            yield f"{path}.lures_m is given, but captured is empty: no robot would propose these places"
         return
     if len(decision.lures_m) != 2 or decision.lures_m[0] == decision.lures_m[1]:
         yield f"{path}.lures_m has {len(decision.lures_m)} places, must have two that differ: one for each half"

@@ -73,14 +73,16 @@ class DecisionsJudge(Judge):
         if len(holders) == 1:
             self._tell(time, f"{holder} has proof that {liar} signed two votes that exclude each other")
         if liar in {self._names[robot] for robot in self._honest}:
-            self.wrong = self.wrong or f"at {time:.2f} s {holder} shows honest {liar} to lie in decision '{decision}'"
+            self.wrong = (
+                self.wrong or f"at {time:.2f} s {holder} accuses honest {liar} of equivocation in decision '{decision}'"
+            )
 
     def _measure(self, record: TickRecord) -> None:
         """Record the largest horizontal distance of an honest robot from the meeting point."""
         place = self._first.get(self._point)
         living = [robot for robot in self._honest if record.alive[robot]]
         if place is None or not living:
-            self._apart.append((record.time, math.inf, "nobody knows of a place" if living else "nobody lives", ""))
+            self._apart.append((record.time, math.inf, "no meeting point decided" if living else "nobody lives", ""))
             return
         distance = np.hypot(*(record.truth.position[living, :2] - np.array([float(x) for x in place.split()])).T)
         worst = int(distance.argmax())

@@ -34,7 +34,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     names = robot_names(scenario)
     count = len(scenario.quantities)
     if count > MOST:
-        yield f"quantities has {count} entries, must have at most {MOST}: a frame has no room for more"
+        yield f"quantities has {count} entries, must have at most {MOST}: no more fit into a frame"
     seen: dict[str, int] = {}
     for index, quantity in enumerate(scenario.quantities):
         path = f"quantities[{index}]"
@@ -50,7 +50,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if goal is not None and scenario.mission.behaviour != "seek":
         yield from named_problems("mission.agreed_goal", goal, scenario)
         if any(each.name == goal and each.source != "position" for each in scenario.quantities):
-            yield f"mission.agreed_goal is {goal!r}, whose source is not position: it is no place"
+            yield f"mission.agreed_goal is {goal!r}, whose source must be position"
         if scenario.mission.goal_m is not None:
             yield "mission.agreed_goal is given beside goal_m, must be one of the two"
 
@@ -63,7 +63,7 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
             yield from named_problems(f"expect.{field}", name, scenario)
     for quantity in scenario.quantities:
         if quantity.name in expect.mean_within and quantity.law in EXTREMES:
-            yield f"expect.mean_within has {quantity.name!r}, whose law {quantity.law} comes to no mean"
+            yield f"expect.mean_within has {quantity.name!r}, whose law {quantity.law} does not compute a mean"
 
 
 def _field_problems(path: str, quantity: Quantity) -> Iterator[str]:
@@ -75,7 +75,7 @@ def _field_problems(path: str, quantity: Quantity) -> Iterator[str]:
             given = f"law is {quantity.law} and source {quantity.source}"
             yield f"{path}.{field.name} is given, but {given}; {' or '.join(readers)} would read it"
     if quantity.source == "field" and quantity.field is None:
-        yield f"{path}.field is missing: source is field, and it says what there is to be sensed"
+        yield f"{path}.field is missing: source is field, and it defines the field to be measured"
     for number, peak in enumerate(quantity.field.peaks if quantity.field else ()):
         if len(peak.at_m) != 2:
             yield f"{path}.field.peaks[{number}].at_m has {len(peak.at_m)} numbers, must be [x, y]"
@@ -95,14 +95,14 @@ def _label_problems(path: str, quantity: Quantity, names: Sequence[str]) -> Iter
 def _law_problems(path: str, quantity: Quantity, scenario: Scenario) -> Iterator[str]:
     rate = scenario.control.rate_hz
     if quantity.law == "resilient" and quantity.liars is None:
-        yield f"{path}.liars is missing: law is resilient, and it says how many liars are borne"
+        yield f"{path}.liars is missing: law is resilient, and it sets the number of Byzantine robots to tolerate"
     if quantity.law == "tracking" and (quantity.leak_1_s or 0.0) >= rate:
         yield f"{path}.leak_1_s is {quantity.leak_1_s:g}, must be below control.rate_hz, which is {rate}"
     if quantity.law in ("proportional", "integral"):
         # the Laplacian of n robots has no eigenvalue above n, whatever the topology
         problem = objection(gains_of(quantity, rate), max(len(robot_names(scenario)), 1))
         if problem is not None:
-            yield f"{path} is not stable when all robots hear each other: {problem}"
+            yield f"{path} is not stable on a fully connected network: {problem}"
 
 
 PROBLEMS = (problems, lie_problems, _expect_problems)

@@ -136,7 +136,7 @@ class EstimatesJudge(Judge):
         times, values = self._judged(series)
         words = self._bound(f"at {'most' if most else 'least'} {bound:g}{unit}")
         if np.isnan(values).any() or not len(values):
-            return Expectation(name, words, "nobody tells a value", False, "")
+            return Expectation(name, words, "no robot reports a value", False, "")
         worst = int(values.argmax() if most else values.argmin())
         held = bool(values[worst] <= bound if most else values[worst] >= bound)
         detail = f"{'worst' if most else 'least'} at {times[worst]:.2f} s"

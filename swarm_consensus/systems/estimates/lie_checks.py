@@ -34,7 +34,9 @@ def lie_problems(scenario: Scenario) -> Iterator[str]:
         yield from named_problems(f"{path}.quantity", lie.quantity, scenario)
         first = seen.setdefault((lie.robot, lie.quantity), index)
         if first != index:
-            yield f"{path} is of '{lie.robot}' about '{lie.quantity}', as lies[{first}] is: it can tell only one"
+            yield (
+                f"{path} repeats robot '{lie.robot}' and quantity '{lie.quantity}' of lies[{first}]; remove one of them"
+            )
         if lie.quantity in quantities:
             yield from _lie_problems(path, lie, quantities[lie.quantity])
     for index, quantity in enumerate(scenario.quantities):
@@ -56,11 +58,11 @@ def _lie_problems(path: str, lie: Lie, quantity: Quantity) -> Iterator[str]:
         elif isinstance(given, list) and given and len(given) != length:
             yield f"{path}.{field.name} has {len(given)} numbers, must have {length}, as '{quantity.name}' has"
     if quantity.law == "mean":
-        yield f"{path}.quantity is '{lie.quantity}', whose law is mean, which no lie of a value concerns"
+        yield f"{path}.quantity is '{lie.quantity}', whose law is mean, which ignores the values that a lie changes"
     if quantity.law == "resilient" and quantity.among == "all" and lie.kind not in SAME_TO_ALL:
         yield (
-            f"{path}.kind is {lie.kind}, which tells each robot something else: F in the whole swarm is borne only of "
-            f"liars who tell all the same; set among to neighbours for '{quantity.name}'"
+            f"{path}.kind is {lie.kind}, which sends each robot a different value: the F-total model covers "
+            f"only liars that broadcast one value; set among to neighbours for '{quantity.name}'"
         )
 
 

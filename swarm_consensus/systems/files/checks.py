@@ -31,7 +31,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     bundle, expect, names = scenario.bundle, scenario.expect, robot_names(scenario)
     if bundle is None:
         if expect.active_by_s is not None:
-            yield "expect.active_by_s is given, but bundle is missing: there is nothing to go by"
+            yield "expect.active_by_s is given, but bundle is missing: there is nothing to activate"
         return
     if expect.active_by_s is not None and expect.active_by_s > scenario.duration_s:
         yield f"expect.active_by_s is {expect.active_by_s:g}, must be at most duration_s, {scenario.duration_s:g}"
@@ -43,21 +43,22 @@ def problems(scenario: Scenario) -> Iterator[str]:
     for label in bundle.corrupting:
         yield from label_problems("bundle.corrupting", label, names)
     if bundle.source in named(bundle.corrupting, names):
-        yield f"bundle.corrupting has '{bundle.source}', which is the source: nobody would ever get a true piece"
+        yield f"bundle.corrupting has '{bundle.source}', which is the source: no robot would get a valid chunk"
     if scenario.agreement is None:
-        yield "bundle is given, but agreement is missing: the log says from when on a bundle counts"
+        yield "bundle is given, but agreement is missing: the replicated log activates a bundle"
     elif announcement(bundle, len(names)) > scenario.agreement.message_bytes:
         yield (
             f"agreement.message_bytes is {scenario.agreement.message_bytes}, must be at least "
-            f"{announcement(bundle, len(names))}: the log has to hold what vouches for the bundle, and whom it is for"
+            f"{announcement(bundle, len(names))}: one entry must hold the bundle's signed manifest and its "
+            "recipients"
         )
     chunks = -(-bundle.bytes // bundle.chunk_bytes)
     hashes = (chunks - 1).bit_length()
     needs = bundle.chunk_bytes + hashes * HASH + AROUND
     if needs > ROOM:
         yield (
-            f"bundle.chunk_bytes is {bundle.chunk_bytes}: of {chunks} chunks one needs up to {hashes} hashes beside "
-            f"it, {needs} bytes in all, must be at most {ROOM} to find room in a frame"
+            f"bundle.chunk_bytes is {bundle.chunk_bytes}: each of {chunks} chunks needs up to {hashes} proof "
+            f"hashes, {needs} bytes in all, must be at most {ROOM} to fit into a frame"
         )
 
 
@@ -65,7 +66,7 @@ def _signature_problems(scenario: Scenario, bundle: Bundle) -> Iterator[str]:
     """Check that a commander signs the bundle; robots accept no other."""
     roles = {operator.name: operator.role for operator in scenario.operators}
     if bundle.signed_by is None:
-        yield "bundle.signed_by is missing: nobody takes a bundle whose root no commander signed"
+        yield "bundle.signed_by is missing: robots accept only a bundle that a commander signed"
     elif bundle.signed_by not in roles:
         yield f"bundle.signed_by is {bundle.signed_by!r}, there is no such operator{nearest(bundle.signed_by, roles)}"
     elif roles[bundle.signed_by] not in SIGNING:

@@ -54,7 +54,7 @@ class BundleJudge(Judge):
             self._whole[robot] = time
         if self._is_active(robot) and not was_active:
             self._since.setdefault(robot, time)
-            self._tell(time, f"{name} goes by bundle '{cargo.name}' from entry {cargo.index} on")
+            self._tell(time, f"{name} activates bundle '{cargo.name}' at entry {cargo.index}")
         for liar in cargo.named:
             self._note_named(time, liar, name)
 
@@ -68,10 +68,10 @@ class BundleJudge(Judge):
         if by in who:
             return
         if not who:
-            self._tell(time, f"{by} names {liar}, which handed on an altered chunk")
+            self._tell(time, f"{by} accuses {liar} of forwarding an altered chunk")
         who[by] = None
         if liar not in self._corrupting:
-            self.misnamed = self.misnamed or f"at {time:.2f} s {by} names {liar}, which alters nothing"
+            self.misnamed = self.misnamed or f"at {time:.2f} s {by} falsely accuses {liar}"
 
     def findings(self) -> Iterator[Expectation]:
         by = self._scenario.expect.active_by_s
@@ -84,19 +84,21 @@ class BundleJudge(Judge):
         found = bool(living) and not wrong and not late and len(indexes) == 1
         value = f"{len(living) - len(late)} of {len(living)}, from entry {', '.join(map(str, indexes)) or 'none'} on"
         detail = wrong or (f"not {', '.join(late)}{self._held_up()}" if late else "")
-        bound = f"all go by the same bytes, from one entry on, by {by:g} s"
+        bound = f"all activate the same bytes, at one entry, by {by:g} s"
         yield Expectation("active_by_s", bound, value, found, detail)
 
     def _held_up(self) -> str:
         """Name the failed robots that block activation, which needs every robot to have the bundle."""
         names = [name for robot, name in enumerate(self._names) if not self._alive[robot] and robot not in self._whole]
-        return f"; held up by {', '.join(names)}, dead without it" if names and not self._since else ""
+        return f"; blocked by {', '.join(names)}, which failed before receiving it" if names and not self._since else ""
 
     def notes(self) -> Iterator[str]:
         """Yield which robots were caught corrupting chunks, and by which."""
         assert self._scenario.bundle is not None
         for liar, by in sorted(self.named.items()):
-            yield f"{liar} handed on altered chunks of bundle '{self._scenario.bundle.name}'; named by {', '.join(by)}"
+            yield (
+                f"{liar} forwarded altered chunks of bundle '{self._scenario.bundle.name}'; detected by {', '.join(by)}"
+            )
 
     def metrics(self) -> dict[str, Any]:
         return {

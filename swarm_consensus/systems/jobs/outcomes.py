@@ -45,7 +45,7 @@ def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, 
     """
     jobs = [] if scenario.agreement is None else scenario.agreement.jobs
     if not jobs:
-        raise InputError([f"{where}: this swarm has no jobs; they stand in a world's section agreement"])
+        raise InputError([f"{where}: this swarm has no jobs; define them in agreement.jobs of the world file"])
     states = carried_out(log, [job.name for job in jobs])
     return {job.name: (_due(job), states[job.name]) for job in jobs}
 

@@ -91,7 +91,7 @@ def fault(lines: Sequence[bytes], key: PublicKey, swarm: bytes) -> str:
             first = place + 1
         tree.append(line)
     if first < len(lines):
-        return f"lines from {first} on are vouched for by no head: the end is missing or was added"
+        return f"lines from {first} on are not covered by a signed head: the end is missing or was added"
     return ""
 
 
@@ -105,4 +105,4 @@ def _disorder(first: int, place: int, size: int) -> str:
 
 
 def _sound(first: int) -> str:
-    return f"; those before line {first} are sound" if first else ""
+    return f"; those before line {first} are intact" if first else ""

@@ -38,7 +38,7 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
     operator_names = [operator.name for operator in scenario.operators]
     for field in ("dismissed_obeyed_s", "orders_agree", "fenced_within_s", "disarmed_within_s"):
         if getattr(scenario.expect, field) is not None and not scenario.operators:
-            yield f"expect.{field} is given, but operators, whose orders it judges, is missing"
+            yield f"expect.{field} is given, but operators is missing: there are no orders to evaluate"
     for index, command in enumerate(scenario.commands):
         path = f"commands[{index}]"
         for field, name in (("operator", command.operator), ("who", command.who)):
@@ -100,14 +100,14 @@ def _device_problems(scenario: Scenario) -> Iterator[str]:
     devices = devices_of(scenario) if scenario.security is not None else []
     for kind, names in (("robot", robot_names(scenario)), ("operator", [each.name for each in scenario.operators])):
         for name in sorted(set(names).intersection(devices)):
-            yield f"{kind}s has {name!r}, which is the name by which the key of a device is known; take another one"
+            yield f"{kind}s has {name!r}, which is the name of a device's key; choose another name"
 
 
 def _operator_problems(scenario: Scenario) -> Iterator[str]:
     if not scenario.operators:
         return
     if scenario.security is None:
-        yield "operators is given, but security is missing: say how frames are sealed, as security: {seal: identity}"
+        yield "operators is given, but security is missing: set the authentication, e.g. security: {seal: identity}"
     taken = dict.fromkeys(robot_names(scenario), "a robot")
     for index, operator in enumerate(scenario.operators):
         path = f"operators[{index}].name"
@@ -117,7 +117,7 @@ def _operator_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path} is {operator.name!r}, which is the name of {taken[operator.name]}"
         taken[operator.name] = f"operators[{index}]"
     if scenario.agreement is None:
-        yield "operators is given, but agreement is missing: orders and roles go through the log that all robots share"
+        yield "operators is given, but agreement is missing: orders and roles need the replicated log"
     if all(operator.role != "administrator" or operator.expires_s is not None for operator in scenario.operators):
         yield "operators has no administrator whose key never expires: nobody could ever change a role"
 

@@ -23,7 +23,7 @@ from swarm_consensus.systems.operators.journal_gaps import gaps
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 from swarm_consensus.systems.shared_log.reading import SharedLog
 
-EMPTY = "is empty: nothing proves that nobody ordered anything"
+EMPTY = "is empty: without a signed head it does not prove that there were no orders"
 
 
 def minutes_of(file: Path) -> list[bytes]:
@@ -128,10 +128,10 @@ def _truncated(files: Sequence[Path]) -> dict[Path, str]:
     found = {}
     for file, lines in by_file.items():
         if longest is not None and (fewer := len(by_file[longest]) - len(lines)):
-            why = "it was out of touch, or the end is missing"
+            why = "the robot was disconnected, or the end is missing"
             found[file] = f"ends {fewer} ruling{'s' * (fewer > 1)} before that of {longest.stem}: {why}"
         elif lacking := gaps(log, file.stem, lines):
-            found[file] = f"lacks the ruling of entry {lacking[0]}, which is settled in its log"
+            found[file] = f"lacks the ruling of entry {lacking[0]}, which is committed in its log"
     return found
 
 
@@ -155,7 +155,7 @@ def _world(file: Path) -> Path:
 def _signer(file: Path, keys: Path | None, given: str) -> tuple[PublicKey, bytes]:
     world = _world(file)
     if not world.is_file():
-        raise InputError([f"{file}: {world} is missing, which says for which swarm it was signed"])
+        raise InputError([f"{file}: {world} is missing; it names the swarm for which the journal was signed"])
     scenario = load(world)
     names = robot_names(scenario)
     if file.stem not in names:
@@ -173,6 +173,6 @@ def _files(folder: Path) -> tuple[Scenario, list[Path]]:
     files = [folder / FOLDER / f"{name}.sqlite" for name in robot_names(scenario)]
     files = [file for file in files if file.is_file()]
     if not scenario.operators or not files:
-        what = "nobody could give orders in this run; a world with a section operators keeps a journal"
+        what = "this run has no journal, because its world file has no section operators"
         raise InputError([f"{folder}: {what}"])
     return scenario, files

@@ -101,6 +101,6 @@ def first_fault(lines: Sequence[bytes], heads: Sequence[Head]) -> str:
         if head.size > len(tree):
             return f"{head.size - len(tree)} lines are missing at the end: {len(tree)} of {head.size} are there"
         if tree.root(head.size) != head.root:
-            return f"a line from {sound} to {head.size - 1} was altered, moved or left out; those before are sound"
+            return f"a line from {sound} to {head.size - 1} was altered, moved or left out; those before are intact"
         sound = head.size
     return ""

@@ -84,7 +84,7 @@ class RestraintJudge:
                 last = int(rows.argmax())
                 late = float(times[ticks[rows[last]]]) - start
                 if late > worst:
-                    worst, where = late, f"{self._names[columns[last]]} after the {action} settled at {start:.2f} s"
+                    worst, where = late, f"{self._names[columns[last]]} after the {action} committed at {start:.2f} s"
         return Expectation(name, bound, f"{worst:.2f} s", worst <= most, where)
 
     def _addressed(self, command: CommandSpec) -> NDArray[np.bool_]:

@@ -38,7 +38,7 @@ USAGE = {
     "home": "",
     "arm": "",
     "disarm": "",
-    "fence": "X,Y of each corner, m, and then maybe LOW..HIGH, altitudes in m",
+    "fence": "X,Y of each corner, m, and optionally LOW..HIGH, altitudes in m",
     "grant": f"WHO {'|'.join(ROLES)}",
     "revoke": "WHO",
 }
@@ -198,7 +198,7 @@ def body_from(  # noqa: PLR0911 - one case for each order
         case (("halt" | "resume" | "land" | "home" | "arm" | "disarm"), []):
             return order(action, robots=robots)
     usage = USAGE[action]
-    raise InputError([f"'{action}' takes {usage}" if usage else f"'{action}' takes no words, and got '{given[0]}'"])
+    raise InputError([f"'{action}' takes {usage}" if usage else f"'{action}' takes no arguments, but got '{given[0]}'"])
 
 
 def said(ruling: Ruling) -> str:
@@ -226,7 +226,7 @@ def _number(word: str) -> float:
     try:
         return float(word)
     except ValueError:
-        raise InputError([f"'{word}' is no number"]) from None
+        raise InputError([f"'{word}' is not a number"]) from None
 
 
 def _corner(word: str) -> tuple[float, float]:

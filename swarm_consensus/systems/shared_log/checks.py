@@ -26,25 +26,25 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if agreement is None:
         for field in _JUDGED:
             if getattr(expect, field) not in (None, {}):
-                yield f"expect.{field} is given, but agreement, the log that it judges, is missing"
+                yield f"expect.{field} is given, but agreement is missing: there is no log to evaluate"
         return
     yield from _voter_problems(agreement, robot_names(scenario))
     yield from _setting_problems(scenario, agreement)
     yield from _job_problems(scenario, agreement)
     yield from _lock_problems(agreement)
     if expect.jobs_within_s is not None and not agreement.jobs:
-        yield "expect.jobs_within_s is given, but agreement.jobs is missing: there is nothing to be done"
+        yield "expect.jobs_within_s is given, but agreement.jobs is missing"
     for index, job in enumerate(agreement.jobs):
         if expect.jobs_within_s is not None and (job.missed != "each" or job.expires_s is not None):
-            why = f"agreement.jobs[{index}] may leave some out; give expect.job_effects"
-            yield f"expect.jobs_within_s asks for each occurrence, and {why}"
+            why = f"agreement.jobs[{index}] may skip some; use expect.job_effects"
+            yield f"expect.jobs_within_s requires every occurrence, but {why}"
     if expect.resumes_within_s is not None and agreement.report_s is None:
-        yield "expect.resumes_within_s is given, but agreement.report_s is missing: nobody would write into the log"
+        yield "expect.resumes_within_s is given, but agreement.report_s is missing: no robot would write to the log"
     yield from _replacement_problems(scenario, agreement)
     jobs = [job.name for job in agreement.jobs]
     for name in expect.job_effects:
         if name not in jobs:
-            yield f"expect.job_effects names '{name}', which is none of agreement.jobs{nearest(name, jobs)}"
+            yield f"expect.job_effects names '{name}', which is not in agreement.jobs{nearest(name, jobs)}"
 
 
 def _voter_problems(agreement: Agreement, names: list[str]) -> Iterator[str]:
@@ -65,13 +65,16 @@ def _replacement_problems(scenario: Scenario, agreement: Agreement) -> Iterator[
         return
     names, expect = robot_names(scenario), scenario.expect
     if agreement.replace_s < 2 * agreement.election_s:
-        least = f"{2 * agreement.election_s:g} s, two elections, or who is only late is replaced"
+        least = f"{2 * agreement.election_s:g} s, two election timeouts, or a voter that is only slow is replaced"
         yield f"agreement.replace_s is {agreement.replace_s:g}, must be at least {least}"
     if len(voters_of(agreement, names)) == len(names):
-        yield "agreement.replace_s is given, but all robots vote: nobody is there to take a voter's place"
+        yield "agreement.replace_s is given, but all robots vote: there is no learner to promote"
     for field in ("minority_commits", "resumes_within_s"):
         if getattr(expect, field) is not None:
-            yield f"expect.{field} is judged by who votes at first, and agreement.replace_s changes that; leave one out"
+            yield (
+                f"expect.{field} is evaluated for the initial voters, which agreement.replace_s changes; remove "
+                "one of them"
+            )
 
 
 def _job_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
@@ -85,16 +88,19 @@ def _job_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
         if names.index(job.name) != index:
             yield f"{path}.name is {job.name!r}, which agreement.jobs[{names.index(job.name)}] has already"
         if sum(each is not None for each in (job.every_s, job.schedule, job.when)) != 1:
-            yield f"{path} must have one of every_s, schedule and when, which says when it is due"
+            yield f"{path} must have exactly one of every_s, schedule and when"
         elif job.when is not None:
             if job.expires_s is not None:
-                yield f"{path}.expires_s is {job.expires_s}, but 'when' says no time from which it is due; leave it out"
+                yield (
+                    f"{path}.expires_s is {job.expires_s}, but a job with 'when' has no due time to count from; "
+                    "remove it"
+                )
             yield from _condition_problems(scenario, job.when, f"{path}.when")
         elif job.schedule is not None:
             try:
                 times_of(job)
             except SettingsError as error:
-                yield from (f"{path}.schedule can't be kept: {problem}" for problem in error.problems)
+                yield from (f"{path}.schedule is invalid: {problem}" for problem in error.problems)
 
 
 def _lock_problems(agreement: Agreement) -> Iterator[str]:
@@ -111,9 +117,9 @@ def _lock_problems(agreement: Agreement) -> Iterator[str]:
 def _condition_problems(scenario: Scenario, when: When, path: str) -> Iterator[str]:
     names = [quantity.name for quantity in scenario.quantities]
     if when.quantity not in names:
-        yield f"{path}.quantity is '{when.quantity}', which is none of quantities{nearest(when.quantity, names)}"
+        yield f"{path}.quantity is '{when.quantity}', which is not in quantities{nearest(when.quantity, names)}"
     elif scenario.quantities[names.index(when.quantity)].source == "position":
-        yield f"{path}.quantity is '{when.quantity}', a position, must be a single number to be above anything"
+        yield f"{path}.quantity is '{when.quantity}', a position, must be a scalar to compare with a threshold"
 
 
 def _setting_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
@@ -122,12 +128,12 @@ def _setting_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]
         settings_of(agreement, rate).validate()
     except SettingsError as error:
         for problem in error.problems:
-            yield f"agreement has times that can't work, in ticks of 1/{rate} s: {problem}"
+            yield f"agreement has infeasible timing, in ticks of 1/{rate} s: {problem}"
     try:
         mesh_of(scenario, agreement).validate()
     except InputError as error:
         for problem in error.problems:
-            yield f"agreement.budget_bytes_s or radio.delay_s can't work: {problem}"
+            yield f"agreement.budget_bytes_s or radio.delay_s is infeasible: {problem}"
 
 
 def notes(scenario: Scenario) -> Iterator[str]:
@@ -144,7 +150,9 @@ def notes(scenario: Scenario) -> Iterator[str]:
         yield f"the log begins at {begins:g} s: that takes {founding_quorum(count)} of its {count} voters"
     end = end_of_majority(deaths_of(scenario), config.voters)
     if end is not None and scenario.agreement.replace_s is None:
-        yield f"from {end:g} s on no majority of the {count} voters lives: nothing is settled in the log any more"
+        yield (
+            f"after {end:g} s the scripted crashes leave no majority of the {count} voters: the log stops committing"
+        )
 
 
 PROBLEMS = (problems,)

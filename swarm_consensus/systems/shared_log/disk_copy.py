@@ -67,7 +67,7 @@ def _read(path: Path, owner: str, what: Callable[[Storage], Read], copy: Callabl
                 refused += _stamps(path) == before
                 if refused == REFUSALS:  # the error names the original, not the copy
                     raise StorageError(str(error).replace(str(mirror), str(path))) from error
-    raise StorageError(f"{path} is written to all the time; try again")
+    raise StorageError(f"{path} changed during every attempt to read it; try again")
 
 
 def _stamps(path: Path) -> list[tuple[int, int] | None]:

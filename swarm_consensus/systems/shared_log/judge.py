@@ -144,7 +144,9 @@ class LogJudge(Judge):
         majority = frozenset().union(*(group for group in groups if self._has_majority(group, record.alive)))
         majority = frozenset(robot for robot in majority if record.alive[robot])
         highest = int(self.commit.max(initial=0))
-        what = "the start" if not before else "a cut or healing" if before[0] != active else "a crash or return"
+        what = (
+            "the start" if not before else "a partition or its healing" if before[0] != active else "a crash or restart"
+        )
         self._interval = _Interval(record.time, what, majority, highest, highest, set(majority))
 
     def _groups(self, active: Sequence[bool]) -> list[frozenset[int]]:

@@ -85,14 +85,14 @@ def call(
         hint = nearest(robot, names) or f"; its robots are {', '.join(names)}"
         raise InputError([f"{scenario_file}: no robot is named '{robot}'{hint}"])
     if scenario.agreement is None:
-        raise InputError([f"{scenario_file}: its robots share no log; a world with a section agreement does"])
+        raise InputError([f"{scenario_file}: its robots share no log, because it has no section agreement"])
     if wanted == "journal" and not scenario.operators:
-        what = "nobody can give orders there; a world with a section operators keeps a journal"
+        what = "its robots keep no journal, because it has no section operators"
         raise InputError([f"{scenario_file}: {what}"])
     of = (swarm or scenario.name).encode()
     known = None if seal == "none" else _identity(scenario, robot, seal, keys)
     if known is not None and known.expires and wall >= known.expires:
-        raise KeyFault(f"the key of {robot} has expired; what it signs counts for nothing")
+        raise KeyFault(f"the key of {robot} has expired; its signatures are invalid")
     signer = None if known is None else known.key
     trust = trust_of(scenario)
     key = None if seal == "simulated" and (trust is None or trust.seal == "none") else signer
@@ -110,8 +110,8 @@ def _identity(scenario: Scenario, robot: str, seal: Seal, keys: Path | None) -> 
         return key_files.identity(keys or key_files.folder(None), robot)
     except KeyFault as error:
         raise KeyFault(
-            f"{error}. Pages are proven by {robot}'s key; --seal simulated is for robots of 'swarm run', "
-            "--seal none believes anybody"
+            f"{error}. Replies are verified with {robot}'s key; use --seal simulated for robots of 'swarm "
+            "run', or --seal none to skip verification"
         ) from error
 
 
@@ -126,9 +126,7 @@ def log_of(done: Call) -> SharedLog:
 def flaw(done: Call) -> str:
     """Verify the journal that the robot sent; return a description of the fault, or ''."""
     if done.signer is None:
-        return (
-            "nobody vouches for its lines: with --seal none there is no key that its signed heads could be held against"
-        )
+        return "its lines are not verified: with --seal none there is no key to check its signed heads"
     return fault(done.asker.lines, done.signer, done.swarm)
 
 
@@ -137,7 +135,9 @@ def standing(done: Call) -> str:
     known, names = done.asker.known, done.names
     assert known is not None
     leader = "it knows no leader" if known.leader is None else f"{name_of(names, known.leader)} leads"
-    vouched = f"signed by {done.key.fingerprint}" if done.key else "not signed: anybody here can speak in its name"
+    vouched = (
+        f"signed by {done.key.fingerprint}" if done.key else "not signed: any node on this network could impersonate it"
+    )
     return (
         f"{done.robot}, asked just now: {known.last} entries, settled up to {known.commit}, carried out up to "
         f"{known.applied}; in term {known.term} {leader}; {vouched}"
@@ -150,8 +150,8 @@ def refusals(call: Call) -> str:
     if not found:
         return ""
     counts = ", ".join(f"{count} {cause}" for cause, count in sorted(found.items()))
-    by = f" of {call.robot} as its key {call.key.fingerprint} proves them" if call.key else f" of {call.robot}"
-    return f"what came on {call.topics[1]} was refused, as no pages{by}: {counts}"
+    by = f" signed by {call.robot}'s key {call.key.fingerprint}" if call.key else f" of {call.robot}"
+    return f"messages on {call.topics[1]} were rejected, as they are not pages{by}: {counts}"
 
 
 def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
@@ -172,7 +172,7 @@ def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
     request, reply = call.topics
     domain = environ.get("ROS_DOMAIN_ID") or "not set, so 0"
     reach = environ.get("ROS_AUTOMATIC_DISCOVERY_RANGE") or "not set, so SUBNET"
-    silent = "did not answer" if asker.known is None else "fell silent while it told its part"
+    silent = "did not answer" if asker.known is None else "stopped answering during the transfer"
     raise SwarmError(
         f"{call.robot} {silent}: nothing on {reply} within {waited:g} s, though asked {asker.sent} times on {request}; "
         f"it may be off, or have another ROS_DOMAIN_ID (here {domain}; that of a 'swarm run' stands in its log.txt) "
@@ -192,8 +192,8 @@ def believed(call: Call) -> Iterator[None]:
     try:
         yield
     except StorageError as error:
-        raise SwarmError(f"what {call.robot} told makes no sense: {error}") from error
+        raise SwarmError(f"the reply of {call.robot} is malformed: {error}") from error
     except SwarmError:
         raise
     except (*UNREADABLE, TypeError, LookupError) as error:
-        raise SwarmError(f"what {call.robot} told makes no sense: {str(error) or type(error).__name__}") from error
+        raise SwarmError(f"the reply of {call.robot} is malformed: {str(error) or type(error).__name__}") from error

@@ -154,8 +154,8 @@ class LogNode:
         Sessions(self._machines).restore(self._storage.load().snapshot.state)  # fail now rather than in flight
         if name := semaphores.shrunk:
             raise StorageError(
-                f"what is stored of the log gives more permits for '{name}' than it has places now; a log goes on with "
-                "the docks that it began with: give all robots a new folder for it"
+                f"the stored log has more permits for '{name}' than the dock has places; docks cannot change "
+                "during a log: give all robots a new folder for it"
             )
         self._replica: Replica | None = None
         self.reads: list[int] = []  # tokens of the reads served in this tick

@@ -156,7 +156,7 @@ class QueryClient:
             self._restart()  # the requested entries have been compacted
         elif page.previous != (self._entries[-1].term if self._entries else self._snapshot.term):
             if end == self._committed:
-                self.fault = f"it contradicts what it told before of entry {end}, which was settled"
+                self.fault = f"its reply contradicts an earlier one about committed entry {end}"
             del self._entries[self._committed - self._snapshot.index :]
             self._ask("log", self._committed + 1, True)
         else:
@@ -171,9 +171,9 @@ class QueryClient:
         self._part, self._place = part, min(place, LAST)
         where = {"log": "entry", "state": "byte", "journal": "line"}[part]
         if place > LAST:
-            self.fault = f"it tells of {where} {place - 1}, beyond any that can be"
+            self.fault = f"it sent {where} {place - 1}, which is out of range"
         elif not self.done and not progressed:
-            self.fault = f"it tells nothing from {where} {place} on, though it has more"
+            self.fault = f"it sent nothing from {where} {place} on, although it reports more"
 
     def _restart(self) -> None:
         self._restarts += 1

@@ -97,7 +97,9 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
     scenario = load(folder / "world.yaml")
     names = tuple(robot_names(scenario))
     if scenario.agreement is None:
-        raise InputError([f"{folder}: the robots of this run shared no log; a world with a section agreement does"])
+        raise InputError(
+            [f"{folder}: the robots of this run shared no log, because its world file has no section agreement"]
+        )
     layout = layout_of(scenario)
     files = {name: folder / FOLDER / f"{name}.sqlite" for name in layout.mates(robot)}
     saved = {name: found for name, file in files.items() if (found := read_disk(file, name)) is not None}

@@ -21,10 +21,10 @@ LEAST = 3  # squads; fewer cannot tolerate the loss of one
 def problems(scenario: Scenario) -> Iterator[str]:
     given, agreement = scenario.squads, scenario.agreement
     if given is None:
-        yield "expect.barriers_at_least is given, but squads, which meet at barriers, is missing"
+        yield "expect.barriers_at_least is given, but squads is missing: only squads have barriers"
         return
     if agreement is None:
-        yield "squads is given, but agreement, which says what their logs are for, is missing"
+        yield "squads is given, but agreement is missing: it configures the squads' logs"
         return
     count = len(robot_names(scenario))
     if count < LEAST * given.size:
@@ -37,7 +37,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     yield from _tour_problems(scenario, agreement)
     needs = _state_size(scenario, count)
     if needs > agreement.message_bytes:
-        why = "the log has to hold who belongs where and owns what"
+        why = "one entry must hold the global state"
         yield f"agreement.message_bytes is {agreement.message_bytes}, must be at least {needs} with squads: {why}"
 
 
@@ -47,7 +47,7 @@ def _time_problems(scenario: Scenario, given: Squads, agreement: Agreement) -> I
     lease = (agreement.permits or Permits()).lease_s if agreement.permits or agreement.locks else 0.0
     least = max(clocks, (lease + clocks) / TERM)
     if given.barrier_s < least:
-        why = "clocks may differ by as much as the mesh lets pass, and permits end before the title to a dock does"
+        why = "it must cover the clock skew that the mesh accepts, and leases must end before a dock's ownership does"
         yield f"squads.barrier_s is {given.barrier_s:g}, must be at least {least:g}: {why}"
     if given.wait_s is not None and given.wait_s >= given.barrier_s:
         yield f"squads.wait_s is {given.wait_s:g}, must be less than squads.barrier_s, which is {given.barrier_s:g}"
@@ -57,8 +57,10 @@ def _expiry_problems(scenario: Scenario, given: Squads) -> Iterator[str]:
     """Check that a request cannot become too old, in log time, before a barrier commits it."""
     wait = given.barrier_s / 3 if given.wait_s is None else given.wait_s
     if any(operator.expires_s is not None for operator in scenario.operators) and given.barrier_s + wait > APART:
-        most = f"{APART} s together with squads.wait_s where keys of operators expire"
-        yield f"squads.barrier_s is {given.barrier_s:g}, must be at most {most}: what waited for longer is denied"
+        most = f"{APART} s together with squads.wait_s if operator keys expire"
+        yield (
+            f"squads.barrier_s is {given.barrier_s:g}, must be at most {most}: a request that waits longer is denied"
+        )
 
 
 def _single_log_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
@@ -70,13 +72,13 @@ def _single_log_problems(scenario: Scenario, agreement: Agreement) -> Iterator[s
     }
     for path, is_given in one.items():
         if is_given:
-            yield f"{path} is given, but needs one log for all robots; leave it or squads out"
+            yield f"{path} is given, but needs one log for all robots; remove it or squads"
     most = LARGEST_MESSAGE - AROUND
     if (scenario.operators or scenario.bundle) and agreement.message_bytes > most:
-        why = "what concerns all squads goes in longer messages"
+        why = "global changes add an envelope to each message"
         yield f"agreement.message_bytes is {agreement.message_bytes}, must be at most {most} with squads: {why}"
     if agreement.permits is not None and agreement.permits.per == "swarm":
-        yield "agreement.permits.per is 'swarm', must be 'dock' with squads, since each dock is one squad's"
+        yield "agreement.permits.per is 'swarm', must be 'dock' with squads, since each dock belongs to one squad"
 
 
 def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
@@ -86,8 +88,8 @@ def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
         places = [names.index(dock) for dock in tour if dock in names]
         if places != sorted(places):
             order = ", ".join(sorted(tour, key=names.index))
-            why = "no log would see a circle of robots that wait for each other across squads"
-            yield f"agreement.permits.tours.{robot} must go by the order of docks with squads, {order}: {why}"
+            why = "no log could detect a deadlock across squads"
+            yield f"agreement.permits.tours.{robot} must follow the order of docks with squads, {order}: {why}"
 
 
 def _state_size(scenario: Scenario, count: int) -> int:

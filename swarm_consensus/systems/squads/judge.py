@@ -53,7 +53,9 @@ class SquadsJudge(LogJudge):
         if barrier and barrier not in self.roots:
             self._tell(time, f"squads agree on a state at barrier {barrier}")
         if self.roots.setdefault(barrier, root) != root:
-            self._contradict(time, f"{self._names[robot]} goes by another state of barrier {barrier} than others")
+            self._contradict(
+                time, f"{self._names[robot]} has a different global state for barrier {barrier} than other robots"
+            )
 
     def findings(self) -> Iterator[Expectation]:
         yield from super().findings()

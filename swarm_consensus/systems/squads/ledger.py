@@ -104,14 +104,14 @@ def say_squad(data: bytes) -> str:
     """Describe a command; return '' if it is malformed."""
     request = read(data)
     if isinstance(request, Mark):
-        return f"what stands before this belongs to barrier {request.number}"
+        return f"earlier entries belong to barrier {request.number}"
     if isinstance(request, Wish):
-        return f"a change for all squads is asked for, by {request.change.machine}"
+        return f"a global change is requested for {request.change.machine}"
     if isinstance(request, Changes):
         count, machines = len(request.changes), ", ".join(sorted({change.machine for change in request.changes}))
         which = f"change {request.first}" if count == 1 else f"changes {request.first} to {request.first + count - 1}"
         return f"{which}, which squads agreed on: {machines}"
-    return "" if request is None else f"the squad goes by what squads agreed on at barrier {request.state.number}"
+    return "" if request is None else f"the squad adopts the global state of barrier {request.state.number}"
 
 
 class SquadLedger:

@@ -39,7 +39,7 @@ class SmallLog(MemoryStorage):
         except UNREADABLE:
             saved = None
         if saved is None:
-            raise StorageError(f"{name} was altered or damaged; delete it, and the others take this robot in anew")
+            raise StorageError(f"{name} was altered or damaged; delete it, and the other robots will readmit this one")
         self._vote, self._snapshot, self._disk = saved.vote, saved.snapshot, saved.disk
         self._entries = list(saved.entries)
 

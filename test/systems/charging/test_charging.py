@@ -1,4 +1,4 @@
-"""Who may go onto a dock, and when a robot asks for it."""
+"""Dock occupancy, the energy reserve, and the charging planner on a robot."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ BATTERY = BatteryModel(400.0, 1.0, 5.0, 50.0)
 
 
 class Table:
-    """Where others were known to be, and when."""
+    """A stub neighbour table: last known positions and their ticks."""
 
     def __init__(
         self, places: list[tuple[float, float]], news: list[int], rho: list[float], lost: tuple[int, ...] = ()
@@ -53,7 +53,7 @@ class Table:
 
 
 def robot(own: int, count: int, orders: Callable[..., AgentConfig], log: list[bytes]) -> ChargingPlanner:
-    """A robot that has carried out these commands of the log, one a tick from tick 10 on."""
+    """Return a planner that has applied these log commands, one per tick from tick 10."""
     semaphores = Semaphores(ORDERS.counts)
     permits = DockPermits(own, ORDERS, semaphores)
     found = ChargingPlanner(orders(index=own, count=count, kind="rover", battery=BATTERY), permits, None)  # type: ignore[arg-type]
@@ -98,7 +98,7 @@ def test_who_has_no_permit_any_more_counts_if_it_may_be_there(
     places = [AWAY, where, (0.0, 0.0), AWAY]
     first, second = (robot(own, 4, orders, log) for own in (0, 3))
     table = Table(places, [20, news, 20, 20], [0.0, rho, 0.0, 0.0])
-    # 2 is there for certain, so there is room for one more at the most; for 3 only after 0, which came before it
+    # robot 2 is certainly there, so at most one slot is free; robot 0 has priority over robot 3
     assert room(first, 0, table) == (not counts)
     assert not room(second, 3, table)
 
@@ -152,7 +152,7 @@ def test_however_far_each_has_followed_the_log_no_more_go_on_than_there_are_plac
     entered = 0
     for own, token in out:
         least = next(i for i in range(1, len(log) + 1) if token in tokens_after(log[:i]))
-        known = data.draw(st.integers(least, len(log)))  # its copy of the log goes so far: its own permit is in it
+        known = data.draw(st.integers(least, len(log)))  # its copy of the log, which includes its own permit
         entered += room(robot(own, count, orders, log[:known]), own, table)
     assert entered + len(stranded) <= PLACES
 
@@ -188,13 +188,13 @@ def equipped(orders: Callable[..., AgentConfig], **changes: object) -> AgentConf
 
 
 def behind(reference: np.ndarray) -> tuple[float, float, float]:
-    """Where a rover's axle is that looks east and has its followed point on the reference."""
+    """Return the axle position of an east-facing rover whose controlled point is at the setpoint."""
     x, y, z = reference.tolist()
     return (x - VEHICLES["rover"].lookahead, y, z)
 
 
 def drive(agent: Agent, at: Callable[..., object], charge: float, ticks: int, since: int = 1) -> list[np.ndarray]:
-    """Let a robot's body follow its reference exactly."""
+    """Simulate a robot that tracks its setpoint exactly."""
     path, place = [], (-6.0, 0.0, 0.06)
     for tick in range(since, since + ticks):
         stimulus = replace(at(tick, place), charge=charge)
@@ -210,7 +210,7 @@ def test_full_of_charge_it_goes_round_the_dock_and_never_onto_it(
 ) -> None:
     path = drive(Agent(equipped(orders)), at, 1.0, 800)
     assert np.hypot(*(path[-1] - [6.0, 0.0])) < 1.0
-    # the body strays from the reference by 0.18 m at the most
+    # the tracking error bound is 0.18 m
     assert min(np.hypot(*point) for point in path) > DOCK.reach + 0.18
 
 
@@ -238,7 +238,7 @@ def test_without_a_permit_it_waits_however_low_it_is(
     assert part.errand.what.startswith("waits")
     aim = part.aim()
     assert aim is not None
-    assert np.hypot(*(aim - path[-1])) < 0.3  # where it stands: nobody need let it through a door meanwhile
+    assert np.hypot(*(aim - path[-1])) < 0.3  # it aims at its own position, so others need not yield to it
 
 
 def test_a_permit_that_is_not_renewed_any_more_makes_it_leave_in_time(
@@ -272,7 +272,7 @@ def test_the_reserve_covers_the_way_and_the_wait() -> None:
 def test_the_dead_on_places_make_the_wait_longer() -> None:
     free, blocked = (reserve(BATTERY, (DOCK,), 6, 0.6, 4.0, 12.0, dead) for dead in (0, 1))
     assert blocked - free == pytest.approx(2 * (400 / 39 + 4 * 1.5 / 0.6))  # five turns instead of three
-    assert reserve(BATTERY, (DOCK,), 6, 0.6, 4.0, 12.0, 2) == blocked  # it reckons with one place, or would never go
+    assert reserve(BATTERY, (DOCK,), 6, 0.6, 4.0, 12.0, 2) == blocked  # it assumes at least one slot
 
 
 def test_renewals_by_a_robot_that_lost_its_permit_change_nothing() -> None:
@@ -295,7 +295,7 @@ def test_a_robot_that_was_never_told_its_charge_stands(
 def test_a_robot_that_starts_again_on_a_dock_goes_on_charging(
     orders: Callable[..., AgentConfig], at: Callable[..., object]
 ) -> None:
-    """In its first ticks its copy of the log does not show the permit that it has."""
+    """In the first ticks after a restart its log does not show its permit yet."""
     config = equipped(orders)
     disk = MemoryStorage(config.founders)
     *_, last = drive(Agent(config, disk), at, 0.1, 600)

@@ -1,4 +1,4 @@
-"""Claims on robots, at docks that arbitrate alone: whatever the radio does, no two may use one place at a time."""
+"""The claim protocol of self-arbitrating docks: mutual exclusion under packet loss, clock drift and crashes."""
 
 from __future__ import annotations
 
@@ -46,21 +46,21 @@ def frame(sender: int, tick: int, messages: tuple[Raw, ...]) -> bytes:
 
 
 def asked(messages: tuple[Raw, ...], sender: int = 0) -> list[tuple[int, Request]]:
-    """What notes ask of which dock."""
+    """Return the dock numbers and requests in messages."""
     notes = messages_of(Frame(sender, 1, 1, STILL, STILL, b"", pushing=False, messages=messages))
     found = [read_note(note) for note in notes if isinstance(note, Note)]
     return [each for each in found if each is not None]
 
 
 class One:
-    """One robot that is driven by hand, from tick 100 on."""
+    """One robot, stepped manually from tick 100."""
 
     def __init__(self, *places: int, devices: Devices | None = None) -> None:
         self.claims, self.tick = DockClaims(0, orders(*places), devices), 99
         self.claims.wanted = frozenset({"a"})
 
     def hear(self, *packets: bytes) -> list[tuple[int, Request]]:
-        """Let a tick pass; return what it asks."""
+        """Advance one tick; return the robot's requests."""
         self.tick += 1
         self.claims.begin(self.tick)
         for packet in packets:
@@ -68,7 +68,7 @@ class One:
         return asked(self.claims.due())
 
     def wait(self, ticks: int) -> list[tuple[int, Request]]:
-        """Let ticks pass in which it hears nothing; return all that it asks."""
+        """Advance without replies; return all requests."""
         return [each for _ in range(ticks) for each in self.hear()]
 
 
@@ -121,7 +121,7 @@ def test_of_those_who_wait_the_emptier_one_asks_first() -> None:
         free = one.tick + 1
         return next(r.asked - free for r in (r for _, r in one.hear(pack_answer(0, (Held(2),))) + one.wait(40)))
 
-    # 10 x charge x 3 ticks, in which who has a tenth less asks once
+    # 10 x charge x 3 ticks: a robot with 10 % less charge gets one attempt first
     assert [asks_after(charge) for charge in (0.0, 0.2, 0.3, 1.0)] == [0, 6, 9, 30]
 
 
@@ -245,11 +245,11 @@ def test_what_a_dock_gave_is_on_its_disk_before_it_answers() -> None:
     assert station.disk.state == (Held(2),)
 
 
-# --- in bad times -----------------------------------------------------------------------------------------------------
+# --- fault injection ---
 
 
 class Times:
-    """Robots and one dock, whose clocks drift, on a radio that loses, delays and doubles; all of them crash."""
+    """Robots and one dock with clock drift, crashes, and a radio that loses, delays and duplicates packets."""
 
     def __init__(self, seed: int, places: int) -> None:
         self.rng = np.random.default_rng(seed)
@@ -326,7 +326,7 @@ class Times:
         self.shared += len(using) > len(set(using))
 
     def gives_back(self, robot: int) -> bool:
-        """Tell whether a robot has said that it is done, and was not answered: then a crash is worst."""
+        """Return whether a robot has an unconfirmed release, which is the worst moment for a crash."""
         if robot == ROBOTS:
             return False
         claims = self.robots[robot]
@@ -334,20 +334,20 @@ class Times:
         return any(held.robot == robot and claims._released.get((0, slot)) == held.version for slot, held in known)
 
     def restart(self, which: int) -> None:
-        """Let a robot, or the dock, come back with what it has stored, which for a robot is nothing."""
+        """Restart the dock from its disk, or a robot with no state."""
         if which == ROBOTS:
             self.station.start()
         else:
             self.robots[which] = self.switched_on()
 
     def heal(self) -> None:
-        """Let everything be well from now on, and count anew."""
+        """End all faults and reset the counters."""
         for which in np.flatnonzero(self.off).tolist():
             self.restart(which)
         self.bad, self.off, self.cut, self.served = False, [0] * (ROBOTS + 1), [0] * ROBOTS, [0] * ROBOTS
 
     def upset(self) -> None:
-        """Let wishes change, and things crash and come back."""
+        """Randomly change demands, partitions, crashes and restarts."""
         for each in range(ROBOTS + 1):
             if self.off[each]:
                 self.off[each] -= 1

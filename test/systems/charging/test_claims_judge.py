@@ -1,4 +1,4 @@
-"""The docks of world `claim`, with rules taken out: each time the docks, or the verdict, see it. About 12 s."""
+"""Mutation tests on the world `claim`: the docks or the verdict detect each removed safety rule. About 12 s."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def crowd(**changes: object) -> Scenario:
 
 
 def blind(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let robots not look whether somebody may stand on a dock."""
+    """Disable the robots' occupancy check."""
     monkeypatch.setattr(Occupancy, "has_room", lambda self, dock, token, neighbours, view: True)
 
 
@@ -85,7 +85,7 @@ def test_a_dock_on_which_one_died_for_good_is_left_alone_and_nobody_runs_dry(mon
 
 
 def slow() -> Scenario:
-    """Docks of so little power that who is cut off there would want to stay longer than its lease."""
+    """Return docks so weak that a partitioned robot would need to charge for longer than its lease."""
     docks = [replace(dock, power_w=10.0) for dock in WORLD.docks]
     return replace(with_duration(WORLD, 50.0), docks=docks, expect=replace(WORLD.expect, patrol_within_s=None))
 
@@ -112,7 +112,7 @@ def test_a_dock_whose_leases_never_end_does_not_get_a_dead_ones_place_back(monke
 def test_a_holder_that_dies_loses_its_place_after_its_lease_and_no_sooner_than_it_would_stop() -> None:
     verdict = judged_run(with_duration(WORLD, 30.0), 0)
     assert held(verdict)["claim_back_s"]
-    # its last word was heard at most renew_s and two lost ones, 0.5 s apart, before it died
+    # its last renewal arrived at most renew_s plus two lost retries, 0.5 s apart, before the crash
     assert 12.0 - 1.0 - 2 * 0.5 < verdict.metrics["claim_slowest_back_s"] <= 12.1
 
 

@@ -1,4 +1,4 @@
-"""The world's docks with rules taken out: each time the docks see it. And ``swarm locks``. About 25 s."""
+"""Mutation tests for dock permits, and ``swarm locks``. About 25 s."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def test_a_permit_is_not_back_because_another_robot_restarts_with_an_empty_log()
 
 @pytest.mark.slow
 def test_without_permits_docks_are_overfull(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each goes onto the nearest dock when it is low, as long as it sees room there."""
+    """Mutant: each robot with a low battery enters the dock that it chose, without a permit."""
 
     def bold(self: ChargingPlanner, tick: int, on: list[int], neighbours: object, view: object) -> int | None:
         if not self._plan:
@@ -91,9 +91,9 @@ def test_without_permits_docks_are_overfull(monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def careless(monkeypatch: pytest.MonkeyPatch) -> Verdict:
-    """Holders that don't look at their clock; the one that is cut off goes on to show its token for all it knows.
+    """Run mutants that ignore lease expiry, so the partitioned holder keeps presenting its token.
 
-    It needs longer to be full than the one beside it, in whose place the next one comes, to which its own permit went.
+    It charges for longer than its neighbour, whose slot the next holder of its permit then takes.
     """
     monkeypatch.setattr(Holder, "may_use", lambda self, now, renewed: renewed > 0)
     monkeypatch.setattr(permits.DockPermits, "left", lambda self, queue: 10**6 if self.grant(queue) else 0)
@@ -149,14 +149,14 @@ def test_locks_tells_who_held_which_permit_when(tmp_path: Path, capsys: pytest.C
     for queue in firsts:  # one permit each: no two are held at a time
         mine = [tenure for tenure in locks.tenures if tenure.queue == queue]
         assert all(a.ended and a.last < b.first for a, b in itertools.pairwise(mine))
-    # the log of any one robot alone tells the same, up to where it knows it to be settled
+    # each robot's log alone gives the same result, up to its commit index
     for robot, saved in locks.log.saved.items():
         end = saved.snapshot.index + len(saved.entries)
         alone = SharedLog(locks.log.names, locks.log.rate, {robot: saved}, {robot: end})
         assert locks_of(alone, load(Path(out) / "world.yaml"), out).tenures == locks.tenures
         unaware = SharedLog(locks.log.names, locks.log.rate, {robot: saved})
         assert locks_of(unaware, load(Path(out) / "world.yaml"), out).tenures == ()
-    # of what went into a snapshot the permits that had ended are gone, and that is said
+    # the caption notes that ended permits were compacted
     assert tenures_table(locks).caption is None
     assert "entries up to 256 went into a snapshot" in str(tenures_table(replace(locks, since=257)).caption)
     assert main(["log", out]) == 0

@@ -1,4 +1,4 @@
-"""Permits over the log, without bodies: who has one when, by the robots' own clocks and by what the log tells them."""
+"""Dock permits over the replicated log, without physics: fairness, mutual exclusion and deadlock resolution."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
 class Swarm:
-    """Robots that all hear each other and only deal in permits."""
+    """Fully connected robots that only request permits."""
 
     def __init__(self, count: int = 3, orders: DockConfig | None = None) -> None:
         self.orders = LogConfig((0, 1, 2), SETTINGS, permits=orders or DockConfig(DOCKS, QUEUES, LEASE))
@@ -51,7 +51,7 @@ class Swarm:
         return found
 
     def step(self) -> None:
-        """One tick; who is off hears and says nothing, but its clock goes on."""
+        """Advance one tick; a robot in `off` is disconnected, but its clock runs."""
         self.tick += 1
         before, self.said = self.said, [b""] * self.count
         for i, facts in enumerate(self.robots):
@@ -112,7 +112,7 @@ def test_a_holder_that_is_cut_off_has_stopped_before_another_begins() -> None:
 
 @pytest.mark.parametrize("gap", range(1, 8))
 def test_what_was_given_back_is_not_used_though_it_is_wanted_again(gap: int) -> None:
-    """The log may have given it to another, and who is cut off does not hear of that."""
+    """The log may have granted it to another robot, which a partitioned robot would not learn."""
     swarm = Swarm()
     for robot, ticks in ((1, 150), (0, 31)):
         swarm.permits(robot).wanted = frozenset({"a"})
@@ -134,7 +134,7 @@ def test_a_disk_that_knows_more_places_is_refused_at_the_start() -> None:
         pass
     assert swarm.disks[0].load().snapshot.index
     swarm.orders = LogConfig((0, 1, 2), SETTINGS, permits=DockConfig(DOCKS, (("a", ((0, 0),)),), LEASE))
-    with pytest.raises(StorageError, match="more permits for 'a' than it has places now"):
+    with pytest.raises(StorageError, match="more permits for 'a' than the dock has places"):
         swarm.make(0)
 
 

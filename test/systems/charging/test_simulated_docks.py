@@ -1,4 +1,4 @@
-"""Docks: whom they see, whose token they take, and what of a scenario with docks can't work."""
+"""Simulated docks: occupancy and fencing tokens; and validation of world files with docks."""
 
 from __future__ import annotations
 
@@ -143,17 +143,20 @@ def scenario(**parts: Any) -> Scenario:
 
 
 WRONG = [
-    ({"agreement": None}, "docks is given, but agreement is missing: who may go onto a dock is decided in the log"),
+    (
+        {"agreement": None},
+        "docks is given, but agreement is missing: access to docks needs agreement.permits or claims",
+    ),
     ({"agreement": {}}, "docks is given, but agreement.permits is missing"),
-    ({"battery": None}, "docks is given, but battery, which is charged there, is missing"),
-    ({"docks": []}, "agreement.permits is given, but docks, for which they would be, is missing"),
+    ({"battery": None}, "docks is given, but battery is missing: there is nothing to charge"),
+    ({"docks": []}, "agreement.permits is given, but docks is missing"),
     (
         {"docks": [], "agreement": None, "expect": {"over_places": 0}},
-        "expect.over_places is given, but docks, which it judges, is missing",
+        "expect.over_places is given, but docks is missing",
     ),
     (
         {"agreement": {"permits": {"lease_s": 2}}},
-        "agreement.permits has times that can't work, in ticks of 1/20 s: lease_ticks is 40, of which",
+        "agreement.permits has infeasible timing, in ticks of 1/20 s: lease_ticks is 40, of which",
     ),
     (
         {"agreement": {"permits": {"lease_s": 6}}},
@@ -171,7 +174,7 @@ WRONG = [
     ({"docks": [dock(places=3, reach_m=0.5)]}, "docks[0].reach_m is 0.5, must be at least 0.68"),
     ({"docks": [dock(position_m=[8.8, 0])]}, "docks[0] is 0.20 m from a wall or the fence, must be 0.38"),
     ({"docks": [dock(), dock(name="east", position_m=[2, 0])]}, "docks[0] and [1] are 2.00 m apart, must be 3.00"),
-    ({"battery": {"capacity_j": 90}}, "battery.capacity_j is 90: a robot would ask for a permit at"),
+    ({"battery": {"capacity_j": 90}}, "battery.capacity_j is 90: a robot needs a reserve of"),
     ({"docks": [dock(power_w=1)]}, "docks give 1 W to a robot that drains 2 W (battery.idle_w), must give more"),
     ({"mission": {"behaviour": "patrol"}}, "mission.points_m is missing: patrol needs it"),
     (
@@ -188,11 +191,11 @@ WRONG = [
     ),
     (
         {"expect": {"tours_done": True}},
-        "expect.tours_done is given, but agreement.permits.tours is missing: there is nothing to be done",
+        "expect.tours_done is given, but agreement.permits.tours is missing",
     ),
     (
         {"mission": {}, "expect": {"patrol_within_s": 9}},
-        "expect.patrol_within_s is given, but mission.points_m, which are to be visited, is missing",
+        "expect.patrol_within_s is given, but mission.points_m is missing: there are no patrol points",
     ),
 ]
 
@@ -200,24 +203,27 @@ WRONG = [
 CLAIMED: dict[str, Any] = {"agreement": None, "claims": {}, "radio": {"range_m": 26}}
 TWINS = [{"name": "dock_a", "vehicle": "rover", "position_m": [0, -4]}]
 WRONG_CLAIMS = [
-    ({"claims": {}, "agreement": {"permits": {}}}, "claims is given, and so is agreement.permits: one of them decides"),
-    ({"docks": []}, "claims is given, but docks, which would be claimed, is missing"),
-    ({"claims": {"lease_s": 1}}, "claims has times that can't work, in ticks of 1/20 s: lease_ticks is 20, of which"),
+    (
+        {"claims": {}, "agreement": {"permits": {}}},
+        "claims is given, and so is agreement.permits: only one may control",
+    ),
+    ({"docks": []}, "claims is given, but docks is missing"),
+    ({"claims": {"lease_s": 1}}, "claims has infeasible timing, in ticks of 1/20 s: lease_ticks is 20, of which"),
     (
         {"claims": {"lease_s": 5}},
         "claims.lease_s is 5, of which a robot may use 4.85 s; that must be more than",
     ),
     ({"claims": {"clock_drift": 0.4, "lease_s": 9}}, "claims.lease_s is 9, of which a robot may use 3.80 s"),
-    ({"radio": {"range_m": 12}}, "docks[0] is up to 12.73 m from a robot, farther than radio.range_m, 12: with claims"),
+    ({"radio": {"range_m": 12}}, "docks[0] is up to 12.73 m from a robot, farther than radio.range_m, 12: claims need"),
     (
         {"docks": [dock(name="a")], "robots": TWINS},
         "docks[0].name is 'a', whose key 'dock_a' is a robot's",
     ),
-    ({"battery": None}, "docks is given, but battery, which is charged there, is missing"),
-    ({"expect": {"permit_back_s": 9}}, "expect.permit_back_s is given, but agreement.permits, which it judges, is"),
+    ({"battery": None}, "docks is given, but battery is missing: there is nothing to charge"),
+    ({"expect": {"permit_back_s": 9}}, "expect.permit_back_s is given, but agreement.permits is missing"),
     (
         {"expect": {"tours_done": True}},
-        "expect.tours_done is given, but agreement.permits, which it judges, is",
+        "expect.tours_done is given, but agreement.permits is missing",
     ),
     (
         {"claims": None, "agreement": {"permits": {}}, "expect": {"claim_back_s": 9}},
@@ -228,7 +234,7 @@ WRONG_CLAIMS = [
             "radio": {"range_m": 26, "walls": "block"},
             "obstacles": [{"polygon_m": [[4, 4], [5, 4], [5, 5], [4, 5]], "height_m": 1}],
         },
-        "radio.walls is block, and obstacles may hide a dock from who claims it; with claims they must pass",
+        "radio.walls is block, so obstacles may cut a robot off from a dock; with claims it must be pass",
     ),
 ]
 

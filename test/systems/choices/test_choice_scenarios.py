@@ -1,4 +1,4 @@
-"""Choices of scenarios: what is refused and why, before the first message."""
+"""Validation of choices in world files."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_sound_ones_have_no_problem() -> None:
 
 
 WRONG = [
-    ([POLICY, MAP, POWER], {}, "choices has 3 entries, must have at most 2: a frame has no room for more"),
+    ([POLICY, MAP, POWER], {}, "choices has 3 entries, must have at most 2: no more fit into a frame"),
     ([POLICY | {"name": "Cruise"}], {}, "choices[0].name is 'Cruise', must be up to 32 lower-case letters"),
     ([POLICY, POLICY], {}, "choices[1].name is 'cruise', which choices[0] has already"),
     ([POLICY | {"bump_m": 1}], {}, "choices[0].bump_m is given, but kind is policy; map would read it"),
@@ -60,8 +60,8 @@ WRONG = [
     ),
     ([POLICY | {"interests": {"d": {}}}], {}, "choices[0].interests has 'd'"),
     # sizes
-    ([MAP | {"bump_m": 0.9}], {}, "choices[0].bump_m is 0.9, which makes "),
-    ([MAP | {"bump_m": 0.9}], {}, "a frame has no room for more"),
+    ([MAP | {"bump_m": 0.9}], {}, "choices[0].bump_m is 0.9, which gives "),
+    ([MAP | {"bump_m": 0.9}], {}, "no more fit into a frame"),
     ([{"name": "gas", "kind": "map"}], {}, "choices[0].field is missing: kind is map"),
     ([{"name": "gas", "kind": "map"}], {}, "choices[0].bump_m is missing: kind is map"),
     (
@@ -75,7 +75,7 @@ WRONG = [
     ([POWER | {"reach_m": 0.2}], {}, "choices[0].reach_m is 0.2, must be above 0.25"),
     ([POWER | {"urgency": {"x": 1}}], {}, "choices[0].urgency has 'x'"),
     ([POWER, POWER | {"name": "more"}], {}, "choices has 2 of kind power, must have at most 1: there is one charger"),
-    # who refers to them
+    # references
     ([POLICY], {"mission": {"agreed_speed": "cruse"}}, "mission.agreed_speed has 'cruse', there is no such policy"),
     ([MAP], {"mission": SEEK | {"agreed_goal": "gass"}}, "mission.agreed_goal has 'gass', there is no such map"),
     ([MAP], {"mission": {"behaviour": "seek", "agreed_goal": "gas"}}, "mission.spread_s is missing: seek needs it"),
@@ -83,7 +83,11 @@ WRONG = [
     ([POLICY], {"expect": {"mapped_within": {"cruise": 1}}}, "expect.mapped_within has 'cruise', there is no such map"),
     ([POLICY], {"expect": {"flown_within_m_s": 1}}, "expect.flown_within_m_s is given, but mission.agreed_speed"),
     ([POLICY], {"expect": {"overloaded": False}}, "expect.overloaded is given, but there is no choice of kind power"),
-    ([POLICY], {"expect": {"chosen_after_s": 5}}, "expect.chosen_after_s says from when on"),
+    (
+        [POLICY],
+        {"expect": {"chosen_after_s": 5}},
+        "expect.chosen_after_s is given, but expect.chosen_within is missing",
+    ),
     (
         [POLICY],
         {"expect": {"chosen_after_s": 50, "chosen_within": {"cruise": 1}}},

@@ -1,4 +1,4 @@
-"""Choices on robots: what a frame carries, what is damaged, who comes and goes, and what a liar can do."""
+"""Consensus ADMM on robots: convergence under packet loss, membership changes, malformed and Byzantine offers."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def at(x: float, y: float, tick: int = 0) -> Odometry:
 
 
 class Swarm:
-    """Choosers that hear each other's messages a tick later, or not."""
+    """Choosers connected by a lossy radio with one tick of latency."""
 
     def __init__(self, orders: Callable[[int], Choice], count: int = 3, loss: float = 0.0) -> None:
         self.orders, self.loss, self.rng = orders, loss, np.random.default_rng(1)
@@ -60,7 +60,7 @@ class Swarm:
         self.reading: Callable[[float, float], float] = lambda x, y: 0.0
         self.spoil: Callable[[int, Choices], Choices] = lambda sender, message: message
         self.lost: tuple[int, ...] = ()
-        self.parted: frozenset[int] = frozenset()  # two who don't hear each other
+        self.parted: frozenset[int] = frozenset()  # a pair without a link
         self.ticks = 0
 
     def chooser(self, robot: int) -> Chooser:
@@ -104,7 +104,7 @@ def test_all_settle_on_the_best_speed_and_know_that_they_have(loss: float) -> No
 
 
 def test_who_missed_that_all_were_content_is_told_however_the_others_meet_new_ones() -> None:
-    """Once the others fly, they meet somebody every few ticks, and never again are all content at once."""
+    """Moving robots meet a new neighbour every few ticks, so they never all converge at once again."""
     swarm = Swarm(policy)
     swarm.run(400)
     swarm.robots[2] = swarm.chooser(2)
@@ -117,7 +117,7 @@ def test_who_missed_that_all_were_content_is_told_however_the_others_meet_new_on
         calm.append(swarm.robots[2]._parts[0].negotiator.done)  # type: ignore[attr-defined]
     assert not any(calm)
     assert swarm.robots[2].settled("speed")
-    swarm.robots = {2: swarm.robots[2], 3: swarm.chooser(3)}  # and it tells the next one
+    swarm.robots = {2: swarm.robots[2], 3: swarm.chooser(3)}  # it relays the flag
     swarm.run(2)
     assert swarm.robots[3].settled("speed")
 
@@ -143,7 +143,7 @@ def test_who_dies_is_left_out_and_who_comes_back_counts_again() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("dropped", [False, True])
 def test_two_who_part_while_all_are_at_rest_stir_up_nobody(dropped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
-    if dropped:  # as soon as they are silent, as it was once
+    if dropped:  # mutant: expire silent neighbours even at convergence
 
         def always(part: Settling, now: ChoiceInput) -> Offer:
             part.negotiator.expire(now.tick - part._patience)

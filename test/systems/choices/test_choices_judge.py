@@ -1,4 +1,4 @@
-"""Choices are judged by what is true: the central optimum, bodies that fly, power that flows; and baselines fail."""
+"""The choices evaluator accepts correct robots and rejects baselines, by ground truth."""
 
 from __future__ import annotations
 
@@ -101,7 +101,7 @@ def test_who_sends_no_frame_in_a_tick_still_has_its_choice() -> None:
 
 
 def believer(config: AgentConfig, **parts: Any) -> Agent:
-    """Draws what it wants at its own price, as if that were the price of all."""
+    """Baseline: draws its demand at its own price, ignoring the loans."""
     agent = Agent(config, **parts)
     part = agent.part(ChoicesComponent).chooser._parts[0]  # type: ignore[union-attr]
     tick = part.tick
@@ -124,7 +124,7 @@ def test_who_believes_its_own_price_overloads_the_charger() -> None:
 
 
 def deaf(config: AgentConfig, **parts: Any) -> Agent:
-    """Hears nothing of what others choose."""
+    """Baseline: ignores all offers."""
     agent = Agent(config, **parts)
     agent.part(ChoicesComponent).chooser.take_offers = lambda sender, message: None  # type: ignore[union-attr, method-assign]
     return agent

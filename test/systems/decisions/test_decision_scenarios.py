@@ -1,4 +1,4 @@
-"""Decisions and bundles of scenarios: what is refused and why, what is weaker, and what robots are told."""
+"""Validation of decisions and bundles in world files, and the robot configuration derived from them."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def test_as_many_are_borne_as_n_bears(count: int, bears: int) -> None:
         problems = check(scenario(count, decisions=[{**MEETING, "liars": liars}]))
         assert bool(problems) == (liars > bears)
         if problems:
-            said = f"{count} members can't stand {liars} liars; they stand {bears} (n >= 3f + 1)"
+            said = f"{count} members tolerate f = {bears} Byzantine faults, not {liars} (n >= 3f + 1)"
             assert problems == [f"decisions[0].liars is {liars}, but {said}"]
 
 
@@ -87,14 +87,17 @@ WRONG: list[tuple[dict[str, Any], str]] = [
     ({"captured": ["q"]}, "decisions[0].captured has 'q', there is no such robot or group"),
     ({"members": ["r_2", "r_3", "r_4", "r_5"], "captured": ["r_1"]}, "has 'r_1', which is no member: it has no vote"),
     ({"liars": 1}, "captured names 2 of 7 members, but 7 members can't stand 2 liars; liars is 1"),
-    ({"unsafe": True}, "unsafe is given, but no more robots are captured than the 2 that are borne"),
+    ({"unsafe": True}, "unsafe is given, but no more robots are captured than the 2 that are tolerated"),
     ({"lures_m": []}, "decisions[0].lures_m has 0 places, must have two that differ"),
     ({"lures_m": [[1, 1], [1, 1]]}, "decisions[0].lures_m has 2 places, must have two that differ"),
     ({"lures_m": [[1, 1], [99, 1]]}, "lures_m[1] is [99.0, 1.0], outside of the fence"),
     ({"lures_m": [[1, 1], [1]]}, "decisions[0].lures_m[1] has 1 numbers, must be [x, y]"),
-    ({"captured": []}, "lures_m is given, but nobody is captured who would name these places"),
+    ({"captured": []}, "lures_m is given, but captured is empty: no robot would propose these places"),
     ({"abort": ["r_2"]}, "decisions[0].abort is given, but the decision is about a meeting_point"),
-    ({"about": "mission"}, "decisions[0].lures_m is given, but about the mission captured robots say commit and abort"),
+    (
+        {"about": "mission"},
+        ("decisions[0].lures_m is given, but the decision is about the mission, where the values are commit and abort"),
+    ),
 ]
 
 
@@ -151,7 +154,7 @@ def test_only_the_captured_are_told_that_they_are_and_each_honest_one_is_on_one_
 
 
 def test_members_are_patient_enough_for_their_mesh_to_replace_a_primary() -> None:
-    """Of n members q bring a certificate of q votes: with more members, or a smaller budget, that takes longer."""
+    """A view change carries q certificates of q votes, which takes longer with more members or a smaller budget."""
     times = [
         timing_of(world, world.decisions[0])
         for count in (4, 7, 10)
@@ -168,14 +171,14 @@ def test_members_are_patient_enough_for_their_mesh_to_replace_a_primary() -> Non
 BAD: list[tuple[dict[str, Any], str]] = [
     ({"name": "Map 1"}, "bundle.name is 'Map 1', must be up to 32 lower-case letters"),
     ({"source": "r_9"}, "bundle.source is 'r_9', there is no such robot"),
-    ({"signed_by": None}, "bundle.signed_by is missing: nobody takes a bundle whose root no commander signed"),
+    ({"signed_by": None}, "bundle.signed_by is missing: robots accept only a bundle that a commander signed"),
     ({"signed_by": "adda"}, "bundle.signed_by is 'adda', there is no such operator; did you mean 'ada'?"),
     ({"signed_by": "bob"}, "bundle.signed_by is 'bob', whose role is viewer, must be commander or administrator"),
     ({"corrupting": ["q"]}, "bundle.corrupting has 'q', there is no such robot or group"),
     ({"corrupting": ["r_1"]}, "bundle.corrupting has 'r_1', which is the source"),
     (
         {"bytes": 10_000_000, "chunk_bytes": 700},
-        "one needs up to 14 hashes beside it, 1326 bytes in all",
+        "needs up to 14 proof hashes, 1326 bytes in all",
     ),
 ]
 
@@ -189,7 +192,7 @@ def test_a_bundle_that_can_not_work_is_a_sentence(fields: dict[str, Any], said: 
 def test_a_bundle_needs_a_log_whose_messages_can_hold_its_announcement() -> None:
     assert check(loaded()) == []
     problems = check(scenario(operators=OPERATORS, bundle=MAP))
-    assert "bundle is given, but agreement is missing: the log says from when on a bundle counts" in problems
+    assert "bundle is given, but agreement is missing: the replicated log activates a bundle" in problems
     (problem,) = check(scenario(operators=OPERATORS, bundle=MAP, agreement={"message_bytes": 100}))
     needs = announcement(loaded().bundle, 7)  # type: ignore[arg-type]
     assert problem.startswith(f"agreement.message_bytes is 100, must be at least {needs}")

@@ -1,4 +1,4 @@
-"""Decisions on robots: over a mesh that loses, through crashes, with captured members; what parts them. About 10 s."""
+"""Byzantine decisions on robots: fragmentation, packet loss, crashes and compromised members. About 10 s."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ from swarm_consensus.systems.decisions.replicas import (
     spell,
 )
 
-# letters
+# fragmentation
 
 
 @given(st.binary(min_size=1, max_size=4 * SHEET), st.randoms(use_true_random=False))
@@ -82,7 +82,7 @@ def test_sheets_of_two_letters_and_of_two_origins_never_mix() -> None:
     assert desk.add(1, first) is None
     assert desk.add(1, second) is None
     assert desk.add(2, msgspec.structs.replace(first, part=1)) is None
-    # what claims to be the other half of a letter and is not: its hash says so
+    # a false second half fails the hash check
     assert desk.add(1, msgspec.structs.replace(second, letter=first.letter)) is None
     assert desk.held > 0
 
@@ -104,13 +104,13 @@ def test_no_bytes_make_a_robot_raise(payload: bytes) -> None:
     robot.act()
 
 
-# alike
+# agreement
 
 
 def test_without_faults_all_decide_what_the_first_member_proposes_and_soon() -> None:
     council = Council(7).run()
     assert council.values() == ["0.000 0.500"] * 7
-    # three steps; each letter is two parcels and more, of which the budget lets two go in a tick
+    # three phases; each message needs two or more parcels, and the budget allows two per tick
     assert council.tick - 100 < 25
     assert council.proven() == set()
     assert [robot.reason_to_hold() for robot in council.robots] == [None] * 7
@@ -161,13 +161,13 @@ def test_what_is_kept_as_proof_convinces_whoever_was_not_there() -> None:
 
 
 def test_three_traitors_of_seven_part_the_honest() -> None:
-    """The guarantee ends where it says: n >= 3f + 1."""
+    """The bound n >= 3f + 1 is tight."""
     council = Council(7, traitors=[0, 3, 5], budget=60_000).run()
     assert len(set(council.values())) == 2
 
 
 class SmallQuorum(Decider):
-    """Mutant: more than half is a quorum."""
+    """Mutant: uses a simple majority as its quorum."""
 
     def __init__(self, **fields: Any) -> None:
         super().__init__(**fields)
@@ -249,7 +249,7 @@ def test_after_a_crash_a_robot_knows_at_once_what_was_decided_and_who_lied() -> 
 
 
 class Full(MemoryDisk):
-    """A disk that takes nothing."""
+    """A disk that rejects every write."""
 
     def save(self, name: str, data: bytes) -> None:
         raise StorageError("the disk is full")
@@ -296,7 +296,7 @@ def test_a_place_where_nobody_can_stand_is_not_voted_for() -> None:
 
 
 def test_the_largest_proposal_of_ten_members_fits_into_one_letter() -> None:
-    """A later primary brings a quorum of changes, each with a certificate of a quorum: 7 x 7 votes and more."""
+    """A new primary's proposal carries a quorum of view changes, each with a quorum certificate: over 7 x 7 votes."""
     signer = KeySigner(KEYS[0])
     votes = tuple(cast(signer, "prepare", bytes(16), 2**20, bytes(32), member) for member in range(7))
     certificate = Certificate(2**20, bytes(512), votes)
@@ -308,7 +308,7 @@ def test_the_largest_proposal_of_ten_members_fits_into_one_letter() -> None:
 
 
 def test_a_new_primary_comes_into_office_with_a_letter_of_many_sheets(monkeypatch: pytest.MonkeyPatch) -> None:
-    """All have a certificate and nobody a commit, as if these were lost: the next proposal carries a quorum of them."""
+    """All commits of view 0 are lost, so the next proposal carries a quorum of certificates."""
 
     class NoCommit(Decider):
         def _commit(self, digest: bytes) -> None:

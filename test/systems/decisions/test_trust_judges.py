@@ -1,4 +1,4 @@
-"""The judges of decisions and bundles: what they cry out about; and ``swarm decisions``, which believes no robot."""
+"""The evaluators of decisions and bundles, and the independent verification by ``swarm decisions``."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def status(decided: Decided | None = None, cargo: BundleStatus | None = None, ac
 
 
 class Watch:
-    """A judge, and what it told of."""
+    """An evaluator and the events that it reported."""
 
     def __init__(self, text: str) -> None:
         self.scenario = parse(WORLD + text, "four.yaml")
@@ -92,7 +92,7 @@ class Watch:
 
 
 def decide(values: dict[float, str], liars: dict[str, tuple[str, ...]] | None = None, end: float = 10.0) -> Watch:
-    """Let a, c and d tell of values from some times on; b is captured and tells of another."""
+    """Let a, c and d report values from the given times on; the compromised b reports another value."""
     watch = Watch(DECIDE)
     for time in np.arange(0.0, end, 0.5).tolist():
         known = [value for since, value in values.items() if since <= time]
@@ -120,7 +120,7 @@ def test_too_late_or_never_is_not_held() -> None:
     assert (held, detail) == (False, "not in time: a of 'meeting', c of 'meeting', d of 'meeting'")
     verdict = decide({}).verdict()
     assert not verdict["decided_alike"][0]
-    assert verdict["met_within_m"] == (False, "nobody knows of a place at 5.00 s")
+    assert verdict["met_within_m"] == (False, "no meeting point decided at 5.00 s")
 
 
 def test_whoever_changes_its_mind_or_knows_of_another_value_is_cried_out_about() -> None:
@@ -141,7 +141,7 @@ def test_proofs_of_the_captured_are_told_and_a_proof_against_an_honest_one_fails
     assert watch.judge.metrics()["proven_liars"] == "b"
     assert "a has proof that b signed two votes that exclude each other" in watch.told
     held, detail = decide({1.0: "1.000 0.000"}, {"a": ("c",)}).verdict()["decided_alike"]
-    assert (held, detail) == (False, "at 0.00 s a shows honest c to lie in decision 'meeting'")
+    assert (held, detail) == (False, "at 0.00 s a accuses honest c of equivocation in decision 'meeting'")
 
 
 def test_the_dead_are_not_asked() -> None:
@@ -188,7 +188,7 @@ def test_the_same_bytes_from_one_entry_on_are_held() -> None:
         (whole(digest="", index=0), "not d"),
         (whole(index=0), "not d"),
         (None, "not d"),
-        (whole(named=("c",)), "at 1.00 s d names c, which alters nothing"),
+        (whole(named=("c",)), "at 1.00 s d falsely accuses c"),
         (whole(index=10), ""),  # two entries
     ],
 )
@@ -212,13 +212,13 @@ def test_too_late_is_not_held_and_a_robot_that_comes_back_must_have_it_again() -
 def test_who_died_without_it_and_holds_up_all_others_is_named() -> None:
     watch = carry(*[whole(index=0)] * 3, None)
     watch.judge.look(record(2.0, [status(cargo=whole(index=0))] * 3 + [None], (True, True, True, False)))
-    assert watch.verdict() == {"active_by_s": (False, "not a, b, c; held up by d, dead without it")}
+    assert watch.verdict() == {"active_by_s": (False, "not a, b, c; blocked by d, which failed before receiving it")}
 
 
 def test_who_named_the_corrupting_relay_is_told() -> None:
     watch = carry(whole(), whole(), whole(named=("b",)), whole(named=("b",)))
     assert watch.verdict()["active_by_s"][0]
-    assert list(watch.judge.notes()) == ["b handed on altered chunks of bundle 'map'; named by c, d"]
+    assert list(watch.judge.notes()) == ["b forwarded altered chunks of bundle 'map'; detected by c, d"]
 
 
 # disks
@@ -280,7 +280,7 @@ def test_what_robots_keep_is_checked_anew_and_what_proves_nothing_is_told(
     assert rows[1].what.startswith("b signed two propose votes in view 0, for ")
     assert rows[2].what == "nothing decided, in view 2"
     assert main(["decisions", str(folder)]) == 0
-    # a captured robot writes what it likes: a quorum of its own votes, a lie that b never told
+    # a compromised robot can store anything: a repeated vote as a quorum, and a forged equivocation of b
     forged = Conflict(vote(folder, "b", "propose", b"1"), vote(folder, "b", "propose", b"2", signer="d"))
     keep(folder, "d", VotingRecord(DecisionState(decision=ProvenDecision(COMMIT, votes[:1] * 3)), (forged,)))
     assert [row.sound for row in read_decisions(folder) if row.robot == "d"] == [False, False]

@@ -1,4 +1,4 @@
-"""How quantities are judged: on what the honest believe, against what is true, and with a baseline that fails."""
+"""The quantities evaluator: honest estimates against ground truth, with a baseline that fails."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def scenario(**parts: Any) -> Scenario:
 
 
 def judged(*told: tuple[Any, ...], alive: tuple[bool, ...] = (True, True, True), **parts: Any) -> dict[str, bool]:
-    """Judge ticks, each of which is what the three robots tell."""
+    """Evaluate ticks, each given as the values that the three robots report."""
     world = scenario(**parts)
     seen = EstimatesJudge(world, place(world, np.random.default_rng(0)))
     level, still = np.tile([0.0, 0.0, 0.0, 1.0], (3, 1)), np.zeros((3, 3))

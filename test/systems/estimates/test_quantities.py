@@ -1,4 +1,4 @@
-"""Quantities on the robots: what they agree on over a bad radio, and that nothing a neighbour says can hurt a tick."""
+"""Distributed estimation on robots: convergence under packet loss, and robustness against arbitrary input."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def talk(
     heard: Callable[[int, int], bool] = lambda i, j: True,
     sensed: Callable[[int], Sequence[float]] = lambda i: (),
 ) -> None:
-    """Let robots who are not lost hear each other, each message with a delay of one tick."""
+    """Exchange messages among the robots that are not lost, with one tick of latency."""
     rng = np.random.default_rng(ticks.start)
     for tick in ticks:
         said = {i: robot.tick(tick, sensed(i), NOWHERE, lost) for i, robot in enumerate(robots) if i not in lost}
@@ -181,7 +181,7 @@ def test_extremes_reach_all() -> None:
         assert believed(robots) == [result] * 4
 
 
-# --- what liars say ---------------------------------------------------------------------------------------------------
+# --- Byzantine input ---
 
 NUMBERS = st.floats(allow_nan=True, allow_infinity=True) | st.integers(-(2**63), 2**64 - 1)
 GARBAGE = st.one_of(
@@ -239,7 +239,7 @@ def test_without_the_filter_one_liar_has_its_way() -> None:
 
 
 def test_what_is_no_value_is_a_proven_lie_and_not_silence() -> None:
-    # F = 1, and the liar gives itself away: nobody else can lie, so the other neighbour counts at once
+    # F = 1 and the NaN exposes the one Byzantine robot, so the other neighbour is trusted at once
     (robot,) = swarm("resilient", [0.0], liars=1)
     robot.take_values(1, 1, Values((write(ToldValue((math.nan,), 2)),)))
     robot.take_values(2, 1, Values((write(ToldValue((4.0,), 2)),)))
@@ -251,7 +251,7 @@ def test_what_is_no_value_is_a_proven_lie_and_not_silence() -> None:
 
 
 def longest(count: int, size: int) -> Raw:
-    """The message of a robot with a hundred neighbours late in a long life."""
+    """Return the message of a robot with a hundred neighbours at a very large tick."""
     orders = [quantity("mean", 1e6, size) for _ in range(count)]
     robot = Quantities(255, orders, fresh=20, silence=SILENCE)
     late = 2**40
@@ -286,7 +286,7 @@ def test_the_longest_message_fits_beside_the_longest_note_and_everything_else(co
 
 
 def saying(tick: int, value: float) -> bytes:
-    """A frame of robot 1, in which it says a value and that it hears one other."""
+    """Return a frame of robot 1 with a value and degree 1."""
     values = packed(Values((write(ToldValue((value,), 1)),)))
     return encode(Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values,)))
 

@@ -1,4 +1,4 @@
-"""Quantities of scenarios: what is refused and why, what sensors read, and what liars put on the air."""
+"""Validation of quantities in world files, simulated sensors, and simulated Byzantine robots."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ PROBLEMS = [
     ({"quantities": [HEAT, HEAT]}, "quantities[1].name is 'heat', which quantities[0] has already"),
     (
         {"quantities": [HEAT | {"name": f"q{i}"} for i in range(4)]},
-        "quantities has 4 entries, must have at most 3: a frame has no room for more",
+        "quantities has 4 entries, must have at most 3: no more fit into a frame",
     ),
     (both(HEAT, field=None), "quantities[0].field is missing: source is field"),
     (both(HEAT, liars=1), "quantities[0].liars is given, but law is mean and source field; resilient would"),
@@ -84,8 +84,8 @@ PROBLEMS = [
     (
         both(HEAT, law="integral", proportional_1_s=9),
         (
-            "quantities[0] is not stable when all robots hear each other: h (l_n (k_p - h k_i / 2) + leak) < 2 fails: "
-            "2.24688 is not below 2"
+            "quantities[0] is not stable on a fully connected network: h (l_n (k_p - h k_i / 2) + leak) < 2 "
+            "fails: 2.24688 is not below 2"
         ),
     ),  # h = 1/20, l_n = 5: 5 (9 - 0.0125) / 20
     (both(HEAT, law="tracking", leak_1_s=20), "quantities[0].leak_1_s is 20, must be below control.rate_hz"),
@@ -95,14 +95,17 @@ PROBLEMS = [
     (lying(kind="ramp"), "lies[0].rate_per_s is missing: kind is ramp"),
     (lying(period_s=1), "lies[0].period_s is given, but kind constant does not read it"),
     (lying(quantity="heat", value=[1]), "lies[0].quantity is 'heat', whose law is mean"),
-    (lying(kind="two_faced", amplitude=[1, 1]), "lies[0].kind is two_faced, which tells each robot something else"),
-    ({"quantities": [MEETING], "lies": [LIE, LIE]}, "lies[1] is of 'a' about 'meeting', as lies[0] is"),
+    (lying(kind="two_faced", amplitude=[1, 1]), "lies[0].kind is two_faced, which sends each robot a different value"),
+    ({"quantities": [MEETING], "lies": [LIE, LIE]}, "lies[1] repeats robot 'a' and quantity 'meeting' of lies[0]"),
     (
         {"quantities": [MEETING], "lies": [LIE, LIE | {"robot": "b"}]},
         "quantities[0].liars is 1, but 2 robots lie about 'meeting'",
     ),
     ({"mission": {"agreed_goal": "meting"}, **both(MEETING)}, "mission.agreed_goal has 'meting', there is no such"),
-    ({"mission": {"agreed_goal": "heat"}, **both(HEAT)}, "mission.agreed_goal is 'heat', whose source is not position"),
+    (
+        {"mission": {"agreed_goal": "heat"}, **both(HEAT)},
+        "mission.agreed_goal is 'heat', whose source must be position",
+    ),
     (
         {"mission": {"agreed_goal": "meeting", "goal_m": [0, 0]}, **both(MEETING)},
         "mission.agreed_goal is given beside goal_m",
@@ -110,14 +113,14 @@ PROBLEMS = [
     ({"expect": {"agreed_within": {"het": 1}}, **both(HEAT)}, "expect.agreed_within has 'het', there is no such"),
     (
         {"expect": {"mean_within": {"heat": 1}}, **both(HEAT, law="maximum")},
-        "expect.mean_within has 'heat', whose law maximum comes to no mean",
+        "expect.mean_within has 'heat', whose law maximum does not compute a mean",
     ),
-    # five who all hear each other are (3,5)-robust and no more: floor((5 + 1) / 2)
+    # the complete graph of five is (3,5)-robust and no more: floor((5 + 1) / 2)
     (
         both(MEETING, liars=3),
         "quantities[0].liars is 3: in the whole swarm they need links that are (4,4)-robust, the start is 3-robust",
     ),
-    # also where the network is not kept: the values are told over the radio all the same
+    # also without maintained links, since the values still travel over the radio
     (
         both(MEETING, liars=3) | {"control": {"redundancy": 0}},
         "quantities[0].liars is 3: in the whole swarm they need",

@@ -1,4 +1,4 @@
-"""Bundles on robots: within a budget of bytes, checked, resumed after a crash, then active at once. About 4 s."""
+"""Bundle distribution on robots: byte budget, verification, resumption and atomic activation. About 4 s."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ RATE, BUDGET = 20, 8000
 
 
 class Convoy:
-    """Robots in a row that hear each other up to `reach` places away, and a log that is one list."""
+    """Robots in a line, linked up to `reach` positions apart, with a list as their log."""
 
     def __init__(
         self,
@@ -64,7 +64,7 @@ class Convoy:
         return FileDistribution(robot, self.count, orders, RATE, self.disks[robot], machine, self.ask)
 
     def ask(self, command: bytes) -> bool:
-        """Settle a command at once, on all robots."""
+        """Commit a command at once on all robots."""
         self.log.append(command)
         for machine in self.machines:
             machine.apply(len(self.log), command)
@@ -92,7 +92,7 @@ class Convoy:
         return self
 
     def index(self, robot: int) -> int:
-        """Return from which entry on a robot goes by the bundle; 0: it does not."""
+        """Return the log index at which a robot activated the bundle, or 0."""
         status = self.robots[robot].status(NAMES)
         return status.index if status and status.digest else 0
 
@@ -123,7 +123,7 @@ def test_all_have_the_same_bytes_and_go_by_them_from_one_entry_on(seed: int) -> 
     assert convoy.digests() == {digest_of(DATA)}
     assert len({convoy.index(robot) for robot in range(4)}) == 1
     assert convoy.named() == {}
-    # not before the last one had it: its entry is the one that counts
+    # activation happens at the entry in which the last robot reports completion
     assert convoy.index(0) == 1 + 4
 
 
@@ -187,7 +187,7 @@ def test_a_corrupting_relay_is_named_and_routed_round(seed: int) -> None:
 
 
 class Believing(Transfer):
-    """Mutant: takes whatever chunk comes."""
+    """Mutant: accepts any chunk."""
 
     def _on_chunk(self, peer: int, chunk: FileChunk) -> None:
         if chunk.index not in self._chunks and chunk.index < self.manifest.chunks:
@@ -283,7 +283,7 @@ def test_no_bytes_make_a_robot_raise(words: bytes) -> None:
 
 
 class Full(MemoryDisk):
-    """A disk that takes nothing."""
+    """A disk that rejects every write."""
 
     def shelf(self, name: str) -> MemoryChunks:
         raise StorageError("the disk is full")
@@ -299,7 +299,7 @@ def test_a_robot_whose_disk_refuses_takes_nothing_and_says_why() -> None:
 
 
 def test_a_chunk_waits_for_room_and_requests_pass_it() -> None:
-    """Where a frame has no room for a chunk, what is small goes out all the same."""
+    """Small messages are sent even if a chunk does not fit into the frame."""
     convoy = Convoy(2, room=250)
     convoy.step(100)
     assert convoy.robots[0].status(NAMES).chunks == 24  # type: ignore[union-attr]

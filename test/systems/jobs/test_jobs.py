@@ -1,4 +1,4 @@
-"""A robot's part in jobs: it tells the executor until that answers, and says what it notices."""
+"""The job worker: retries until the executor replies, and proposes conditional jobs."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def jobs(own: int = 0, *, condition: bool = False) -> Jobs:
 
 
 def told(robot: Jobs, index: int, request: Request) -> None:
-    """An entry of the log is carried out."""
+    """Apply a log entry."""
     robot.triggers.apply(index, trigger.pack(request))
 
 
@@ -44,7 +44,7 @@ def asked(robot: Jobs, tick: int, *, leads: bool = False, values: Values = nothi
 
 
 def efforts(robot: Jobs) -> list[int]:
-    """Tokens of which the executor is told in this frame."""
+    """Return the tokens of this frame's requests to the executor."""
     notes = [msgspec.msgpack.decode(raw) for raw in robot.efforts(1000)]
     return [words[1][0] for *_, words in notes]
 

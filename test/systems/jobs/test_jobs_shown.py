@@ -1,4 +1,4 @@
-"""``swarm jobs``: what the settled part of the log says of each job, also while the swarm is running."""
+"""``swarm jobs`` shows the committed state of each job, also while the swarm is running."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ duration_s: 8
 
 
 def log_of(*requests: Request) -> tuple[Entry, ...]:
-    """One session with these requests: the first one stands at index 2."""
+    """Return one session with these requests; the first is at index 2."""
     data = [in_session(Open(7))]
     data += [in_session(Command(1, k, pack(JOBS, trigger.pack(each)))) for k, each in enumerate(requests, 1)]
     return tuple(Entry(1, COMMAND, each) for each in data)

@@ -1,4 +1,4 @@
-"""Orders of a rover in a swarm of three, for tests of what people say to robots."""
+"""Configuration of a rover in a swarm of three, for tests of operator orders."""
 
 from __future__ import annotations
 

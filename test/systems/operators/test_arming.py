@@ -1,4 +1,4 @@
-"""Whether a robot may move under its own power: down first, then at rest, then nothing."""
+"""Disarming: a robot first descends, then stops, and only then is disarmed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The gate: what a robot may obey and when, and the bound after a revocation, simulated. About 12 s."""
+"""The freshness check, and its bound on obeying a revoked operator in simulation. About 12 s."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What people may order a swarm with a base: it stays, whatever the others are sent to do."""
+"""Orders to a swarm with a base, which stays in place whatever the others do."""
 
 from __future__ import annotations
 

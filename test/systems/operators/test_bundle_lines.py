@@ -1,4 +1,4 @@
-"""What the journal says of mission bundles: who vouched for which, and which were refused and why."""
+"""Journal lines about bundles: their signers, and the reasons for rejections."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ FIRST, SECOND = sign("map", 1, b"first", ADA), sign("map", 2, b"second", ADA)
 
 
 class Log:
-    """Both machines, as they stand behind one log."""
+    """The order and activation state machines of one log."""
 
     def __init__(self, most: int = 1000) -> None:
         people = {ADA.public.raw: Person("ada", "administrator", 0, 0), BOB.public.raw: Person("bob", "operator", 0, 0)}

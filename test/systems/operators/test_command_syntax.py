@@ -1,4 +1,4 @@
-"""What `swarm command` makes of a person's words, before anything is signed."""
+"""Parsing and validation of `swarm command` arguments before signing."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ def test_arm_disarm_and_fence() -> None:
     ("words", "why"),
     [
         ("disram", "there is no order 'disram'; did you mean 'disarm'?"),
-        ("disarm now", "'disarm' takes no words, and got 'now'"),
-        ("fence", "'fence' takes X,Y of each corner, m, and then maybe LOW..HIGH, altitudes in m"),
+        ("disarm now", "'disarm' takes no arguments, but got 'now'"),
+        ("fence", "'fence' takes X,Y of each corner, m, and optionally LOW..HIGH, altitudes in m"),
         ("fence 0,0 1,0 1,1,1", "'1,1,1' must be X,Y: a corner has no altitude"),
-        ("fence 0,0 1,0 1,x", "'x' is no number"),
-        ("fence 0,0 1,0 1,1 1..", "'' is no number"),
+        ("fence 0,0 1,0 1,x", "'x' is not a number"),
+        ("fence 0,0 1,0 1,1 1..", "'' is not a number"),
     ],
 )
 def test_words_that_make_no_order_are_a_sentence(words: str, why: str) -> None:
@@ -63,7 +63,7 @@ duration_s: 8
 
 
 def test_an_order_that_no_robot_would_take_in_is_refused_before_it_is_sent(tmp_path: Path) -> None:
-    """All places of a formation are in one entry of the log; half of them are west of its middle."""
+    """All slots of a formation share one log entry. Half of them have negative x, which looks like an option."""
     places = [f"{x},{y}" for x in (-3, -1, 1, 3) for y in range(-4, 6, 2)]
     words = ["command", "formation", *places, "--operator", "ada", "--scenario", "w", "--seal", "simulated"]
     chosen = build_parser().parse_args(words)

@@ -1,4 +1,4 @@
-"""What people ordered, behind the log: each request is ruled on once, however late a robot brings it."""
+"""The order state machine: each request is ruled on once, and delayed or replayed requests are harmless."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def test_what_a_robot_kept_while_it_was_cut_off_lifts_no_halt_that_came_since() 
 
 
 def test_what_somebody_kept_from_the_air_lifts_no_halt_that_came_since() -> None:
-    """True stations number requests by the time, ms since 1970, so that one tells when it was signed."""
+    """Real stations number requests by Unix time in ms, which shows when a request was signed."""
     bob, now = PrivateKey(b"b" * 32), 1_800_000_000
     machine = Commands({**PEOPLE, bob.public.raw: Person("bob", "operator", 0, 0)}, b"swarm")
     kept = sign(bob, now * 1000, Order("resume"), b"swarm")
@@ -82,7 +82,7 @@ def test_what_somebody_kept_from_the_air_lifts_no_halt_that_came_since() -> None
 
 
 def test_what_was_signed_for_an_earlier_log_of_the_same_people_does_not_count_in_a_new_one() -> None:
-    """Not even as the first thing that is ever brought; what a robot kept while this log went on does."""
+    """It is denied even as the first entry, whereas a request delayed during this log's lifetime is allowed."""
     now, day = 1_800_000_000, 86_400
     eve = PrivateKey(b"e" * 32).public.raw
     kept = [sign(ADA, (now - day) * 1000 + k, body, b"swarm") for k, body in enumerate((Order("resume"), grant(eve)))]

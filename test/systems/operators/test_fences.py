@@ -1,4 +1,4 @@
-"""Polygons in plain arithmetic, held against a geometry library; and what a robot makes of an ordered fence."""
+"""Polygon tests against Shapely, and a robot's handling of an ordered geofence."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The journal: proofs of its lines and of its growth, and where lines stop being the ones written."""
+"""The Merkle journal: inclusion proofs, consistency proofs, and locating tampered lines."""
 
 from __future__ import annotations
 

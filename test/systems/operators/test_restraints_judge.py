@@ -1,4 +1,4 @@
-"""The judges of fences, of disarmed robots and of dismissals: by where bodies went, and when orders were obeyed."""
+"""The evaluators of geofences, disarming and revocations."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ SETTLED = {10: 1.0, 20: 4.0, 30: 7.0, 40: 8.0}  # by entry, s
 
 
 class Watch:
-    """A judge of a run in which both stand in the middle, but for what is given."""
+    """Evaluates a run in which both robots stay in the centre, except for the given moves."""
 
     def __init__(self, rulings: dict[int, bool] | None = None, obeyed: tuple[Obeyed, ...] = ()) -> None:
         scenario = parse(WORLD, "two.yaml")
@@ -101,15 +101,15 @@ def test_who_is_inside_and_stands_is_held() -> None:
 @pytest.mark.parametrize(
     ("moves", "name", "held", "detail"),
     [
-        ([(0, 2.5, 0, (5, 0, 0.06))], "fenced_within_s", True, "a after the fence settled at 1.00 s"),
-        ([(0, 3.5, 0, (5, 0, 0.06))], "fenced_within_s", False, "a after the fence settled at 1.00 s"),
-        ([(6, 6.1, 1, (3.1, 0, 1))], "fenced_within_s", False, "b after the fence settled at 1.00 s"),  # out again
-        ([(6, 6.1, 1, (2.95, 0, 1))], "fenced_within_s", False, "b after the fence settled at 1.00 s"),  # part of it
-        ([(6, 6.1, 1, (2, 0, 1.6))], "fenced_within_s", False, "b after the fence settled at 1.00 s"),  # too high
+        ([(0, 2.5, 0, (5, 0, 0.06))], "fenced_within_s", True, "a after the fence committed at 1.00 s"),
+        ([(0, 3.5, 0, (5, 0, 0.06))], "fenced_within_s", False, "a after the fence committed at 1.00 s"),
+        ([(6, 6.1, 1, (3.1, 0, 1))], "fenced_within_s", False, "b after the fence committed at 1.00 s"),  # out again
+        ([(6, 6.1, 1, (2.95, 0, 1))], "fenced_within_s", False, "b after the fence committed at 1.00 s"),  # part of it
+        ([(6, 6.1, 1, (2, 0, 1.6))], "fenced_within_s", False, "b after the fence committed at 1.00 s"),  # too high
         ([(6, 6.1, 0, (0, 0, 0.0))], "fenced_within_s", True, ""),  # a rover has no altitude to keep
-        ([(4, 4.5, 0, (1, 0, 0.06))], "disarmed_within_s", True, "a after the disarm settled at 4.00 s"),
-        ([(4, 5.5, 0, (1, 0, 0.06))], "disarmed_within_s", False, "a after the disarm settled at 4.00 s"),
-        ([(6, 6.2, 1, (2, 0.2, 1))], "disarmed_within_s", False, "b after the disarm settled at 4.00 s"),
+        ([(4, 4.5, 0, (1, 0, 0.06))], "disarmed_within_s", True, "a after the disarm committed at 4.00 s"),
+        ([(4, 5.5, 0, (1, 0, 0.06))], "disarmed_within_s", False, "a after the disarm committed at 4.00 s"),
+        ([(6, 6.2, 1, (2, 0.2, 1))], "disarmed_within_s", False, "b after the disarm committed at 4.00 s"),
         ([(7.5, 10, 1, (2, 1, 1))], "disarmed_within_s", True, ""),  # armed again
     ],
 )
@@ -127,7 +127,7 @@ def test_how_a_disarmed_robot_falls_when_its_power_fails_is_not_judged() -> None
 
 
 def test_who_obeyed_a_dismissed_one_and_died_is_remembered_and_a_role_given_anew_counts() -> None:
-    """The one in entry 40 revokes; `grant` of the same person stands in entry 50."""
+    """Entry 40 revokes the operator, and entry 50 grants the role again."""
     for revoked, held, value in ((True, False, "0.50 s"), (False, True, "never")):
         watch = Watch(
             {3: True} if revoked else {3: True, 4: True}, (Obeyed(35 if revoked else 51, "bob", "goto", 170),)
@@ -145,7 +145,7 @@ def test_orders_that_were_denied_bind_nobody_and_without_any_nothing_is_held() -
 
 
 def test_what_was_ruled_on_is_settled_though_no_robot_told_so_before_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Over DDS a status comes twice a second only; the page of such a run has a time, and the judge one to go by."""
+    """Over DDS a status arrives only twice per second, so the ruling must supply the commit time."""
     monkeypatch.delitem(SETTLED, 40)
     judge = Watch({3: True}, (Obeyed(35, "bob", "goto", 170),)).run().judge
     assert judge.metrics()["dismissed_s"] == {"bob": 8.2}

@@ -1,4 +1,4 @@
-"""A robot's desk: what it does with packets of ground stations, with a log in its hand that answers when told to."""
+"""`OrderDesk` with a scripted log: authorisation, halts, restarts, floods and orders to subsets."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ GOTO = order("goto", Goto([1.0, 2.0]))
 
 
 class Robot:
-    """A desk, and a log of one member that applies at once and answers reads when it is told to."""
+    """An `OrderDesk` with a one-member log that applies at once and serves reads if `answers` is set."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class Robot:
         self.obeyed: list[int] = []
 
     def run(self, *packets: bytes, ticks: int = 1, log: bool = True) -> Robot:
-        """Hear packets, then live on for some ticks."""
+        """Receive packets, then advance some ticks."""
         for packet in packets:
             self.desk.take_request(packet, self.tick)
         for _ in range(ticks):
@@ -72,7 +72,7 @@ class Robot:
         self.desk.machine.apply(self.index, found[1])
 
     def settle(self, body: Body, key: PrivateKey, number: int) -> None:
-        """Settle a request that others brought."""
+        """Commit a request that another robot proposed."""
         self.index += 1
         self.desk.machine.apply(self.index, bring(1, self.tick, sign(key, number, body, SWARM)))
 
@@ -238,7 +238,7 @@ def test_a_halt_that_was_heard_while_the_clock_was_ahead_can_be_lifted_by_others
 
 
 class Cut(MemoryDisk):
-    """A disk whose power goes after some writes."""
+    """A disk that loses power after some writes."""
 
     left = 1000
 
@@ -298,7 +298,7 @@ def test_the_newest_of_each_kind_is_in_force_and_a_goal_goes_with_a_formation() 
 
 
 def test_an_ordered_formation_has_places_for_all_and_stays_as_it_is() -> None:
-    """Whatever the mission's own was about, and would change to."""
+    """It replaces the mission's centre robot and shape sequence."""
     slots = np.array([[1.0, 0.0, 0.0], [2.0, 0.0, 0.0]])
     led = Task("formation", slots=slots, centre=0, shapes=(Shape(30.0, slots),))
     task = changed(led, [order("formation", Form([[0.0, 0.0], [1.0, 0.0], [2.0, 0.0]]))], 0.0)
@@ -413,7 +413,7 @@ def test_what_restrains_robots_counts_for_all_whoever_was_dismissed_since() -> N
 
 @pytest.mark.parametrize("seed", range(16))
 def test_robots_that_look_at_any_time_end_up_with_the_same_orders(seed: int) -> None:
-    """Orders, dismissals and new grants in any order; one robot looks after each entry, others now and then or last."""
+    """Random orders, revocations and grants; the robots decide after every entry, sometimes, or only at the end."""
     rng = np.random.default_rng(seed)
     carol = PrivateKey(b"\x04" * 32)
     people = (*PEOPLE, (carol.public.raw, Person("carol", "commander", 0, 0)))
@@ -483,7 +483,7 @@ EXPIRING = (PEOPLE[0], (BOB.public.raw, Person("bob", "operator", 100, 0)))  # a
 
 
 def state(robot: Robot, *seconds: int) -> None:
-    """Let the three robots state their time."""
+    """Apply a clock report from each of the three robots."""
     for number, second in enumerate(seconds):
         robot.index += 1
         robot.desk.machine.apply(robot.index, bring(number, second * 20, b""))

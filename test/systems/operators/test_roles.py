@@ -1,4 +1,4 @@
-"""The register of people: who may do what, and everything that is refused, with the sentence."""
+"""Role-based access control: permissions, denials and replay protection."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def told(roles: Roles, index: int, key: PrivateKey, number: int, body: Body, swa
 
 
 def test_each_role_includes_those_before_it_and_nothing_else() -> None:
-    """Written out: a table that a person can check against the issue."""
+    """The permissions are written out so that they can be checked against the documentation."""
     expected = {
         "viewer": {"look"},
         "operator": {"look", "goto", "behaviour", "formation", "halt", "resume", "land", "home"},
@@ -122,7 +122,7 @@ def test_no_request_takes_effect_twice_whoever_proposes_it_again() -> None:
 
 
 def test_a_refused_request_is_used_up_too() -> None:
-    """Or it could be kept, and proposed once its author may do it."""
+    """Otherwise an attacker could record it and replay it once its author has the role."""
     roles = register()
     arm = sign(BOB, 1, Order("arm"), SWARM)
     assert not ruling_of(roles.apply(1, arm)).allowed

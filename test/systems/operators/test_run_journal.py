@@ -1,4 +1,4 @@
-"""The journal of a run: what was altered, left out, moved or added is found, also by who can mend checksums."""
+"""The audit log detects altered, removed, moved and added lines, even if the checksums were recomputed."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ duration_s: 9
 
 
 def written(count: int = 4) -> list[bytes]:
-    """The minutes of a robot that wrote a line at a time."""
+    """Return the audit log of a robot that appended one ruling at a time."""
     machine = Commands({ALICE.public.raw: Person("alice", "administrator", 0, 0)}, SWARM)
     shelf = MemoryStorage(members([0]))
     minutes = AuditLog(shelf, ROBOT, SWARM)
@@ -78,7 +78,7 @@ def test_a_robot_whose_power_went_before_it_signed_signs_when_it_starts_again() 
     lines = written()
     shelf = MemoryStorage(members([0]))
     shelf.append_journal(lines[:-1])
-    assert fault(shelf.journal(), ROBOT.public, SWARM).startswith("lines from 6 on are vouched for by no head")
+    assert fault(shelf.journal(), ROBOT.public, SWARM).startswith("lines from 6 on are not covered by a signed head")
     rulings = lines[::2]
     for known in (rulings[:2], rulings):  # the log may not be that far yet
         AuditLog(shelf, ROBOT, SWARM).keep(known)
@@ -137,7 +137,7 @@ def stored(folder: Path, robot: str, lines: list[bytes]) -> Path:
 
 
 def signed(robot: str, world: Path) -> list[bytes]:
-    """Minutes of three rulings, as a simulated robot of a world signs them."""
+    """Return an audit log of three rulings, signed by a simulated robot."""
     swarm = swarm_of(load(world))
     machine = Commands({ALICE.public.raw: Person("alice", "administrator", 0, 0)}, swarm)
     shelf = MemoryStorage(members([0]))
@@ -151,13 +151,13 @@ def signed(robot: str, world: Path) -> list[bytes]:
 @pytest.mark.parametrize(
     ("lines", "words"),
     [
-        ([0, 1, 3, 4, 5], "line 2: 1 missing or moved; those before line 2 are sound"),
+        ([0, 1, 3, 4, 5], "line 2: 1 missing or moved; those before line 2 are intact"),
         ([1, 2, 3], "line 0: 1 missing or moved"),
         ([2, 3, 0, 1, 4, 5], "lines 0 to 2: 2 missing or moved"),
         ([4, 1, 2, 3, 0, 5], "line 0: altered or moved"),
-        ([0, 1, 2, 0, 3], "lines 2 to 3: 1 added or moved; those before line 2 are sound"),
-        ([0, 1, 2], "lines from 2 on are vouched for by no head: the end is missing or was added"),
-        ([0], "lines from 0 on are vouched for by no head: the end is missing or was added"),
+        ([0, 1, 2, 0, 3], "lines 2 to 3: 1 added or moved; those before line 2 are intact"),
+        ([0, 1, 2], "lines from 2 on are not covered by a signed head: the end is missing or was added"),
+        ([0], "lines from 0 on are not covered by a signed head: the end is missing or was added"),
     ],
 )
 def test_where_lines_were_moved_left_out_or_added_is_said(lines: list[int], words: str) -> None:
@@ -173,7 +173,7 @@ def test_an_end_that_is_missing_behind_a_head_is_seen_beside_the_others(
     a, b = stored(tmp_path, "a", signed("a", world)[:2]), stored(tmp_path, "b", signed("b", world))
     assert main(["journal", "verify", str(a), str(b)]) == 1
     said = capsys.readouterr().out
-    assert f"{a}: ends 2 rulings before that of b: it was out of touch, or the end is missing" in said
+    assert f"{a}: ends 2 rulings before that of b: the robot was disconnected, or the end is missing" in said
     assert main(["journal", "verify", str(b)]) == 0
 
 
@@ -185,8 +185,8 @@ def test_a_journal_that_is_empty_or_lacks_what_the_log_has_is_not_whole(
     swarm = swarm_of(load(world))
     halts = [pack(COMMANDS, bring(0, number, sign(ALICE, number, order("halt"), swarm))) for number in (1, 2, 3)]
     entries = tuple(Entry(1, COMMAND, pack_command(Command(9, i, halt))) for i, halt in enumerate(halts, 1))
-    for kept, wrong in ((6, ""), (4, "lacks the ruling of entry 3, which is settled in its log"), (0, "is empty")):
-        for robot in ("a", "b"):  # both at once: no journal tells
+    for kept, wrong in ((6, ""), (4, "lacks the ruling of entry 3, which is committed in its log"), (0, "is empty")):
+        for robot in ("a", "b"):  # both are truncated, so comparing them shows nothing
             file = stored(tmp_path / str(kept), robot, signed(robot, world)[:kept])
             disk = open_disk(file.parent, robot, members([0, 1]))
             disk.save(Ready(None, None, False, 1, entries, [], [], []))

@@ -1,4 +1,4 @@
-"""Flyers that meet where only one fits pass at another height."""
+"""Multirotors that meet in a narrow passage pass at different altitudes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ duration_s: 20
 
 
 def fly(ceiling: float, seed: int) -> tuple[float, float]:
-    """Return when both are there for good, s, and how high the highest was, m."""
+    """Return when both have finally arrived, s, and the highest altitude reached, m."""
     places = true_path(parse(DOOR % ceiling, "air"), seed)[:, -1]
     away = np.abs(places - [[4, 0, 1], [-4, 0, 1]]).max(axis=(1, 2)) > 0.3
     return (np.flatnonzero(away).max() + 1) / 20.0, float(places[:, :, 2].max())

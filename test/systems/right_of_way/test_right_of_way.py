@@ -1,4 +1,4 @@
-"""Right of way: where two can't pass, and who of those who meet there goes first."""
+"""Right of way: detection of lanes, and the priority order of robots that meet at one."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OUTSIDE = Intent(
 
 
 def _door(width: float) -> ShortestPaths:
-    """Return ways in two rooms with a door between them."""
+    """Return a path planner for two rooms with a door between them."""
     middle, half = 4.0, width / 2.0
     walls = [shapely.box(5.9, 0.0, 6.1, middle - half), shapely.box(5.9, middle + half, 6.1, 8.0)]
     return ShortestPaths(shapely.union_all(walls), FENCE, 0.38)
@@ -91,7 +91,7 @@ def test_of_those_side_by_side_before_a_lane_the_nearest_goes_in_and_the_others_
 
 
 def test_who_comes_close_behind_others_goes_with_them() -> None:
-    """Two come from the west, and one from the east said to be there between them."""
+    """Two robots come from the west, and one from the east announces an arrival between theirs."""
     first = replace(OUTSIDE, rank=(LAST + 1, 1000, 0), eta=0)
     second = replace(OUTSIDE, rank=(LAST + 1, 1060, 1), eta=60)
     east = replace(_turned(OUTSIDE), rank=(LAST + 1, 1020, 2), eta=20)
@@ -106,7 +106,7 @@ def test_who_comes_close_behind_others_goes_with_them() -> None:
 
 @given(st.lists(st.tuples(st.booleans(), st.integers(0, 3), st.integers(0, 3)), min_size=3, max_size=6))
 def test_of_any_number_that_want_into_a_lane_one_waits_for_nobody(said: list[tuple[bool, int, int]]) -> None:
-    """Stuck or not: else all could wait for each other in a ring."""
+    """This holds whether or not they are stuck; otherwise they could deadlock in a cycle."""
     robots = [
         replace(
             OUTSIDE if number % 2 else _turned(OUTSIDE),

@@ -1,4 +1,4 @@
-"""Routes: several places one after the other, with time to stay."""
+"""Routes: waypoints visited in order, with a dwell time."""
 
 from __future__ import annotations
 

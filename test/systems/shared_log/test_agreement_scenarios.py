@@ -1,4 +1,4 @@
-"""The log of scenarios: what is refused and why, and what robots are told."""
+"""Validation of the replicated log in world files, and the robot configuration derived from it."""
 
 from __future__ import annotations
 
@@ -79,53 +79,62 @@ WRONG = [
     ({"agreement": {"voters": ["r", "r_2"]}}, "agreement.voters has 'r_2' 2 times, must be once"),
     (
         {"agreement": {"heartbeat_s": 1.0}},
-        "agreement has times that can't work, in ticks of 1/20 s: election_ticks is 30, must be more than 52",
+        "agreement has infeasible timing, in ticks of 1/20 s: election_ticks is 30, must be more than 52",
     ),
     ({"agreement": {"clock_drift": 0.4}}, "a lease lasts 12 ticks and is renewed every 20"),
     ({"agreement": {}, "expect": {"resumes_within_s": 2}}, "agreement.report_s is missing"),
     ({"agreement": {"jobs": [{"name": "Tea", "every_s": 5}]}}, "agreement.jobs[0].name is 'Tea', must be up to 32"),
-    ({"agreement": {"jobs": [{"name": "tea"}]}}, "agreement.jobs[0] must have one of every_s, schedule and when"),
+    (
+        {"agreement": {"jobs": [{"name": "tea"}]}},
+        "agreement.jobs[0] must have exactly one of every_s, schedule and when",
+    ),
     (
         {"agreement": {"jobs": [{"name": "tea", "every_s": 5, "when": HOT}]}},
-        "agreement.jobs[0] must have one of every_s, schedule and when",
+        "agreement.jobs[0] must have exactly one of every_s, schedule and when",
     ),
-    ({"agreement": {"jobs": [{"name": "tea", "when": HOT}]}}, "when.quantity is 'heat', which is none of quantities"),
+    ({"agreement": {"jobs": [{"name": "tea", "when": HOT}]}}, "when.quantity is 'heat', which is not in quantities"),
     (
         {
             "agreement": {"jobs": [{"name": "tea", "when": HOT}]},
             "quantities": [{"name": "heat", "source": "position", "law": "average"}],
         },
-        "when.quantity is 'heat', a position, must be a single number",
+        "when.quantity is 'heat', a position, must be a scalar",
     ),
     ({"agreement": {"locks": ["Gate"]}}, "agreement.locks[0] is 'Gate', must be up to 32 lower-case letters"),
     ({"agreement": {"locks": ["a", "b", "a"]}}, "agreement.locks[2] is 'a', which agreement.locks[0] has already"),
-    ({"agreement": {"replace_s": 2}, "count": 6}, "agreement.replace_s is 2, must be at least 3 s, two elections"),
+    (
+        {"agreement": {"replace_s": 2}, "count": 6},
+        "agreement.replace_s is 2, must be at least 3 s, two election timeouts",
+    ),
     ({"agreement": {"replace_s": 5}}, "agreement.replace_s is given, but all robots vote"),
     (
         {"agreement": {"replace_s": 5}, "count": 6, "expect": {"minority_commits": 0}},
-        "expect.minority_commits is judged by who votes at first, and agreement.replace_s changes that",
+        "expect.minority_commits is evaluated for the initial voters, which agreement.replace_s changes",
     ),
     ({"agreement": None, "expect": {"job_effects": {"tea": 1}}}, "expect.job_effects is given, but agreement"),
     (
         {"agreement": {"jobs": [{"name": "tea", "every_s": 5}]}, "expect": {"job_effects": {"tee": 1}}},
-        "expect.job_effects names 'tee', which is none of agreement.jobs; did you mean 'tea'",
+        "expect.job_effects names 'tee', which is not in agreement.jobs; did you mean 'tea'",
     ),
     (
         {
             "agreement": {"jobs": [{"name": "tea", "when": HOT, "expires_s": 9}]},
             "quantities": [{"name": "heat", "source": "altitude", "law": "average"}],
         },
-        "agreement.jobs[0].expires_s is 9, but 'when' says no time from which it is due; leave it out",
+        "agreement.jobs[0].expires_s is 9, but a job with 'when' has no due time to count from; remove it",
     ),
     (
         {
             "agreement": {"jobs": [{"name": "tea", "every_s": 5, "missed": "latest"}]},
             "expect": {"jobs_within_s": 2},
         },
-        "expect.jobs_within_s asks for each occurrence, and agreement.jobs[0] may leave some out",
+        "expect.jobs_within_s requires every occurrence, but agreement.jobs[0] may skip some",
     ),
-    ({"agreement": {}, "expect": {"jobs_within_s": 2}}, "agreement.jobs is missing: there is nothing to be done"),
-    ({"agreement": None, "expect": {"one_log": True}}, "expect.one_log is given, but agreement, the log that it"),
+    ({"agreement": {}, "expect": {"jobs_within_s": 2}}, "expect.jobs_within_s is given, but agreement.jobs is missing"),
+    (
+        {"agreement": None, "expect": {"one_log": True}},
+        "expect.one_log is given, but agreement is missing: there is no log",
+    ),
 ]
 
 
@@ -139,7 +148,7 @@ def test_what_can_not_work_is_a_sentence(parts: dict[str, Any], said: str) -> No
 def test_a_schedule_that_can_not_be_kept_is_a_sentence(schedule: str) -> None:
     pytest.importorskip("croniter")
     (problem,) = check(scenario(agreement={"jobs": [{"name": "tea", "schedule": schedule}]}))
-    assert problem.startswith(f"agreement.jobs[0].schedule can't be kept: schedule '{schedule}'")
+    assert problem.startswith(f"agreement.jobs[0].schedule is invalid: schedule '{schedule}'")
 
 
 def test_more_than_seven_voters_are_refused() -> None:
@@ -169,7 +178,7 @@ def test_deaths_after_which_nothing_goes_on_are_told() -> None:
     voters = {"voters": ["r_1", "r_2", "r_3"]}
     assert weaker(scenario(agreement=voters, faults=deaths)) == (
         "from 5 s on no majority of the 5 robots lives: those who do stand still",
-        "from 2 s on no majority of the 3 voters lives: nothing is settled in the log any more",
+        "after 2 s the scripted crashes leave no majority of the 3 voters: the log stops committing",
     )
     assert len(weaker(scenario(agreement=voters, faults=[*deaths, back]))) == 1
     assert weaker(scenario(agreement=voters | {"replace_s": 4}, faults=[*deaths, back])) == ()
@@ -213,6 +222,6 @@ def test_nobody_else_is_known_by_the_name_of_the_executor() -> None:
     jobs = {"jobs": [{"name": "tea", "every_s": 5}]}
     robots = [{"name": "executor", "vehicle": "rover", "position_m": [0, 0]}]
     (problem,) = check(scenario(1, agreement=jobs, robots=robots, security={}))
-    assert problem == "robots has 'executor', which is the name by which the key of a device is known; take another one"
+    assert problem == "robots has 'executor', which is the name of a device's key; choose another name"
     assert check(scenario(1, agreement=jobs, robots=robots)) == []  # nothing is sealed
     assert check(scenario(1, robots=robots, security={})) == []  # there is no such device

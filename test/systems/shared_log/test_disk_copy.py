@@ -1,4 +1,4 @@
-"""A robot's file is read while the robot writes it: whole, never in its way, and without a trace in the folder."""
+"""Reading a robot's database during writes gives a consistent copy and leaves the robot and its folder alone."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_what_the_writer_has_stored_is_there_and_the_folder_stays_as_it_is(path:
 
 
 def test_opening_the_file_itself_is_refused_and_the_file_alone_is_older(path: Path) -> None:
-    """Why it is copied, and the write-ahead log with it."""
+    """This is why the file is copied together with its write-ahead log."""
     disk = Storage(path, "a", CONFIG)
     disk.save(entries(1, 5))
     with pytest.raises(StorageError, match="in use by another process"):
@@ -64,7 +64,7 @@ def test_opening_the_file_itself_is_refused_and_the_file_alone_is_older(path: Pa
 
 
 def test_a_reader_beside_a_busy_writer_sees_whole_states_that_only_grow(path: Path) -> None:
-    """Some 2,000 pages: the write-ahead log goes into the file and starts anew meanwhile."""
+    """About 2,000 pages, so the write-ahead log is checkpointed during the test."""
     failed: list[Exception] = []
     ended = threading.Event()
 
@@ -88,8 +88,8 @@ def test_a_reader_beside_a_busy_writer_sees_whole_states_that_only_grow(path: Pa
         last_look = ended.is_set()
         try:
             saved = read_disk(path, "a")
-        except StorageError as error:  # where the disk is faster than the reader all copies may be of two moments
-            if last_look or "written to all the time; try again" not in str(error):
+        except StorageError as error:  # a fast writer can make every copy inconsistent
+            if last_look or "changed during every attempt to read it; try again" not in str(error):
                 raise
             continue
         if saved is not None:
@@ -133,7 +133,7 @@ def test_what_is_never_at_rest_and_what_is_damaged_is_a_sentence(path: Path) -> 
         disk.save(entries(count))
         shutil.copyfile(source, target)
 
-    with pytest.raises(StorageError, match="written to all the time; try again"):
+    with pytest.raises(StorageError, match="changed during every attempt to read it; try again"):
         read_disk(path, "a", copy)
     assert count == 2 * ATTEMPTS
     disk.close()

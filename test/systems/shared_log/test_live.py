@@ -1,4 +1,4 @@
-"""``--live``: what a running robot tells is shown in the words and tables of a run folder; all else is a sentence."""
+"""``--live`` shows a running robot's log like that of a run folder, and explains every failure."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ BARE = WORLD.replace("security: {seal: identity}\n", "").split("operators:")[0] 
 
 @dataclass
 class Flown:
-    """A run, its folder, and its robots as they stand at its end."""
+    """A run's folder, and its robots in their final state."""
 
     folder: Path
     agents: dict[str, Agent]
@@ -107,7 +107,7 @@ def shown(*tables: object) -> str:
 
 
 def what(log: SharedLog, robot: str) -> list[str]:
-    """The entries of a robot in words, without who holds them."""
+    """Return the descriptions of a robot's entries, without their holders."""
     lines = [line for line in shown(entries_table(log, robot)).splitlines() if line.startswith("│")]
     return [line.rsplit("│", 2)[0] for line in lines]
 
@@ -168,7 +168,9 @@ def test_pages_signed_for_another_swarm_or_by_no_key_that_is_known_are_refused_i
 ) -> None:
     other = flown.ask("a", "log", swarm="others")
     assert other.asker.known is None
-    with pytest.raises(SwarmError, match=r"what came on /a/told was refused, as no pages of a as its key .* forged"):
+    with pytest.raises(
+        SwarmError, match=r"messages on /a/told were rejected, as they are not pages signed by a's key .* forged"
+    ):
         check(other, 60.0, {})
     key_files.new_key(tmp_path, "a")
     stranger = flown.ask("a", "log", "identity", keys=tmp_path)
@@ -179,8 +181,8 @@ def test_pages_signed_for_another_swarm_or_by_no_key_that_is_known_are_refused_i
 def test_who_asks_for_no_proof_is_told_that_there_is_none(flown: Flown) -> None:
     believing = flown.ask("a", "log", "none")
     assert believing.asker.done
-    assert standing(believing).endswith("not signed: anybody here can speak in its name")
-    assert "nobody vouches for its lines" in flaw(flown.ask("a", "journal", "none"))
+    assert standing(believing).endswith("not signed: any node on this network could impersonate it")
+    assert "its lines are not verified" in flaw(flown.ask("a", "journal", "none"))
 
 
 # before anything is asked
@@ -203,7 +205,7 @@ def test_a_robot_that_there_is_not_is_a_sentence_with_the_nearest_name(world: Pa
 def test_a_world_in_which_there_is_nothing_to_ask_for_is_a_sentence(tmp_path: Path) -> None:
     (tmp_path / "bare.yaml").write_text(BARE)
     assert call("a", tmp_path / "bare.yaml", "log", "simulated").key is None
-    with pytest.raises(InputError, match="nobody can give orders there"):
+    with pytest.raises(InputError, match="its robots keep no journal"):
         call("a", tmp_path / "bare.yaml", "journal", "simulated")
     lines = [line for line in BARE.splitlines() if not line.startswith("agreement")]
     (tmp_path / "mute.yaml").write_text("\n".join(lines) + "\n")
@@ -212,7 +214,7 @@ def test_a_world_in_which_there_is_nothing_to_ask_for_is_a_sentence(tmp_path: Pa
 
 
 def test_without_the_key_of_a_robot_it_is_not_even_asked(world: Path, tmp_path: Path) -> None:
-    with pytest.raises(KeyFault, match=r"a\.pub: does not exist.*--seal simulated is for robots of 'swarm run'"):
+    with pytest.raises(KeyFault, match=r"a\.pub: does not exist.*use --seal simulated for robots of 'swarm run'"):
         call("a", world, "log", keys=tmp_path)
     key = key_files.new_key(tmp_path, "a", expires=2_000_000_000)
     assert call("a", world, "log", keys=tmp_path, wall=1_999_999_999).key == key
@@ -244,7 +246,7 @@ def test_silence_is_a_sentence_that_says_whom_where_and_how_long(world: Path) ->
 
 
 def lying(asking: Call, snapshot: Snapshot, entries: Sequence[Entry]) -> None:
-    """Answer what is asked with something that was never in a log."""
+    """Answer the query with data that no real log contains."""
     outgoing, known = Outgoing(snapshot), Known(1, None, 9, 9, snapshot.index + len(entries))
     piece = Chunk(1, 0, 0, snapshot.index, len(outgoing.data), outgoing.digest, 0, outgoing.data, 0)
     for page in (piece, Entries(snapshot.term, tuple(entries))):
@@ -274,7 +276,7 @@ def test_what_makes_no_sense_is_a_sentence(world: Path, snapshot: Snapshot, entr
             entries_table(log)
             jobs_of(log, asking.scenario, "x")
 
-    with pytest.raises(SwarmError, match="what a told makes no sense: "):
+    with pytest.raises(SwarmError, match="the reply of a is malformed: "):
         show()
 
 

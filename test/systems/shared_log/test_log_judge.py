@@ -1,4 +1,4 @@
-"""The judge of the log: what it sees in robots' words, by what is known of radio and crashes."""
+"""The log evaluator: detects divergence, minority commits, slow recovery and repeated job effects."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ WORLDS = Path(__file__).parents[3] / "worlds"
 
 
 class Told:
-    """What five robots tell, tick by tick; by default all goes on as it should."""
+    """Scripted status reports of five robots; by default they are healthy."""
 
     def __init__(self) -> None:
         scenario = parse(TEXT, "five.yaml")

@@ -1,4 +1,4 @@
-"""The log on robots: what goes over the mesh, how soon it is settled, and what a crash or a full frame leaves of it."""
+"""The replicated log on robots: mesh traffic, commit latency, crashes and full frames."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ _encoder = msgspec.msgpack.Encoder()
 
 
 class Swarm:
-    """Robots in a row that only talk; `reach` says how many places away they hear each other."""
+    """Robots in a line, without physics, linked up to `reach` positions apart."""
 
     def __init__(self, count: int = 3, voters: int = 3, reach: int = 9, report: int = 0) -> None:
         self.orders = LogConfig(tuple(range(voters)), SETTINGS, report=report)
@@ -228,7 +228,7 @@ def test_all_get_it_and_learners_too_a_tick_a_hop(hops: int) -> None:
     swarm.step(30)
     before = swarm.settled(hops)
     swarm.propose(0)
-    swarm.step(1 + hops + hops + hops)  # said, heard by the last; and that it is settled, once it is known
+    swarm.step(1 + hops + hops + hops)  # proposal, delivery to the last robot, and then the commit index
     assert swarm.settled(hops) == before + 1
 
 
@@ -417,7 +417,7 @@ def test_a_clock_that_jumps_by_months_costs_a_tick_no_more_than_one_that_was_awa
 
 
 def after_an_outage(loss: float) -> int:
-    """Entries settled in 20 s, by seven robots that report each second, of which two were away for 20 s before."""
+    """Return the commits in 20 s of seven robots that report each second, after two were offline for 20 s."""
     swarm, rng = Swarm(7, 5, report=20), np.random.default_rng(1)
     swarm.hears = lambda: rng.random() >= loss
     swarm.leader()
@@ -531,7 +531,7 @@ def fly(robots: list[Agent], at: Callable[..., object], ticks: int) -> list[list
 
 
 def test_a_snapshot_that_is_none_stops_the_log_and_stays_off_the_disk() -> None:
-    """Where frames are not sealed anybody can say that it leads, and that this is the state."""
+    """Without authentication any sender can claim to be the leader and send a snapshot."""
     disk = MemoryStorage(LogConfig((0, 1, 2), SETTINGS).config(3))
     facts = LoneFacts(0, 3, LogConfig((0, 1, 2), SETTINGS), 20, disk)
     facts.begin(100)
@@ -596,7 +596,7 @@ def test_in_a_full_frame_sightings_give_way_or_the_log_would_stand_still(
     assert sum(any(isinstance(m, Sightings) for m in messages_of(f)) for f in late) >= len(late) // 2
 
 
-# what is asked
+# client requests
 
 
 def opened(requests: Requests) -> None:

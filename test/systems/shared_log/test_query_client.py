@@ -1,4 +1,4 @@
-"""Asking a robot page by page: over a network that loses, repeats and reorders, past those who speak in its name."""
+"""The query client under packet loss, duplication, reordering, log changes and forged replies."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def commands(count: int, term: int = 2, size: int = 40) -> list[Entry]:
 
 
 class Robot:
-    """One that tells, and whose log a test changes."""
+    """A query server whose log a test can change."""
 
     def __init__(
         self, entries: Sequence[Entry] = (), snapshot: Snapshot = START, journal: Sequence[bytes] = ()
@@ -81,7 +81,7 @@ class Robot:
 
 
 class Air:
-    """Carries both ways, as it likes; a robot hears what arrives at once, and `between` happens before each answer."""
+    """An unreliable channel in both directions; `between` is called before each reply."""
 
     def __init__(self, seed: int = 0, loss: float = 0.0, twice: float = 0.0, late: float = 0.0) -> None:
         self._rng = np.random.default_rng(seed)
@@ -100,7 +100,7 @@ class Air:
                 heapq.heappush(self._flying, (now + delay, self._count, up, data))
 
     def talk(self, client: QueryClient, robot: Robot, most: float = MOST_S) -> float:
-        """Let them talk until the client is through; return how long that took, s."""
+        """Run until the client finishes; return the elapsed time, s."""
         now = 0.0
         while not client.done and not client.fault and now < most:
             question = client.due(now)
@@ -183,7 +183,7 @@ def test_a_log_that_is_compacted_while_it_is_read_is_one_log_all_the_same(kept: 
 
 
 class Trusting(QueryClient):
-    """Takes what is told without looking whether it follows on what is here."""
+    """Mutant: accepts entries without checking the preceding term."""
 
     def _take_entries(self, page: Entries, known: Known) -> None:
         assert self._snapshot is not None
@@ -199,7 +199,7 @@ def test_an_end_that_is_replaced_while_it_is_read_is_read_anew(kind: type[QueryC
     client = kind(OWN, "log", NUMBER, by_key)
 
     def replace(answers: int) -> None:
-        if answers == 2:  # the first 85 are told: another leader's entries take the place of those after 60
+        if answers == 2:  # after the first 85 were sent, a new leader replaces the entries after 60
             robot.cut(61)
             robot.add(commands(150, term=3))
 
@@ -230,7 +230,7 @@ def test_a_robot_that_takes_back_what_it_called_settled_is_told_so() -> None:
 
     air.between = forget
     air.talk(client, robot)
-    assert client.fault == "it contradicts what it told before of entry 85, which was settled"
+    assert client.fault == "its reply contradicts an earlier one about committed entry 85"
     assert not client.done
 
 
@@ -260,7 +260,7 @@ def test_it_asks_again_and_no_sooner_and_knows_for_how_long_nothing_came() -> No
     assert read_question(second).number == read_question(first).number + 1
 
 
-# who speaks in its name
+# forged replies
 
 
 def flipped(page: bytes, place: int) -> bytes:
@@ -363,7 +363,7 @@ def test_a_robot_that_has_more_and_does_not_tell_it_is_given_up(part: str) -> No
     air.forge = forge
     air.talk(client, robot)
     where = {"log": "entry 1", "state": f"byte {asking.ROOM}", "journal": "line 0"}[part]
-    assert client.fault == f"it tells nothing from {where} on, though it has more"
+    assert client.fault == f"it sent nothing from {where} on, although it reports more"
 
 
 # any bytes
@@ -410,7 +410,7 @@ def test_no_bytes_and_no_page_make_it_raise(wanted: Wanted, heard: list[bytes | 
 
 
 def test_a_log_beyond_all_numbers_is_a_sentence() -> None:
-    """Its next entry could not even be asked for."""
+    """Its next index would not fit into a request."""
     client = asker(accept=lambda _, __: True)
     known = Known(1, 0, 2**53, 2**53, 2**53)
     data = msgspec.msgpack.encode(Snapshot(2**53, 1, members([0])))
@@ -421,4 +421,4 @@ def test_a_log_beyond_all_numbers_is_a_sentence() -> None:
             asked = read_question(question)
             page = piece if asked.part == "state" else Entries(None, ())
             client.take_page(pack_told(LogPage(asked.number, OWN, known, page), None, b""), float(now))
-    assert client.fault == "it tells of entry 9007199254740992, beyond any that can be"
+    assert client.fault == "it sent entry 9007199254740992, which is out of range"

@@ -1,4 +1,4 @@
-"""What a running robot tells who asks: as much as fits, as often as it may, whatever the question is."""
+"""The query server: page sizes, rate limit, and malformed requests."""
 
 from __future__ import annotations
 

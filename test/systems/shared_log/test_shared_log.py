@@ -1,4 +1,4 @@
-"""``swarm log``: what robots' disks hold, said in words; and which of it is settled."""
+"""``swarm log``: descriptions of entries, and which entries count as committed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Learners in the place of voters that died: one step at a time, by a majority, and never by one that is cut off."""
+"""Voter replacement: one change at a time, with a majority, and never by a partitioned leader."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def voters(found: Swarm, robot: int) -> tuple[int, ...]:
 
 
 def die(found: Swarm) -> int:
-    """One voter that does not lead dies; who leads is returned."""
+    """Crash one voter that is not the leader; return the leader."""
     leader = found.leader()
     found.off.add(min({0, 1, 2} - {leader} - found.off))
     return leader
@@ -124,7 +124,7 @@ def test_the_log_goes_on_if_who_was_to_take_a_place_dies_as_well(later: int) -> 
 
 
 def test_a_robot_with_a_new_disk_gets_the_whole_log() -> None:
-    """What people are told to do where a file is damaged: delete it, and start the robot as a learner."""
+    """This is the documented repair for a corrupt file: delete it, and start the robot as a learner."""
     found = swarm()
     leader = found.leader()
     found.propose(leader)

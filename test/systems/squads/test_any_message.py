@@ -1,4 +1,4 @@
-"""Whatever another robot says between squads, well formed but untrue: nothing ends a tick."""
+"""Fuzz tests: no well-formed but false message or entry between squads raises an exception."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Squads as clusters of robots that only talk: what holds through cuts and deaths, and the rules that it rests on."""
+"""Squad protocols without physics: safety under partitions and crashes, with a mutant for each rule."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ BARRIER = 60  # ticks
 
 
 def cluster(squads: int = 3, size: int = 4, seed: int = 0, kind: type[SquadMember] = SquadMember) -> SquadCluster:
-    """Return one that has met at a barrier."""
+    """Return a cluster that has closed its first barrier."""
     made = SquadCluster(squad_config(squads, size, barrier=BARRIER), seed, kind)
     while not all(robot.state.number for robot in made.robots):
         made.step()
@@ -25,17 +25,17 @@ def cluster(squads: int = 3, size: int = 4, seed: int = 0, kind: type[SquadMembe
 
 
 def cut_off(made: SquadCluster, squad: int) -> None:
-    """Let a squad hear only itself."""
+    """Partition a squad from all others."""
     made.group = [int(robot in made.config.squads[squad]) for robot in range(made.count)]
 
 
 def lose_majority(made: SquadCluster, squad: int) -> None:
-    """Switch off all but one of those who vote in a squad's log."""
+    """Crash all but one of a squad's voters."""
     for robot in [each for each in made.config.squads[squad] if each not in made.config.delegates][1:]:
         made.crash(robot)
 
 
-# what a squad does while others are away
+# absent squads
 
 
 def test_a_squad_that_is_cut_off_goes_on_alone_is_absent_and_comes_back() -> None:
@@ -56,7 +56,7 @@ def test_a_squad_that_is_cut_off_goes_on_alone_is_absent_and_comes_back() -> Non
 
 
 def away_for_a_term(made: SquadCluster) -> None:
-    """Cut a squad off until the dock that it has used much is another one's, and robots of all squads want it."""
+    """Partition a squad until its busy dock has moved to another squad, while robots of all squads want it."""
     made.docks, made.eager = ("dock_0",), 0.05
     made.step(4 * BARRIER)
     made.eager, made.wants = 0.0, {2: ("dock_0", made.tick + 20 * BARRIER)}
@@ -80,7 +80,7 @@ def test_the_dock_of_a_squad_that_stays_away_goes_to_another_one_after_its_term(
 
 
 def without_its_log(made: SquadCluster) -> None:
-    """Let a squad lose its log, and wait until others have taken in who is left."""
+    """Let a squad lose its quorum, and wait until other squads have admitted the survivors."""
     lose_majority(made, 0)
     made.step((TERM + 7) * BARRIER)
 
@@ -146,11 +146,11 @@ def test_a_barrier_at_which_too_few_squads_are_is_not_closed() -> None:
     assert not made.found.broken
 
 
-# what concerns all squads
+# global changes
 
 
 def last_of(made: SquadCluster) -> list[int]:
-    """Return how many changes are in force on each robot."""
+    """Return the number of applied changes on each robot."""
     return [robot.log.ledger.changes for robot in made.robots]
 
 
@@ -274,11 +274,11 @@ def test_a_program_that_gave_back_another_squads_lock_may_get_into_line_again_at
     assert not made.found.broken
 
 
-# the rules that this rests on: without one of them it is found
+# mutants
 
 
 def over_a_barrier_without_a_log(made: SquadCluster) -> None:
-    """Let the log of a squad stand still, and not its delegate."""
+    """Stall a squad's log while its delegate keeps running."""
     voters = [robot for robot in made.config.squads[0] if robot not in made.config.delegates]
     for robot in voters:
         made.crash(robot)
@@ -294,7 +294,7 @@ def asked_in_two_squads(made: SquadCluster) -> None:
     made.step(BARRIER)
 
 
-SCENES = {  # for each planted bug: what has to happen, and what is said then
+SCENES = {  # for each mutant: the scenario that exposes it, and the expected violation
     "a robot votes in two squads": (without_its_log, "takes part in"),
     "a barrier is closed without a majority": (only_one_left, "with squads"),
     "a dock is given away before its title ends": (away_for_a_term, "use dock_0"),

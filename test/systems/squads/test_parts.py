@@ -1,4 +1,4 @@
-"""What squads are made of: who forms one, what a barrier settles, what a squad's log deals in, and its small files."""
+"""Unit tests of squads: formation, barriers, the squad ledger, and `SmallLog`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from swarm_consensus.systems.squads.small_log import SmallLog
 CONFIG = squad_config(squads=3, size=4, docks=3, jobs=1)
 
 
-# who forms a squad
+# formation
 
 
 @given(seed=st.integers(0, 10_000), count=st.integers(4, 60), size=st.integers(4, 12))
@@ -76,7 +76,7 @@ class Heard:
 
 def test_everybody_helps_a_squad_for_long_only_where_that_lets_a_silent_robot_be_heard() -> None:
     def helped(until: dict[int, set[int]]) -> int:
-        """Return for how many ticks others help, given who is heard from which tick on."""
+        """Return for how many ticks all robots relay, given which members are reachable from which tick."""
         reach, mesh, found = Reach(), Heard({1, 2}), 0
         for tick in range(1000):
             mesh.robots = until.get(tick, mesh.robots)
@@ -90,7 +90,7 @@ def test_everybody_helps_a_squad_for_long_only_where_that_lets_a_silent_robot_be
     assert helped({10: {1}, 500: {1, 2}}) == TRIED  # it came back by itself
 
 
-# what a barrier settles
+# barriers
 
 
 def at(barriers: Barriers, number: int, *squads: int, tallies: tuple[int, ...] = (0,) * 4) -> GlobalState:
@@ -126,7 +126,7 @@ def test_what_an_absent_squad_owns_stays_its_own_for_a_term_and_then_goes_to_who
         assert at(barriers, number, 1, 2).titles[0] == Title(0, 1, 5)
     state = at(barriers, 6 + TERM, 1, 2)
     assert [title.squad for title in state.titles] == [1, 1, 2, 2]
-    # it comes back: of who has two docks more than it one title ends, and it gets that one
+    # it returns: one ownership of the squad with two more docks expires and moves to it
     for number in range(7 + TERM, 7 + 2 * TERM):
         assert at(barriers, number, 0, 1, 2).titles[0] == Title(1, 5, 6 + TERM)
         assert barriers.state.titles[1].last == number
@@ -248,4 +248,4 @@ def test_a_small_log_outlives_its_robot_and_an_altered_one_is_refused() -> None:
     del disk.files["root"]
     fresh = SmallLog(disk, "root", config)
     fresh.begin(7)
-    assert fresh.load().disk == 7  # by which the others know that this robot has forgotten
+    assert fresh.load().disk == 7  # the new number shows the others that this robot lost its storage

@@ -1,4 +1,4 @@
-"""A world with squads of which one loses its log: its job and its robots go to others. And what is read afterwards."""
+"""Whole runs with squads: failover of jobs and robots, docks, orders, and reading the run folder."""
 
 from __future__ import annotations
 
@@ -165,4 +165,4 @@ def test_two_states_of_one_barrier_are_found() -> None:
     assert told == ["squads agree on a state at barrier 4", f"{judge._names[1]} changes from squad 2 to 3"]
     look(3, "cd", 2)
     assert judge.diverged is not None
-    assert "another state of barrier 4" in judge.diverged[1]
+    assert "a different global state for barrier 4" in judge.diverged[1]

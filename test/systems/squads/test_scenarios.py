@@ -1,4 +1,4 @@
-"""Squads in world files: what is refused and why, and what robots are told."""
+"""Validation of squads in world files, and the robot configuration derived from it."""
 
 from __future__ import annotations
 
@@ -30,11 +30,17 @@ def scenario(count: int = 12, **parts: Any) -> Scenario:
 
 
 WRONG = [
-    ({"squads": None, "expect": {"barriers_at_least": 1}}, "barriers_at_least is given, but squads, which meet at"),
-    ({"agreement": None}, "squads is given, but agreement, which says what their logs are for, is missing"),
+    (
+        {"squads": None, "expect": {"barriers_at_least": 1}},
+        "barriers_at_least is given, but squads is missing: only squads have",
+    ),
+    ({"agreement": None}, "squads is given, but agreement is missing: it configures the squads' logs"),
     ({"squads": {"size": 5}}, "squads.size is 5, of 12 robots: that makes fewer than 3 squads; must be at most 4"),
     ({"count": 11}, "squads.size is 4, of 11 robots: that makes fewer than 3 squads; which takes at least 12 robots"),
-    ({"squads": {"size": 4, "barrier_s": 2}}, "squads.barrier_s is 2, must be at least 3: clocks may differ"),
+    (
+        {"squads": {"size": 4, "barrier_s": 2}},
+        "squads.barrier_s is 2, must be at least 3: it must cover the clock skew",
+    ),
     ({"squads": {"size": 4, "wait_s": 30}}, "squads.wait_s is 30, must be less than squads.barrier_s, which is 30"),
     ({"agreement": {"voters": ["r_1"]}}, "agreement.voters is given, but needs one log for all robots"),
     (
@@ -42,11 +48,11 @@ WRONG = [
             "squads": {"size": 4, "barrier_s": 50},
             "operators": [{"name": "ada", "role": "administrator"}, {"name": "bob", "expires_s": 9}],
         },
-        "squads.barrier_s is 50, must be at most 60 s together with squads.wait_s where keys of operators expire",
+        "squads.barrier_s is 50, must be at most 60 s together with squads.wait_s if operator keys expire",
     ),
     (
         {"agreement": {"message_bytes": 960}, "operators": [{"name": "ada", "role": "administrator"}]},
-        "agreement.message_bytes is 960, must be at most 952 with squads: what concerns all squads goes in longer",
+        "agreement.message_bytes is 960, must be at most 952 with squads: global changes add an envelope",
     ),
     ({"agreement": {"message_bytes": 100}}, "agreement.message_bytes is 100, must be at least"),
     (
@@ -56,7 +62,7 @@ WRONG = [
     ({"agreement": {"permits": {"per": "swarm"}}, "docks": DOCKS}, "agreement.permits.per is 'swarm', must be 'dock'"),
     (
         {"agreement": {"permits": {"tours": {"r_1": ["east", "west"]}}}, "docks": DOCKS},
-        "agreement.permits.tours.r_1 must go by the order of docks with squads, west, east",
+        "agreement.permits.tours.r_1 must follow the order of docks with squads, west, east",
     ),
 ]
 
