@@ -214,7 +214,7 @@ def test_a_leader_that_dies_takes_the_goal_along() -> None:
 
 def test_an_even_number_of_voters_is_told() -> None:
     (note,) = weaker(scenario(agreement={"voters": ["r_1", "r_2", "r_3", "r_4"]}))
-    assert note == "4 voters stand no more crashes than 3 would, 1; take an odd number"
+    assert note == "4 voters tolerate no more failures than 3 would (1); use an odd number"
     assert weaker(scenario()) == ()
 
 
