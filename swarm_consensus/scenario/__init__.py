@@ -1,6 +1,7 @@
-"""The scenario file, version 1: one YAML that says world, radio, robots, mission, faults and expectations.
+"""The world file, version 1: one YAML file with site, radio, robots, mission, faults and expectations.
 
-Lengths in metres, times in seconds, angles in radians, world frame ENU. docs/worlds.md explains every field.
+Lengths are in metres, times in seconds, angles in radians; the world frame is ENU. docs/worlds.md explains every field.
+`swarm schema` takes each field's description from its trailing comment.
 """
 
 from typing import Literal
@@ -85,7 +86,7 @@ __all__ = [
 
 
 class Scenario(Strict, frozen=True):
-    """A whole scenario."""
+    """A parsed world file."""
 
     file_version: Literal[1]
     name: str
@@ -95,10 +96,10 @@ class Scenario(Strict, frozen=True):
     duration_s: Positive
     description: str = ""
     altitude_m: tuple[Number, Number] = (0.3, 3.0)  # band for the centres of multirotors
-    origin: Origin | None = None  # None: nobody needs to know where on earth it is
+    origin: Origin | None = None  # geodetic position of the world frame
     obstacles: list[Obstacle] = []
-    vehicles: dict[str, Vehicle] = {}  # beside the presets
-    armed: bool = True  # False: no robot moves before a commander orders so
+    vehicles: dict[str, Vehicle] = {}  # in addition to the presets
+    armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()
     faults: list[Fault] = []
     gusts: list[Gust] = []
@@ -110,13 +111,13 @@ class Scenario(Strict, frozen=True):
     squads: Squads | None = None  # None: all robots share one log
     decisions: list[DecisionSpec] = []
     bundle: Bundle | None = None
-    security: Security | None = None  # None: frames are not sealed
+    security: Security | None = None  # None: frames are not authenticated
     operators: list[Operator] = []
     commands: list[CommandSpec] = []
     attackers: list[Attacker] = []
     battery: Battery | None = None
     docks: list[Dock] = []
-    claims: Claims | None = None  # docks arbitrate alone; None: by agreement.permits
-    systems: list[Plugin] = []  # of the user's own
+    claims: Claims | None = None  # docks arbitrate on their own; None: agreement.permits
+    systems: list[Plugin] = []  # users' systems
     control: Control = Control()
     expect: Expect = Expect()

@@ -1,4 +1,4 @@
-"""From a scenario to what each robot is told."""
+"""From a scenario to each robot's `AgentConfig`."""
 
 from __future__ import annotations
 
@@ -21,18 +21,10 @@ from swarm_consensus.scenario.systems import systems_of
 def agent_configs(
     scenario: Scenario, robots: Sequence[PlacedRobot], *, rejoin: bool = False, equipped: bool = True
 ) -> tuple[AgentConfig, ...]:
-    """Return every robot's orders, in the order of the roster.
+    """Return the configurations of all robots of a validated scenario, in roster order.
 
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster, as `place` returns it.
-    rejoin
-        True for robots that come back after a crash: where they are now says nothing about the links of the start.
-    equipped
-        False for who only asks where robots may be and how large they are: no system's code is loaded.
+    With `rejoin`, robots restart anywhere and have no initial links. Without `equipped`, no system's code is loaded,
+    which suits callers that need only positions and sizes.
     """
     control = scenario.control
     links = start_links(scenario, robots)
@@ -59,7 +51,7 @@ def agent_configs(
             drift=control.drift_m_s,
             redundancy=control.redundancy,
             start=None if rejoin else np.array(robot.position),
-            heading=None if rejoin else robot.heading or None,  # 0 is what a file says that does not care
+            heading=None if rejoin else robot.heading or None,  # 0 is the default, and means any heading
             start_links=frozenset() if rejoin else frozenset(np.flatnonzero(links[index]).tolist()),
             obstacles=obstacles,
             fence=fence,
@@ -75,7 +67,7 @@ def agent_configs(
 
 
 def slots_of(places: Sequence[Point]) -> Array:
-    """Return the places of a formation, (s, 3) m: those without an altitude are as high as its centre."""
+    """Return the slots of a formation, (s, 3) m. A slot without an altitude is level with the centre."""
     return np.array([[*place, 0.0][:3] for place in places]).reshape(-1, 3)
 
 
@@ -84,7 +76,6 @@ def _points(places: Sequence[Sequence[float]]) -> Array:
 
 
 def battery_of(scenario: Scenario) -> BatteryModel | None:
-    """Return what each robot is told of its battery; None if the scenario has none."""
     battery = scenario.battery
     if battery is None:
         return None
@@ -114,13 +105,13 @@ def goal_of(mission: Mission, robot: PlacedRobot) -> Array | None:
 
 
 def place_for(robot: PlacedRobot, place: Point) -> Array:
-    """Return a place of the file, (3,) m; at the robot's own altitude if it names none."""
+    """Return a point of the file as (3,) m, at the robot's own altitude if it has none."""
     altitude = place[2] if len(place) == 3 and robot.model.dims == 3 else float(robot.position[2])
     return np.array([place[0], place[1], altitude])
 
 
 def knows_goal(mission: Mission, robot: PlacedRobot) -> bool:
-    """Tell whether a robot is told its goal; the verdict judges those too who are not."""
+    """Return whether a robot knows its goal. The verdict also evaluates robots that do not."""
     if mission.behaviour == "seek":
         return False
     if mission.leader is not None:
@@ -129,7 +120,7 @@ def knows_goal(mission: Mission, robot: PlacedRobot) -> bool:
 
 
 def task_of(mission: Mission, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Task:
-    """Return what the mission asks of one robot; names become places in the roster."""
+    """Return one robot's task, with names replaced by robot indices."""
     index = {other.name: place for place, other in enumerate(robots)}
     return Task(
         behaviour=mission.behaviour,

@@ -1,4 +1,4 @@
-"""The log that the robots of a scenario share, what stands on it, and docks and batteries."""
+"""World-file sections for the replicated log, jobs, leases, squads, docks and batteries."""
 
 from typing import Annotated, Literal
 
@@ -8,85 +8,85 @@ from swarm_consensus.scenario.basics import NotNegative, Number, Point, Positive
 
 
 class When(Strict, frozen=True):
-    """A condition that each robot looks at in its own value of a quantity."""
+    """A condition that each robot evaluates on its own estimate of a quantity."""
 
     quantity: str
     above: Number  # in the quantity's unit
-    quiet_s: Positive  # after it was noticed, not again for so long
+    quiet_s: Positive  # minimum time between two triggers
 
 
 class Job(Strict, frozen=True):
-    """Something that one robot is to do, whichever leads, each time that it is due."""
+    """A task that one robot executes each time it is due."""
 
     name: str
-    every_s: Annotated[int, Meta(ge=1, le=1_000_000)] | None = None  # due at each multiple of so many seconds
-    schedule: str | None = None  # or as in crontab, in a world that begins at midnight UTC
+    every_s: Annotated[int, Meta(ge=1, le=1_000_000)] | None = None  # due at each multiple of this period
+    schedule: str | None = None  # or a crontab expression; a simulation starts at midnight UTC
     when: When | None = None  # or while a condition holds
-    missed: Literal["each", "latest"] = "each"  # of what could not be done in time: all in order, or the newest
-    expires_s: Annotated[int, Meta(ge=1, le=10_000_000)] | None = None  # after which it is not done any more, s
+    missed: Literal["each", "latest"] = "each"  # run all missed occurrences in order, or only the newest
+    expires_s: Annotated[int, Meta(ge=1, le=10_000_000)] | None = None  # drop an occurrence this late
 
 
 class Permits(Strict, frozen=True):
-    """Who may go onto a dock is decided in the log: first come first served, for as long as a lease lasts."""
+    """Leases on docks, granted by the replicated log, first come first served."""
 
-    per: Literal["dock", "swarm"] = "dock"  # a queue for each dock, or one for all docks together
-    count: Annotated[int, Meta(ge=1, le=64)] | None = None  # K, permits of each queue; None: as many as places
-    lease_s: Positive = 12.0  # without a renewal a permit goes to another after so long
+    per: Literal["dock", "swarm"] = "dock"  # one queue per dock, or one for all docks
+    count: Annotated[int, Meta(ge=1, le=64)] | None = None  # leases per queue; None: one per slot
+    lease_s: Positive = 12.0  # a lease expires after this time without a renewal
     renew_s: Positive = 1.0  # between renewals
-    delay_s: Positive = 1.5  # largest usual time until a renewal is known to be settled
-    tours: dict[str, list[str]] = {}  # by robot: docks it takes one after the other, keeping each until it has the next
+    delay_s: Positive = 1.5  # longest usual time until a renewal is known to be committed
+    tours: dict[str, list[str]] = {}  # by robot: docks in order; it keeps each until it has the next
 
 
 class Claims(Strict, frozen=True):
-    """Who may go onto a dock is decided by the dock alone, which robots ask over the radio: without a log."""
+    """Leases that each dock grants on its own over the radio, without a log."""
 
-    lease_s: Positive = 12.0  # without a word of its holder a place is free again after so long
-    renew_s: Positive = 1.0  # between two words of a holder, and between two questions of who waits
-    delay_s: Positive = 0.3  # without an answer it asks again after so long
-    clock_drift: Annotated[float, Meta(ge=0, le=0.4)] = 0.01  # share by which any clock, a dock's too, may be off
+    lease_s: Positive = 12.0  # a lease expires after this time without a renewal
+    renew_s: Positive = 1.0  # between renewals, and between requests of a waiting robot
+    delay_s: Positive = 0.3  # an unanswered request is repeated after this time
+    clock_drift: Annotated[float, Meta(ge=0, le=0.4)] = 0.01  # bound on the rate error of any clock
 
 
 class Agreement(Strict, frozen=True):
-    """A log that all robots share, and what stands on it: docs/agreement.md explains it."""
+    """The replicated log (Raft) and its state machines; see docs/agreement.md."""
 
-    voters: list[str] | None = None  # robots or groups that decide, 1 to 7; None: the first five, or three, or one
-    election_s: Positive = 1.5  # silence of the leader after which another one stands for election
-    heartbeat_s: Positive = 0.4  # the leader is heard at least so often
-    delay_s: NotNegative = 0.3  # usual one-way delay through the mesh
-    clock_drift: Annotated[float, Meta(ge=0, le=0.4)] = 0.01  # share by which any robot's clock may be off
+    voters: list[str] | None = None  # 1 to 7 robots, by name or group; None: the first five, three or one
+    election_s: Positive = 1.5  # election timeout
+    heartbeat_s: Positive = 0.4  # heartbeat interval
+    delay_s: NotNegative = 0.3  # usual one-way latency of the mesh
+    clock_drift: Annotated[float, Meta(ge=0, le=0.4)] = 0.01  # bound on the rate error of any clock
     message_bytes: Annotated[int, Meta(ge=64, le=1000)] = 480  # of entries in one message
-    # that a robot may send for the mesh, a second; None: 8000, and twice that where each message is signed
+    # mesh budget per robot; None: 8000, or 16000 if messages are signed
     budget_bytes_s: Annotated[int, Meta(ge=500, le=1_000_000)] | None = None
-    report_s: Positive | None = None  # each robot writes a line into the log so often; None: never
+    report_s: Positive | None = None  # each robot appends a report at this interval; None: never
     jobs: list[Job] = []
-    replace_s: Positive | None = None  # a voter that the leader hasn't heard for so long makes room; None: voters stay
+    replace_s: Positive | None = None  # a voter that is silent for this long is replaced; None: never
     permits: Permits | None = None  # for docks
-    locks: list[str] = []  # for programs beside the robots' nodes: each is a service of each robot
+    locks: list[str] = []  # named locks, offered as services by each robot's node
 
 
 class Squads(Strict, frozen=True):
-    """The log of `Agreement` in several: one for each group of robots, which agree with each other at barriers."""
+    """Divides the swarm into groups with one log each, which synchronise at barriers."""
 
-    size: Annotated[int, Meta(ge=4, le=64)] = 10  # robots of a squad, about
+    size: Annotated[int, Meta(ge=4, le=64)] = 10  # approximate number of robots per squad
     barrier_s: Annotated[float, Meta(ge=1, le=3600)] = 30.0  # between two barriers
-    wait_s: Positive | None = None  # after which a squad that is missing is absent; None: a third of that
+    wait_s: Positive | None = None  # a squad that is this late counts as absent; None: barrier_s / 3
 
 
 class Battery(Strict, frozen=True):
-    """Of each robot, all alike; an empty one leaves its robot without power for good."""
+    """The battery of every robot. A robot with an empty battery stays off."""
 
     capacity_j: Positive
-    idle_w: NotNegative = 2.0  # drains while the robot has power
-    motion_j_m: NotNegative = 5.0  # drains beside that, for each metre moved
-    charge_w: Positive = 50.0  # the most that it takes
-    start: dict[str, Share] = {}  # charge at the start, by robot or group; the others are full
+    idle_w: NotNegative = 2.0  # drawn while the robot is on
+    motion_j_m: NotNegative = 5.0  # drawn in addition per metre travelled
+    charge_w: Positive = 50.0  # maximum charging power
+    start: dict[str, Share] = {}  # initial state of charge by robot or group; default 1
 
 
 class Dock(Strict, frozen=True):
-    """A place on the ground where batteries are charged; robots on it are those whose middle is within its reach."""
+    """A charging dock. A robot is on it if its centre is within ``reach_m``."""
 
     name: str
-    position_m: Point  # [x, y], its middle
+    position_m: Point  # [x, y] of its centre
     reach_m: Positive = 1.0
-    places: Annotated[int, Meta(ge=1, le=8)] = 1  # so many robots may be on it
-    power_w: Positive = 40.0  # to each of them
+    places: Annotated[int, Meta(ge=1, le=8)] = 1  # number of slots
+    power_w: Positive = 40.0  # per slot

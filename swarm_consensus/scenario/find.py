@@ -1,4 +1,4 @@
-"""Where scenario files are found, and reading one."""
+"""Finds and loads world files."""
 
 from __future__ import annotations
 
@@ -32,14 +32,9 @@ def worlds() -> list[Path]:
 
 
 def find_world(name: str | Path) -> Path:
-    """Return the file of a world, given its path or its name.
+    """Return the file of a world, given its path or its name, or raise `InputError` with the nearest spelling.
 
-    A file comes first, then a name, so that a folder that happens to be called like a world does not hide it.
-
-    Raises
-    ------
-    InputError
-        If there is none, with the nearest spelling.
+    A file takes precedence over a name. A folder with a world's name does not hide that world.
     """
     path = Path(name)
     if _is_file(path):
@@ -53,13 +48,7 @@ def find_world(name: str | Path) -> Path:
 
 
 def load(path: str | Path, judged: bool = True) -> Scenario:
-    """Read a scenario file, as `swarm_consensus.scenario.reading.loading.parse` does.
-
-    Raises
-    ------
-    InputError
-        If it can't be read, or for everything that is wrong in it.
-    """
+    """Read a world file as `swarm_consensus.scenario.reading.loading.parse` does, or raise `InputError`."""
     path = Path(path)
     if not _is_file(path):
         raise InputError([_unreadable(path)])
@@ -67,12 +56,12 @@ def load(path: str | Path, judged: bool = True) -> Scenario:
 
 
 def _is_file(path: Path) -> bool:
-    """Tell whether there is something to read, which a pipe is as well; False for a name that no file can have."""
+    """Return whether the path is a file or a pipe; False for an invalid name."""
     return os.path.exists(path) and not os.path.isdir(path)
 
 
 def _unreadable(path: Path) -> str:
-    """Say why a path is no file, with the nearest name beside it."""
+    """Explain why a path is not a file, with the nearest name in its folder."""
     if os.path.isdir(path):
         files = sorted(file.name for file in path.glob("*.yaml"))
         return f"{path}: a folder, must be a file{': one of ' + ', '.join(files) if files else ''}"

@@ -1,8 +1,7 @@
-"""Who is who in a simulated swarm: the keys of its robots and operators, the same in every process that reads the file.
+"""The keys of a simulated swarm, derived from the world's name so that every process gets the same ones.
 
-They follow from the name of the scenario, so that nothing secret has to be stored anywhere: no private key is in a
-recording, a log or a run folder. Whoever has the scenario can derive them all. They prove nothing to anybody outside of
-the simulation, and a robot's node takes them only if it is told so aloud (``seal:=simulated``).
+No private key has to be stored, so none appears in a recording, a log or a run folder. Anyone with the world file can
+derive them all. They prove nothing outside a simulation, and a robot's node accepts them only with ``seal:=simulated``.
 """
 
 from __future__ import annotations
@@ -24,14 +23,14 @@ from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.roster import robot_names
 
-ASK_S = 0.25  # between two reads of the log, while there is something to be judged
-TRIPS = 4  # one-way delays of the mesh, from asking the log to its answer
+ASK_S = 0.25  # between two reads of the log while a request awaits its ruling
+TRIPS = 4  # one-way mesh latencies per read of the log
 SPARE_S = 0.5
 Kin = Literal["robot", "operator", "group", "stranger", "device"]
 
 
 def swarm_of(scenario: Scenario) -> bytes:
-    """Return the name that all signatures of a scenario's swarm are for."""
+    """Return the name that the swarm's signatures are bound to."""
     return scenario.name.encode()
 
 
@@ -46,12 +45,12 @@ def simulated_key(swarm: bytes, kin: Kin, name: str) -> PrivateKey:
 
 
 def group_secret(swarm: bytes) -> bytes:
-    """Return what all robots of a simulated swarm share where frames are sealed for the group."""
+    """Return the group key of a simulated swarm."""
     return _seed(swarm, "group", "")
 
 
 def secrets_of(scenario: Scenario) -> list[bytes]:
-    """Return everything that must not stand in a recording or a log: what private keys are made of."""
+    """Return all key material, which must never appear in a recording or a log."""
     swarm = swarm_of(scenario)
     found = [_seed(swarm, "robot", name) for name in robot_names(scenario)]
     found += [_seed(swarm, "operator", each.name) for each in scenario.operators]
@@ -64,7 +63,7 @@ def key_ring(swarm: bytes, names: Sequence[str]) -> tuple[PublicKey, ...]:
 
 
 def founders(scenario: Scenario) -> dict[bytes, Person]:
-    """Return who has which role at the beginning, by public key."""
+    """Return the initial operators by public key."""
     swarm = swarm_of(scenario)
     return {
         simulated_key(swarm, "operator", each.name).public.raw: Person(each.name, each.role, each.expires_s or 0, 0)
@@ -74,7 +73,7 @@ def founders(scenario: Scenario) -> dict[bytes, Person]:
 
 
 def trust_of(scenario: Scenario) -> Trust | None:
-    """Return what every robot is told of whom to trust; None if the scenario has no section `security`."""
+    """Return the public keys that all robots trust; None without the section `security`."""
     if scenario.security is None:
         return None
     swarm = swarm_of(scenario)
@@ -90,21 +89,21 @@ def trust_of(scenario: Scenario) -> Trust | None:
 
 
 def devices_of(scenario: Scenario) -> list[str]:
-    """Return the names of what answers robots and is none: each has a key."""
+    """Return the names of the job executor and the docks that have a key."""
     has_jobs = scenario.agreement is not None and bool(scenario.agreement.jobs)
     docks = [dock_device(dock.name) for dock in scenario.docks] if scenario.claims is not None else []
     return [EXECUTOR, *docks] if has_jobs else docks
 
 
 def voice_of(scenario: Scenario, name: str) -> Voice:
-    """Return by what a device of a scenario signs its answers: by nothing, if frames are not sealed."""
+    """Return the function that signs a device's answers; it does nothing without authentication."""
     if scenario.security is None or scenario.security.seal == "none":
         return plain
     return voice(simulated_key(swarm_of(scenario), "device", name), swarm_of(scenario))
 
 
 def freshness_of(scenario: Scenario) -> Freshness:
-    """Return for how long a view of the roles counts: as long as asking the log takes, and half a second."""
+    """Return how long a view of the roles stays valid: the time of one read of the log, plus half a second."""
     agreement, rate = scenario.agreement or Agreement(), scenario.control.rate_hz
     ask, delay = max(round(ASK_S * rate), 1), round(TRIPS * agreement.delay_s * rate)
     fresh = ask + delay + max(round(SPARE_S * rate), 1)
@@ -112,24 +111,12 @@ def freshness_of(scenario: Scenario) -> Freshness:
 
 
 def simulated_secrets(trust: Trust, name: str, epoch: int, shelf: MarkShelf) -> Secrets:
-    """Return what a simulated robot alone knows.
-
-    Parameters
-    ----------
-    trust
-        Its orders.
-    name
-        The robot's.
-    epoch
-        Of this start.
-    shelf
-        Of its replay marks; it outlives the robot's crashes.
-    """
+    """Return a simulated robot's private state. `shelf` stores its replay marks across crashes."""
     return Secrets(simulated_key(trust.swarm, "robot", name), epoch, shelf, group_secret(trust.swarm))
 
 
 def proof_of(scenario: Scenario, name: str) -> Callable[[bytes], bytes] | None:
-    """Return by what a robot of a scenario proves its frames; None: by nothing."""
+    """Return the function that authenticates a robot's frames; None without authentication."""
     trust = trust_of(scenario)
     if trust is None or trust.seal == "none":
         return None
@@ -139,18 +126,12 @@ def proof_of(scenario: Scenario, name: str) -> Callable[[bytes], bytes] | None:
 
 
 def ears_of(scenario: Scenario) -> FrameVerifier:
-    """Return what opens the frames of a scenario's robots on the ground."""
+    """Return a verifier of the robots' frames, for a passive receiver."""
     return FrameVerifier(trust_of(scenario), group_secret(swarm_of(scenario)), MemoryMarks())
 
 
 def open_secrets(folder: Path, name: str, trust: Trust) -> Secrets:
-    """Return what a simulated robot with a process of its own knows; epoch and marks are files in a folder.
-
-    Raises
-    ------
-    KeyFault
-        If they can't be read or written.
-    """
+    """Return a simulated robot's private state, with epoch and replay marks in a folder, or raise `KeyFault`."""
     key_files.begin_epochs(folder, name)
     epoch = key_files.next_epoch(folder, name)
     return simulated_secrets(trust, name, epoch, key_files.MarkFile(folder / (name + key_files.MARKS)))

@@ -1,4 +1,4 @@
-"""What a swarm can do no more after the deaths that a scenario plans: said before anybody wonders why it stands."""
+"""Warnings about what a swarm cannot do after the crashes that its world file scripts."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ from swarm_consensus.scenario.roster import robot_names
 
 
 def losses(scenario: Scenario) -> Iterator[str]:
-    """Say what ends with which death, a sentence each; who comes back ends nothing."""
+    """Yield one warning per consequence. Robots that restart do not count."""
     names, leader, deaths = robot_names(scenario), scenario.mission.leader, deaths_of(scenario)
     if leader is not None and names.index(leader) in deaths:
         yield f"{leader}, which alone knows the goal, dies for good at {deaths[names.index(leader)]:g} s"
     end = end_of_majority(deaths, range(len(names)), first_counts=len(names) > 2)  # the last of two is alone
     if end is not None:
-        yield f"from {end:g} s on no majority of the {len(names)} robots lives: those who do stand still"
+        yield f"from {end:g} s on no majority of the {len(names)} robots lives: the survivors will stop"
 
 
 def deaths_of(scenario: Scenario) -> dict[int, float]:
-    """Return when each robot dies that does not come back, s, by its place in the roster."""
+    """Return the time of each robot's final crash, s, by robot index."""
     last = {fault.robot: fault for fault in sorted(scenario.faults, key=lambda fault: fault.crash_s)}
     names = robot_names(scenario)
     return {names.index(name): fault.crash_s for name, fault in last.items() if fault.restart_s is None}
 
 
 def end_of_majority(deaths: Mapping[int, float], members: Collection[int], first_counts: bool = False) -> float | None:
-    """Return from when on too few live, s; None: never. Half of them may do if the roster's first robot is in it."""
+    """Return when the majority is lost, s, or None. With `first_counts`, half suffices if it has the first robot."""
     living = set(members)
     for member in sorted(deaths, key=deaths.__getitem__):
         living.discard(member)

@@ -1,4 +1,4 @@
-"""From the name of a vehicle in a scenario to its data."""
+"""Resolves vehicle names to models, and derives speeds and distances from them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.robot.vehicle import VehicleModel, pace
 from swarm_consensus.scenario import Control, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.reading.partly import Unread
 
-FIELDS = {  # of the world file, and of the model
+FIELDS = {  # world-file key: attribute of the model
     "radius_m": "radius",
     "speed_m_s": "speed",
     "tracking_m": "tracking",
@@ -26,13 +26,7 @@ FIELDS = {  # of the world file, and of the model
 
 
 def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
-    """Return the data of a vehicle that the scenario describes, or else of the preset of that name.
-
-    Raises
-    ------
-    Unread
-        If there is neither, which `check` says in words.
-    """
+    """Return the model that the world file defines, or else the preset. Raises `Unread` if there is neither."""
     described = scenario.vehicles.get(vehicle)
     known = presets()
     if described is None and vehicle in known:
@@ -50,7 +44,7 @@ def _described(vehicle: Vehicle) -> VehicleModel:
 
 
 def models_of(scenario: Scenario) -> list[VehicleModel]:
-    """Return the data of all vehicles that take part, each once, in the order of the file."""
+    """Return the distinct models in use, in the order of the file."""
     return list(dict.fromkeys(model_of(scenario, entry.vehicle) for entry in scenario.robots))
 
 
@@ -61,7 +55,7 @@ def pace_of(scenario: Scenario, entry: Robot) -> float:
 
 
 def fastest(scenario: Scenario) -> dict[str, float]:
-    """Return the greatest speed of a robot of each vehicle that takes part, by its name in the scenario, m/s."""
+    """Return the highest speed limit for each vehicle name in use, m/s."""
     found: dict[str, float] = {}
     for entry in scenario.robots:
         speed = pace_of(scenario, entry)
@@ -70,20 +64,20 @@ def fastest(scenario: Scenario) -> dict[str, float]:
 
 
 def ahead_at(model: VehicleModel, speed: float, control: Control) -> float:
-    """Return how much room ahead a robot needs to go at a speed, m/s: what it uses up before it rests, m.
+    """Return the free distance, m, that a robot needs ahead to move at a speed in m/s.
 
-    It counts on its velocity for a tick, and for as long as the vehicle goes on as told when its node dies. Where the
-    gain of the limits is lower than that asks for, it slows down sooner.
+    It commits to a velocity for one tick plus its command timeout, and then has to stop. A lower gain makes it slow
+    down sooner.
     """
     return max(1.0 / control.rate_hz + model.silence, 1.0 / control.gain_1_s) * speed + model.stopping(speed)
 
 
 def speed_of_rest(model: VehicleModel, way: float) -> float:
-    """Return the speed from which a vehicle with inertia rests after a way, m, the inverse of its `stopping`, m/s."""
-    # the root of lag v + v^2 / 2a = way, in the form that bears a = inf
+    """Return the speed, m/s, whose stopping distance is `way` m: the inverse of `VehicleModel.stopping`."""
+    # the root of lag v + v^2 / 2a = way, in a form that allows a = inf
     return 2.0 * way / (model.lag + math.sqrt(model.lag * model.lag + 2.0 * way / model.braking))
 
 
 def widest(scenario: Scenario) -> float:
-    """Return the smallest distance that any two robots of a scenario keep, m."""
+    """Return the largest minimum separation between two robots of a scenario, m."""
     return max(2.0 * (model.radius + model.reach + model.localisation[0]) for model in models_of(scenario))

@@ -1,4 +1,4 @@
-"""From a scenario and a seed to robots with names and positions."""
+"""Places the robots of a scenario: names and start positions, from the seed."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from swarm_consensus.scenario.resilience import liar_problems
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.spawn import Ground, Occupied, polygon, throw
 
-NOISE = 0.05  # m, beyond what is kept between a link and a wall: first references are as noisy as the odometry
-CLEARANCE = 0.02  # m, between a robot's start and what the barrier filter would keep it from
-_STARTS = 60  # whole starts drawn before giving up on a connected one
-_CROWDED = 5  # of them that may find an area full before giving up
+NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
+CLEARANCE = 0.02  # m, between a start and the boundary of the safe set
+_STARTS = 60  # attempts to draw a connected start
+_CROWDED = 5  # attempts that may find an area full
 
 
 @dataclass(frozen=True, slots=True)
 class PlacedRobot:
-    """One robot of the swarm at its start."""
+    """One robot at its start."""
 
     name: str
     vehicle: str  # by its name in the scenario
@@ -42,45 +42,32 @@ class PlacedRobot:
 
     @property
     def rests(self) -> Array:
-        """Where its body is as the run begins, (3,) m: one that flies, and is switched on later, lies on the ground."""
+        """The body's position at the start of the run, (3,) m. A drone that joins later is on the ground."""
         lies = self.joins > 0.0 and self.model.dims == 3
         return np.array([*self.position[:2], self.model.height]) if lies else self.position
 
     @property
     def reference(self) -> Array:
-        """The point it steers, shape (3,), m: its centre, or a rover's point ahead of the axle."""
+        """The first setpoint, (3,) m: the centre, or a rover's look-ahead point."""
         return self.position + _ahead(self.model, self.heading)
 
 
 def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ...]:
-    """Give every robot of a checked scenario its name and its start.
+    """Return the roster of a validated scenario: every robot with its name and start, in the order of the file.
 
-    Positions that the file names are kept to the bit. Groups are drawn from the seed, uniformly in their area, no
-    two robots nearer than their spacing and than what the barrier filter keeps, clear of obstacles and the fence, until
-    the whole start is one network.
-
-    Parameters
-    ----------
-    scenario
-        Each of its polygons and robots valid by itself.
-    rng
-        Source of the starts; not drawn from if the file names every position.
-
-    Returns
-    -------
-    tuple
-        The roster: all robots in the order of the file.
+    Explicit positions are kept exactly. Groups are drawn from `rng`, uniformly in their areas, clear of each other, the
+    obstacles and the fence, until the start is connected.
 
     Raises
     ------
     InputError
-        If an area does not hold its robots, or no connected start was found, or none that bears the liars.
+        If an area is too small, or no start was found that is connected and robust enough for the Byzantine robots.
     """
     if all(entry.group is None for entry in scenario.robots):
         return tuple(stand(scenario, entry) for entry in scenario.robots)
     ground = Ground(scenario)
     shortages: list[str] = []
-    weak: list[str] = []  # why the last connected start does not bear the liars
+    weak: list[str] = []  # why the last connected start is not robust enough
     for _ in range(_STARTS):
         robots = _draw(scenario, ground, rng)
         if isinstance(robots, str):
@@ -107,13 +94,13 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
 
 
 def stand(scenario: Scenario, entry: Robot) -> PlacedRobot:
-    """Put a robot whose place the file names there."""
+    """Place a robot that has an explicit position."""
     model = model_of(scenario, entry.vehicle)
     return _placed(entry, model, str(entry.name), _spatial(entry, model))
 
 
 def crowding_problems(scenario: Scenario, entry: Robot, standing: Sequence[PlacedRobot]) -> Iterator[str]:
-    """Say whether the area of a group is too small for it beside robots that stand already."""
+    """Report if a group's area is too small beside the robots that are already placed."""
     model = model_of(scenario, entry.vehicle)
     ground, rng, mine = Ground(scenario), np.random.default_rng(0), 0
     for _ in range(_CROWDED):
@@ -124,15 +111,15 @@ def crowding_problems(scenario: Scenario, entry: Robot, standing: Sequence[Place
 
 
 def _is_whole(links: NDArray[np.bool_], redundancy: int) -> bool:
-    """Tell whether a start is as connected as it must be: at 2 also without any one robot, at 0 not at all."""
+    """Return whether a start is connected as `redundancy` requires: 2-connected for 2, and not at all for 0."""
     return redundancy == 0 or (is_connected(links) and (redundancy == 1 or not cut_nodes(links)))
 
 
 def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np.bool_]:
-    r"""Return which pairs hold a link from the first tick, shape (n, n).
+    """Return which pairs maintain a link from the first tick, (n, n).
 
-    Those with d_ij <= range - margin - reach_i - reach_j, where d_ij is the larger of the distances of their centres
-    and of their references; in sight of each other where walls block the radio, with the margin that is then kept.
+    A pair does if d_ij <= range - margin - reach_i - reach_j, where d_ij is the larger of the distances between their
+    centres and between their setpoints. Where walls block the radio, it also needs line of sight with a margin.
     """
     position = np.array([robot.position for robot in robots]).reshape(-1, 3)
     reference = np.array([robot.reference for robot in robots]).reshape(-1, 3)
@@ -153,7 +140,6 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
 
 
 def prisms(scenario: Scenario) -> list[Prism]:
-    """Return the obstacles of a scenario."""
     return [
         Prism(polygon=np.array([corner[:2] for corner in obstacle.polygon_m], dtype=float), height=obstacle.height_m)
         for obstacle in scenario.obstacles
@@ -166,13 +152,13 @@ def blocking(scenario: Scenario) -> list[Prism]:
 
 
 def link_lengths(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Array:
-    """Return the greatest distance at which each pair keeps a link, range - margin - reach_i - reach_j, (n, n) m."""
+    """Return the maximum length of a maintained link for each pair, (n, n) m."""
     reach = np.array([robot.model.reach + robot.model.uncertainty for robot in robots])
     return np.asarray(scenario.radio.range_m - scenario.control.margin_m - reach[:, None] - reach[None])
 
 
 def link_length(scenario: Scenario, first: VehicleModel, second: VehicleModel) -> float:
-    """Greatest distance at which a link between two kinds of vehicle is kept, m."""
+    """Return the maximum length of a maintained link between two vehicle models, m."""
     return scenario.radio.range_m - scenario.control.margin_m - _off(first) - _off(second)
 
 
@@ -183,22 +169,22 @@ def distances(position: Array) -> Array:
 
 
 def separation(first: VehicleModel, second: VehicleModel) -> float:
-    """Smallest distance of two robots' starts: the one that the barrier filter keeps between their references, m."""
+    """Return the minimum separation that the safety filter keeps between two setpoints, m."""
     return sum(model.radius + model.reach + model.localisation[0] for model in (first, second))
 
 
 def sight_room(first: VehicleModel, second: VehicleModel) -> float:
-    """Smallest distance of a link to a wall that blocks the radio, at the start, m."""
+    """Return the minimum initial distance between a link and a wall that blocks the radio, m."""
     return sight_margin(_off(first), _off(second)) + NOISE
 
 
 def room(model: VehicleModel) -> float:
-    """Smallest distance of a robot's start to a wall or the fence, m."""
+    """Return the minimum distance between a start and a wall or the fence, m."""
     return model.radius + _off(model) + CLEARANCE
 
 
 def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
-    """Return the scenario with every robot spelled out, so that whoever reads it places the same robots."""
+    """Return the scenario with explicit positions, so that every reader gets the same robots."""
     return msgspec.structs.replace(
         scenario,
         robots=[
@@ -217,12 +203,12 @@ def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
 
 
 def _off(model: VehicleModel) -> float:
-    """Greatest distance from a reference to the true centre of its body, m."""
+    """Return the greatest distance from a setpoint to the true centre of its body, m."""
     return model.reach + model.uncertainty
 
 
 def _draw(scenario: Scenario, ground: Ground, rng: np.random.Generator) -> tuple[PlacedRobot, ...] | str:
-    """Draw all groups once, in the order of the file; if one finds no room, say which."""
+    """Draw all groups once, in the order of the file. Return the problem instead if a group does not fit."""
     singles = [stand(scenario, entry) for entry in scenario.robots if entry.group is None]
     standing, waiting = list(singles), iter(singles)
     roster: list[PlacedRobot] = []
@@ -281,12 +267,12 @@ def _placed(entry: Robot, model: VehicleModel, name: str, position: Array) -> Pl
 
 
 def _spatial(entry: Robot, model: VehicleModel) -> Array:
-    """Return a named position as (3,): a rover stands on the ground."""
+    """Return an explicit position as (3,); a rover is on the ground."""
     return np.array(
         [*(entry.position_m or ())[: model.dims], *([model.height] if model.dims == 2 else [])], dtype=float
     )
 
 
 def _ahead(model: VehicleModel, heading: float) -> Array:
-    """From the body's centre to its reference at rest, shape (3,), m."""
+    """Return the offset from the body's centre to its setpoint at rest, (3,) m."""
     return model.lookahead * np.array([np.cos(heading), np.sin(heading), 0.0])

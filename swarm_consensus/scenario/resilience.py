@@ -1,4 +1,4 @@
-"""Whether the network of a start bears the liars that a scenario says it does."""
+"""Checks that the initial network is robust enough for the Byzantine robots that a world file declares."""
 
 from __future__ import annotations
 
@@ -15,22 +15,15 @@ if TYPE_CHECKING:
 
 
 def liar_problems(scenario: Scenario, links: NDArray[bool_]) -> Iterator[str]:
-    """Say for which quantities the links of the start are too few to bear the liars.
+    """Report the quantities for which the initial links, (n, n), are not robust enough.
 
-    Exact up to 20 robots; beyond, what can be proved (`graph.robustness`). It is the start that is judged: robots that
-    move apart may lose what they had.
-
-    Parameters
-    ----------
-    scenario
-        Its quantities are sound.
-    links
-        Pairs that hold a link from the first tick, shape (n, n).
+    The result is exact up to 20 robots, and a lower bound beyond (`graph.robustness`). Robots that move apart later may
+    lose this robustness.
     """
     asked = [(place, q) for place, q in enumerate(scenario.quantities) if q.law == "resilient" and q.liars]
     if not asked:
         return
-    from swarm_consensus.graph.robustness import robustness  # noqa: PLC0415 - few worlds have liars
+    from swarm_consensus.graph.robustness import robustness  # noqa: PLC0415 - few worlds need it
 
     found = robustness(links.astype(float))
     for place, quantity in asked:
@@ -40,7 +33,7 @@ def liar_problems(scenario: Scenario, links: NDArray[bool_]) -> Iterator[str]:
 
 
 def _needed(quantity: Quantity, found: Robustness) -> str:
-    """Name the condition, and what is known of the graph."""
+    """Describe the condition, and what is known of the graph."""
     most = quantity.liars or 0
     known = f"{found.r}-robust" if found.exact else f"proved to be {found.r}-robust only"
     if quantity.among == "neighbours":

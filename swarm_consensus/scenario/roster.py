@@ -1,4 +1,4 @@
-"""The names of a scenario's robots, and which of them a name in the file stands for."""
+"""The names of a scenario's robots, and the robots that a name or group in the file stands for."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def members(label: str, names: Sequence[str]) -> list[str]:
 
 
 def route_named(mission: Mission, name: str) -> list[Point]:
-    """Return the places that a robot goes to one after the other: its own, or its group's; the base has none."""
+    """Return a robot's waypoints: its own or its group's. The base has none."""
     if name == mission.base:
         return []
     return mission.routes_m.get(name, mission.routes_m.get(group_of(name), []))
@@ -59,17 +59,17 @@ def goal_named(mission: Mission, name: str) -> Point | None:
 
 
 def base_of(scenario: Scenario) -> int | None:
-    """Return the place in the roster of the robot that stays at its start; None: all move."""
+    """Return the index of the base robot; None without one."""
     base, names = scenario.mission.base, robot_names(scenario)
     return names.index(base) if base in names else None
 
 
 def led_by(mission: Mission) -> str | None:
-    """Return the robot about which a formation has its places; None: it has none, or is no formation."""
+    """Return the leader at the centre of a formation; None for any other mission."""
     return mission.leader if mission.behaviour == "formation" else None
 
 
 def shapes_of(mission: Mission) -> list[tuple[str, list[Point]]]:
-    """Return the places of a formation, first those of the start, then what they change to, each with its path."""
+    """Return all shapes of a formation in order, each with its path in the file."""
     later = [(f"mission.shapes[{index}].slots_m", shape.slots_m) for index, shape in enumerate(mission.shapes)]
     return [("mission.slots_m", mission.slots_m), *later]

@@ -1,4 +1,4 @@
-"""Drawing where a group of robots starts: darts thrown into its area until one lands clear of everything."""
+"""Draws the start positions of a group by rejection sampling."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Point, Scenario
 
-_DARTS = 32  # thrown at once
-_THROWS = 16  # for one robot, before the area counts as full
-_OFF = 0.3  # m, beyond a dock's reach, that a start keeps: robots stray while they wait
-_HAIR = 1e-9  # m, so that no rounding of a distance makes the checks refuse what was drawn
+_DARTS = 32  # samples per batch
+_THROWS = 16  # batches per robot, before the area counts as full
+_OFF = 0.3  # m that a start keeps beyond a dock's radius, since waiting robots drift
+_HAIR = 1e-9  # m, so that rounding cannot make the checks refuse a drawn start
 
 
 def polygon(points: list[Point]) -> shapely.Polygon:
@@ -26,13 +26,7 @@ def polygon(points: list[Point]) -> shapely.Polygon:
 
 
 class Ground:
-    """The inside of the fence without the obstacles, seen from above.
-
-    Parameters
-    ----------
-    scenario
-        One whose polygons are simple.
-    """
+    """The free space: inside the fence and outside the obstacles, in the plane. The polygons must be simple."""
 
     def __init__(self, scenario: Scenario) -> None:
         fence = shapely.Polygon(fence_corners(scenario.bounds_m))
@@ -45,20 +39,20 @@ class Ground:
         shapely.prepare(self._edge)
 
     def has_room(self, points: Array, room: float) -> NDArray[np.bool_]:
-        """Tell which points (k, 2) lie in the free space, at least `room` metres from its edge; shape (k,)."""
+        """Return which points (k, 2) are in the free space, at least `room` m from its boundary."""
         free = shapely.contains_xy(self._free, points[:, 0], points[:, 1])
         return np.asarray(free & (shapely.distance(self._edge, shapely.points(points)) >= room + _HAIR))
 
     def is_on_dock(self, points: Array) -> NDArray[np.bool_]:
-        """Tell which points (k, 2) lie on a dock, where nobody may be without a permit; shape (k,)."""
+        """Return which points (k, 2) are on a dock, which needs a lease."""
         return np.asarray(shapely.contains_xy(self._docks, points[:, 0], points[:, 1]))
 
 
 @dataclass(frozen=True, slots=True)
 class Occupied:
-    """What robots stand already, to one that looks for a place."""
+    """The robots that are already placed."""
 
-    spots: Array  # (k, 3) m, two for each robot: its body's centre and its reference
+    spots: Array  # (k, 3) m, two per robot: its centre and its setpoint
     least: Array  # (k,) m, smallest distance allowed to each
 
 
@@ -71,27 +65,10 @@ def throw(
     occupied: Occupied,
     rng: np.random.Generator,
 ) -> Array | None:
-    """Draw the centre of one more robot, uniformly from where there is room.
+    """Draw one more robot's centre uniformly from the free part of `area`, (3,) m; None if no sample fits.
 
-    Parameters
-    ----------
-    area
-        Where its centre may be.
-    ground, room
-        What it stays clear of, and by how much, m.
-    height
-        Altitude of its centre, m.
-    ahead
-        From its centre to its reference, shape (3,), m.
-    occupied
-        What stands there already.
-    rng
-        Source of the darts.
-
-    Returns
-    -------
-    Array or None
-        Shape (3,), m; None if no dart landed clear.
+    `room` is the clearance from walls, `height` the centre's altitude, and `ahead` the offset to the setpoint, all in
+    m.
     """
     west, south, east, north = area.bounds
     for _ in range(_THROWS):

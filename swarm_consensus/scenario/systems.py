@@ -1,4 +1,4 @@
-"""From the world file to the systems that it switches on: ours, and the user's own."""
+"""Finds the systems that a world file enables, shipped and the user's own."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from swarm_consensus.robot.equipment import Equipment
 
 GROUP = "swarm_consensus.systems"
-# ours, each with what in a world file concerns it; the parts of later ones may rest on those before them
+# Each shipped system with the keys that enable it. Components of later systems may depend on earlier ones.
 SHIPPED = {
     "shared_log": "agreement expect.one_log expect.minority_commits expect.commits_at_least expect.jobs_within_s "
     "expect.job_effects expect.resumes_within_s",
@@ -42,64 +42,52 @@ SHIPPED = {
 
 
 class Shipped(System):
-    """One of ours: what it does stands in modules of its folder, each loaded where a world needs it.
+    """A shipped system. Its hooks are functions in the modules of its folder, imported only if a world needs them.
 
-    Parameters
-    ----------
-    name
-        Of the folder.
-    paths
-        Of what concerns it in a world file.
+    `name` is the folder, and `paths` the world-file keys that enable it, separated by spaces.
     """
 
     def __init__(self, name: str, paths: str) -> None:
         self.name, self._paths = name, paths.split()
 
     def concerns(self, scenario: Scenario) -> bool:
-        """Tell whether a scenario, also one that could be read in parts, has anything of it."""
+        """Return whether a scenario, even a partly read one, sets any of these keys."""
         return any(_is_given(scenario, path) for path in self._paths)
 
     def checks(self, stage: str) -> Sequence[Callable[[Scenario], Iterable[str]]]:
-        """Return what finds problems in a world file, of a stage of `swarm_consensus.scenario.checks`."""
+        """Return the system's checks for one stage of `swarm_consensus.scenario.checks`."""
         found: Sequence[Callable[[Scenario], Iterable[str]]] = self._offered("checks", stage, ())
         return found
 
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
-        """Return what a robot is told of it."""
         return next(iter(self._found("configuration", "equipment", scenario, robot, robots)), None)
 
     def devices(self, site: Any) -> Iterable[Any]:
-        """Return what it has in a simulated world."""
         return self._found("device", "devices", site)
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Callable[[float, str], None]) -> Any:
-        """Return who judges a run by the truth."""
         return self._found("judge", "judges", scenario, robots, tell)
 
     def notes(self, scenario: Scenario) -> Iterable[str]:
-        """Say what a scenario does without."""
         return self._found("checks", "notes", scenario)
 
     def layouts(self, scenario: Scenario) -> Iterable[Any]:
-        """Return which robots share a log, if it is not one for all."""
+        """Return which robots share a log, if the system divides them."""
         return self._found("layout", "layouts", scenario)
 
     def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        """Return a heading for the report, and caption and drawing of each picture."""
         drawn = [*self._found("plots", "pictures", scenario, series)]
         return self._module("plots").HEADING if drawn else "", drawn
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
-        """Return tables for the reader of a verdict with such numbers."""
         return self._found("judge", "sheets", metrics)
 
     def _found(self, module: str, function: str, *arguments: Any) -> Iterable[Any]:
-        """Return what a function finds; nothing, if the system has no such module or function."""
+        """Call a function of one of the system's modules; return nothing if it does not exist."""
         find: Callable[..., Iterable[Any]] = self._offered(module, function, lambda *_: ())
         return find(*arguments)
 
     def _offered(self, module: str, name: str, missing: Any) -> Any:
-        """Return what a module of the system calls so."""
         is_there = find_spec(f"{GROUP}.{self.name}.{module}") is not None
         return getattr(self._module(module), name, missing) if is_there else missing
 
@@ -108,7 +96,7 @@ class Shipped(System):
 
 
 def _is_given(scenario: Any, path: str) -> bool:
-    """Tell whether a world file says something of a field, or the value that counts, or what can't be read."""
+    """Return whether a field differs from its default, has the value after ``=``, or is unreadable."""
     usual: Any = _USUAL
     field, _, value = path.partition("=")
     try:
@@ -119,23 +107,16 @@ def _is_given(scenario: Any, path: str) -> bool:
     return bool(scenario == value if value else scenario != usual)
 
 
-# what a scenario has that says no more than it must
+# a scenario with all defaults
 _USUAL = Scenario(file_version=1, name="", bounds_m=[], radio=Radio(range_m=1.0), robots=[], duration_s=1.0)
 
 
 def shipped() -> list[Shipped]:
-    """Return all of ours."""
     return [Shipped(name, paths) for name, paths in SHIPPED.items()]
 
 
 def systems_of(scenario: Scenario) -> tuple[System, ...]:
-    """Return the systems of a scenario.
-
-    Raises
-    ------
-    PluginError
-        If one can't be had.
-    """
+    """Return the systems of a scenario, shipped ones first, or raise `PluginError`."""
     return (
         *[system for system in shipped() if system.concerns(scenario)],
         *[system_of(entry) for entry in scenario.systems],
@@ -143,7 +124,7 @@ def systems_of(scenario: Scenario) -> tuple[System, ...]:
 
 
 def brings_code(scenario: Scenario) -> bool:
-    """Tell whether a scenario names a behaviour or a system of the user's own, whose modules are loaded with it."""
+    """Return whether loading a scenario imports a user's behaviour or system."""
     return bool(scenario.systems) or scenario.mission.behaviour not in SHIPPED_BEHAVIOURS
 
 

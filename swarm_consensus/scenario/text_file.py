@@ -1,4 +1,4 @@
-"""Reading the text files that people write: worlds and lists of edges."""
+"""Reads hand-written text files: world files and edge lists."""
 
 from __future__ import annotations
 
@@ -9,13 +9,7 @@ from swarm_consensus.errors import InputError
 
 
 def read_text(path: Path) -> str:
-    """Return what a file says, in UTF-8, or in UTF-16 as some editors on Windows save it, with a mark in front.
-
-    Raises
-    ------
-    InputError
-        If it can't be read, or is in another encoding.
-    """
+    """Return the text of a UTF-8 file, or of a UTF-16 file with a byte order mark; else raise `InputError`."""
     try:
         data = path.read_bytes()
         return data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig")

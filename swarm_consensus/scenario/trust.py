@@ -1,4 +1,4 @@
-"""Keys, people, attackers, and what the robots of a scenario agree on although some may be captured."""
+"""World-file sections for authentication, operators, attackers, file distribution and Byzantine decisions."""
 
 from typing import Annotated, Literal
 
@@ -8,55 +8,55 @@ from swarm_consensus.scenario.basics import NotNegative, Number, Point, Positive
 
 
 class DecisionSpec(Strict, frozen=True):
-    """Something that robots decide such that captured ones among them can't part the others: docs/trust.md."""
+    """A decision on which honest robots agree despite compromised ones; see docs/trust.md."""
 
     name: str
-    about: Literal["meeting_point", "mission"]  # where to meet; or whether to go on: commit or abort
+    about: Literal["meeting_point", "mission"]  # a meeting point, or commit or abort
     members: list[str] = []  # robots or groups that vote; empty: all
-    liars: Annotated[int, Meta(ge=0, le=3)] | None = None  # so many are borne; None: as many as the members bear
-    patience_s: Positive = 5.0  # after which a primary that comes to nothing is replaced
+    liars: Annotated[int, Meta(ge=0, le=3)] | None = None  # faults to tolerate; None: the most possible
+    patience_s: Positive = 5.0  # view-change timeout
     abort: list[str] = []  # mission: robots or groups that propose to abort; all others propose to commit
-    captured: list[str] = []  # robots that tell half of the others one thing and half another, and sign both
-    lures_m: list[Point] = []  # meeting_point: the two places [x, y] that these name
-    unsafe: bool = False  # run with more captured robots than are borne: then nothing is guaranteed
+    captured: list[str] = []  # compromised robots, which sign conflicting votes
+    lures_m: list[Point] = []  # meeting_point: the two points [x, y] that they propose
+    unsafe: bool = False  # allow more compromised robots than are tolerated; voids the guarantee
 
 
 class Bundle(Strict, frozen=True):
-    """Data (a map, a plan) that spreads from one robot to all, each piece checked."""
+    """A file, such as a map or a plan, that spreads from one robot to all in verified chunks."""
 
     name: str
-    source: str  # the robot that has it from the beginning
+    source: str  # the robot that has it at the start
     bytes: Annotated[int, Meta(ge=1, le=10_000_000)]
-    signed_by: str | None = None  # the operator who vouches for it: a commander or administrator
-    chunk_bytes: Annotated[int, Meta(ge=32, le=768)] = 512  # of a piece
-    budget_bytes_s: Annotated[int, Meta(ge=500, le=1_000_000)] = 8000  # that a robot may send for it, a second
-    corrupting: list[str] = []  # robots that alter each piece that they hand on
+    signed_by: str | None = None  # the commander or administrator who signs it
+    chunk_bytes: Annotated[int, Meta(ge=32, le=768)] = 512  # size of a chunk
+    budget_bytes_s: Annotated[int, Meta(ge=500, le=1_000_000)] = 8000  # budget per robot
+    corrupting: list[str] = []  # robots that corrupt every chunk that they relay
 
 
 class Security(Strict, frozen=True):
-    """How frames are proven to be a robot's: docs/trust.md explains it."""
+    """Authentication of frames; see docs/trust.md."""
 
-    seal: Literal["identity", "group", "none"] = "identity"  # a signature each, one key that all share, or nothing
+    seal: Literal["identity", "group", "none"] = "identity"  # a signature per robot, a shared group key, or none
 
 
 class Operator(Strict, frozen=True):
-    """Somebody who has a key, and perhaps a role from the beginning."""
+    """A person with a key, and optionally an initial role."""
 
     name: str
-    role: Literal["viewer", "operator", "commander", "administrator"] | None = None  # None: may get one
-    expires_s: Annotated[int, Meta(ge=1, le=1_000_000)] | None = None  # from when on the key counts for nothing
+    role: Literal["viewer", "operator", "commander", "administrator"] | None = None  # None: may be granted one
+    expires_s: Annotated[int, Meta(ge=1, le=1_000_000)] | None = None  # time at which the key expires
 
 
 class CommandSpec(Strict, frozen=True):
-    """What an operator asks of the swarm, by a ground station that repeats it until it is answered."""
+    """An operator's order. The ground station repeats it until it is answered."""
 
     at_s: NotNegative
     operator: str
     order: Literal[
         "goto", "behaviour", "formation", "halt", "resume", "land", "home", "arm", "disarm", "fence", "grant", "revoke"
     ]
-    heard_by: list[str]  # robots or groups that hear the ground station, and are heard by it
-    until_s: Positive | None = None  # when it gives up; None: never
+    heard_by: list[str]  # robots or groups in radio range of the ground station
+    until_s: Positive | None = None  # when the station gives up; None: never
     goal_m: Point | None = None  # goto
     behaviour: str | None = None
     robot: str | None = None  # behaviour: the leader of follow, the base of explore
@@ -65,15 +65,15 @@ class CommandSpec(Strict, frozen=True):
     altitude_m: tuple[Number, Number] | None = None  # fence: lowest and highest altitude of multirotors
     who: str | None = None  # grant, revoke: an operator
     role: str | None = None  # grant
-    to: list[str] = []  # robots or groups that it is for; empty: all
+    to: list[str] = []  # addressed robots or groups; empty: all
 
 
 class Attacker(Strict, frozen=True):
-    """A radio that is none of the swarm's, and has none of its keys."""
+    """A hostile radio that has none of the swarm's keys."""
 
     name: str
     position_m: Point
-    does: list[Literal["replay", "garbage", "alter", "forge", "done", "grant"]]  # each of them in every tick
+    does: list[Literal["replay", "garbage", "alter", "forge", "done", "grant"]]  # each in every tick
     packets: Annotated[int, Meta(ge=1, le=100)] = 1  # of each kind in a tick
     from_s: NotNegative = 0.0
     until_s: Positive | None = None  # None: to the end

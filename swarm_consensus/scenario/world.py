@@ -1,4 +1,4 @@
-"""What the world of a scenario is made of: walls, radio, robots, what fails, and how robots decide."""
+"""World-file sections for obstacles, radio, robots, faults and control parameters."""
 
 from typing import Annotated, Literal
 
@@ -8,14 +8,14 @@ from swarm_consensus.scenario.basics import NotNegative, Number, Point, Positive
 
 
 class Obstacle(Strict, frozen=True):
-    """A prism that stands on the ground."""
+    """A vertical prism on the ground."""
 
-    polygon_m: list[Point]  # corners, m, either direction, not crossing itself; need not be convex
+    polygon_m: list[Point]  # corners, in either direction; simple, but not necessarily convex
     height_m: Positive = 3.0
 
 
 class Partition(Strict, frozen=True):
-    """For a while, frames pass only inside a group; robots in no group form one more group together."""
+    """A network partition: frames pass only within a group. Unlisted robots form one more group."""
 
     from_s: NotNegative
     until_s: Positive
@@ -26,32 +26,32 @@ class Radio(Strict, frozen=True):
     """The radio channel between robots."""
 
     range_m: Positive
-    walls: Literal["pass", "block"] = "pass"  # block: no frame crosses an obstacle lower than its height
-    loss: Share = 0.0  # share of frames lost, each receiver on its own
-    delay_s: NotNegative = 0.0  # from sending to hearing, at the least one tick in effect
+    walls: Literal["pass", "block"] = "pass"  # block: a frame cannot pass through an obstacle
+    loss: Share = 0.0  # packet loss, independent for each receiver
+    delay_s: NotNegative = 0.0  # latency; in effect at least one tick
     jitter_s: NotNegative = 0.0  # further delay, uniform in [0, jitter_s]
-    duplicate: Share = 0.0  # share of frames heard twice, the second with its own delay
+    duplicate: Share = 0.0  # share of frames delivered twice, each with its own delay
     reorder: Share = 0.0  # share of frames held back so that later ones overtake them
     partitions: list[Partition] = []
 
 
 class Sensors(Strict, frozen=True):
-    """How odometry is wrong: white Gaussian noise, and what real localisation does beside it."""
+    """Odometry errors: white Gaussian noise, drift, jumps, latency and dropouts."""
 
     position_std_m: NotNegative = 0.01
     velocity_std_m_s: NotNegative = 0.02
     heading_std_rad: NotNegative = 0.005
-    drift_std_m: NotNegative = 0.0  # of an error that changes slowly, as of satellite navigation
-    drift_s: Positive = 30.0  # in which most of it is another one
-    jump_m: NotNegative = 0.0  # by which a localiser corrects itself at most
+    drift_std_m: NotNegative = 0.0  # standard deviation of a slowly varying error, as of GNSS
+    drift_s: Positive = 30.0  # its correlation time
+    jump_m: NotNegative = 0.0  # largest jump of the localiser
     jump_every_s: Positive = 20.0  # on average
-    delay_s: NotNegative = 0.0  # age of what is told
-    gap_s: NotNegative = 0.0  # for which nothing is told now and then
+    delay_s: NotNegative = 0.0  # latency
+    gap_s: NotNegative = 0.0  # length of a dropout
     gap_every_s: Positive = 20.0  # on average
 
 
 class Spawn(Strict, frozen=True):
-    """Where a group starts: drawn from the seed inside a polygon."""
+    """The start area of a group. Positions are drawn from the seed."""
 
     polygon_m: list[Point]
     spacing_m: Positive  # smallest distance between two robots of the group
@@ -82,7 +82,7 @@ class Fault(Strict, frozen=True):
 
 
 class Gust(Strict, frozen=True):
-    """A push of the wind that no autopilot has learned to lean against, on all that fly."""
+    """A gust that accelerates all multirotors, before their autopilots compensate it."""
 
     from_s: NotNegative
     until_s: Positive
@@ -90,15 +90,15 @@ class Gust(Strict, frozen=True):
 
 
 class Control(Strict, frozen=True):
-    """How robots decide; the defaults are the ones that docs/guarantees.md argues for."""
+    """Control parameters. docs/guarantees.md gives the reasons for the defaults."""
 
-    rate_hz: Annotated[int, Meta(ge=5, le=100)] = 20  # ticks a second; divides 240
-    max_age_s: Positive = 1.0  # oldest news of a held neighbour a robot still moves on
-    lost_after_s: Positive = 5.0  # silence after which a neighbour is presumed dead
-    absent_after_s: Positive = 10.0  # from the start until robots set out without those that were never heard of
-    margin_m: NotNegative = 0.1  # kept between a held link and the radio's range, beside tracking error
-    redundancy: Literal[0, 1, 2] = 1  # 2: the network stays whole when any one robot dies; 0: it may fall apart
-    gain_1_s: Positive = 3.0  # how fast a robot may use up the slack of a constraint, 1/s
-    battery_reserve: Share = 0.2  # charge that a drone is to have left when it has returned and landed
+    rate_hz: Annotated[int, Meta(ge=5, le=100)] = 20  # ticks per second; a divisor of 240
+    max_age_s: Positive = 1.0  # a robot stops if a linked neighbour's state is older
+    lost_after_s: Positive = 5.0  # silence after which a robot is marked as lost
+    absent_after_s: Positive = 10.0  # wait at the start for robots that never send a frame
+    margin_m: NotNegative = 0.1  # radio range kept in reserve, beyond the tracking errors
+    redundancy: Literal[0, 1, 2] = 1  # 2: stays connected if any one robot fails; 0: maintains no links
+    gain_1_s: Positive = 3.0  # share of a constraint's slack that may be used per second
+    battery_reserve: Share = 0.2  # charge that a drone must have left after landing
     land_after_s: Positive = 60.0  # a drone that is cut off from the majority for so long lands where it is
     drift_m_s: Positive = 5.0  # fastest drift of a drone without a position estimate: the strongest wind

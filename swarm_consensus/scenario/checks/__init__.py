@@ -1,7 +1,7 @@
-"""What must hold between the parts of a scenario; each violation is a sentence with the numbers that show it.
+"""Semantic validation of a scenario. Each problem is a sentence with the numbers that show it.
 
-Every sentence begins with the path of the field that it is about, as in ``robots[2].speed_m_s is 9, ...``. A scenario
-that passes starts inside the invariant of docs/guarantees.md, so that the guarantees hold from there.
+A sentence begins with the path of its field, as in ``robots[2].speed_m_s is 9, ...``. A scenario that passes starts
+inside the invariant set of docs/guarantees.md, so the guarantees hold from the first tick.
 """
 
 from __future__ import annotations
@@ -42,15 +42,15 @@ _PLACES = (stopping_problems, goal_problems, start_problems, chain_problems, sig
 
 
 def end_problems(scenario: Scenario) -> Iterator[str]:
-    """Say why robots can't all be where the scenario expects them at the end."""
+    """Report expected final positions that are infeasible."""
     if scenario.expect != Expect():
-        from swarm_consensus.scenario.checks import arrivals  # noqa: PLC0415 - on board nothing is expected
+        from swarm_consensus.scenario.checks import arrivals  # noqa: PLC0415 - not needed on board
 
         yield from arrivals.arrival_problems(scenario)
         yield from arrivals.slot_problems(scenario)
 
 
-# what these find leaves the places sound that others judge
+# problems of these checks do not invalidate the positions that later stages read
 _ASIDE = (
     limit_problems,
     namesake_problems,
@@ -64,16 +64,15 @@ _ASIDE = (
 )
 
 
-# each with the name of what systems find beside
+# each stage, with the name of the systems' checks that belong to it
 _STAGES = ((_SHAPES, ""), (_PARTS, "PROBLEMS"), (_PLACES, "PLACE_PROBLEMS"), ((end_problems,), "WAY_PROBLEMS"))
 
 
 def check(scenario: Scenario) -> list[str]:
-    """Return all problems of a scenario whose fields are each valid by themselves.
+    """Return all problems of a scenario whose fields have valid types and bounds.
 
-    Of one that could be read in parts (`partly`), those that are there whatever the rest is. Where the goals are and
-    how robots start is likewise judged without what is wrong already, since places mean nothing in a broken fence, and
-    whether all can arrive without goals that nobody can reach.
+    For a partly read scenario, these are the problems that exist whatever the broken fields should be. Each stage
+    likewise ignores the fields that an earlier one refused: positions mean nothing in an invalid fence.
     """
     problems: list[str] = []
     sound = scenario

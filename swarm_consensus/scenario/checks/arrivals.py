@@ -1,7 +1,7 @@
-"""Whether all robots could be as near to their goals as the scenario expects: clear of walls, apart, and one network.
+"""Checks that the expected final positions are feasible: clear of walls, separated, and connected.
 
-What is asked is only what no swarm could do, whatever its way. A robot's body is within `reach` of the reference that
-it steers, so that references may be farther from their goals by that.
+Only what no swarm could achieve is refused. A body is within `reach` of its setpoint, so a setpoint may be that much
+farther from its goal.
 """
 
 from __future__ import annotations
@@ -29,23 +29,22 @@ from swarm_consensus.scenario.roster import goal_named, led_by, names_of, shapes
 
 _TURN = np.linspace(0.0, 2.0 * math.pi, 720, endpoint=False)
 _NORMALS = np.stack((np.cos(_TURN), np.sin(_TURN)), axis=1)
-_HEXAGONAL = 2.0 / math.sqrt(3.0)  # points a unit of area that are a unit apart, at most
+_HEXAGONAL = 2.0 / math.sqrt(3.0)  # highest density of points at unit distance
 
 
 @dataclass(frozen=True, slots=True)
 class _End:
-    """Where one robot is to be at the end."""
+    """The expected final position of one robot."""
 
     name: str
     vehicle: str
     model: VehicleModel
-    start: shapely.Geometry  # where it begins, or the area in which it does
+    start: shapely.Geometry  # its start position or start area
     goal: tuple[float, float]  # m, in the plane
-    slack: float  # m, that its reference may be away from there
+    slack: float  # m, allowed distance of its setpoint from the goal
 
 
 def arrival_problems(scenario: Scenario) -> Iterator[str]:
-    """Say why robots can't all arrive, where the scenario expects that they do."""
     within = scenario.expect.arrived_within_m
     if within is None:
         return
@@ -59,7 +58,7 @@ def arrival_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def slot_problems(scenario: Scenario) -> Iterator[str]:
-    """Say why a formation can't stand, where the scenario expects that it does: any robot may take any place."""
+    """Report a formation that is infeasible for every assignment of robots to slots."""
     if scenario.expect.formation_error_m is None or not scenario.mission.slots_m or _dead(scenario):
         return
     for path, slots in shapes_of(scenario.mission):
@@ -67,7 +66,6 @@ def slot_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error: float) -> Iterator[str]:
-    """Say why one shape can't stand."""
     places = [slot[:2] for slot in slots] + ([[0.0, 0.0]] if led_by(scenario.mission) else [])
     wide, free = np.ptp(places, axis=0), np.ptp(fence_corners(scenario.bounds_m), axis=0)
     if (wide > free + 2.0 * error).any():
@@ -75,7 +73,7 @@ def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error
             f"expect.formation_error_m is {error:g}, but {path} take up {wide[0]:g} by {wide[1]:g} m, and "
             f"bounds_m are {free[0]:g} by {free[1]:g} m"
         )
-    if not scenario.control.redundancy or scenario.mission.base is not None:  # it may link any two places
+    if not scenario.control.redundancy or scenario.mission.base is not None:  # the base may link any two slots
         return
     kinds = models_of(scenario)
     kept = max(link_length(scenario, one, other) for one in kinds for other in kinds)
@@ -92,14 +90,14 @@ def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error
 
 
 def _dead(scenario: Scenario) -> set[str]:
-    """Return who dies for good."""
+    """Return the robots that crash and do not restart."""
     return {fault.robot for fault in scenario.faults if fault.restart_s is None}
 
 
 def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:
-    """Return the ends of the robots that move and live to the end, and whether all of these have a goal.
+    """Return the final positions of the robots that move and survive, and whether all of them have a goal.
 
-    A base whose place is not known is as one without a goal: it may link any two others.
+    A base without an explicit position counts as a robot without a goal: it may link any two others.
     """
     dead, ends, complete, base = _dead(scenario), [], True, scenario.mission.base
     for entry in scenario.robots:
@@ -117,7 +115,7 @@ def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:
 
 
 def _base_end(scenario: Scenario) -> list[_End]:
-    """Return where the base is at the end, as at the start, if it lives and the file names its place."""
+    """Return the base's position, if it survives and the file gives one."""
     base, found = scenario.mission.base, []
     for entry in scenario.robots:
         if entry.name is not None and entry.name == base and base not in _dead(scenario):
@@ -128,7 +126,7 @@ def _base_end(scenario: Scenario) -> list[_End]:
 
 
 def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
-    """Goals to which walls or the fence let no robot of that kind so near, or to which they leave no way."""
+    """Report goals that are too near a wall or the fence, or that no path leads to."""
     parts = {model: free_ways(scenario, model) for model in {end.model for end in ends}}
     told = set()
     for end in ends:
@@ -149,7 +147,7 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
 
 
 def _room_problems(ends: Sequence[_End]) -> Iterator[str]:
-    """Rovers that would stand in one another's place; multirotors may stack."""
+    """Report rovers whose goals are too close together. Multirotors may stack."""
     rovers = [end for end in ends if end.model.dims == 2]
     for goal, count in Counter(end.goal for end in rovers).items():
         mine = [end for end in rovers if end.goal == goal]
@@ -164,7 +162,7 @@ def _room_problems(ends: Sequence[_End]) -> Iterator[str]:
 
 
 def _middle_problems(scenario: Scenario, within: float) -> Iterator[str]:
-    """Rovers without a goal, which are to be near the middle of all."""
+    """Report rovers without a goal that cannot all be that near their centroid."""
     models = {name: model_of(scenario, entry.vehicle) for entry in scenario.robots for name in names_of(entry)}
     dead, base = _dead(scenario), scenario.mission.base
     rovers = [
@@ -181,10 +179,10 @@ def _middle_problems(scenario: Scenario, within: float) -> Iterator[str]:
 
 
 def _least_radius(count: int) -> float:
-    r"""Radius below which a disc surely does not hold so many points at mutual distances of at least 1.
+    r"""Return a lower bound on the radius of a disc that holds `count` points at mutual distances of at least 1.
 
-    A convex set of area A and perimeter P holds at most :math:`\frac{2}{\sqrt 3} A + \frac{P}{2} + 1` of them (N. Oler,
-    "An inequality in the geometry of numbers", Acta Math. 105, 1961); two are at most a diameter apart.
+    A convex set of area A and perimeter P holds at most :math:`\frac{2}{\sqrt 3} A + \frac{P}{2} + 1` such points (N.
+    Oler, "An inequality in the geometry of numbers", Acta Math. 105, 1961). Two points are at most a diameter apart.
     """
     area = math.pi * _HEXAGONAL
     by_oler = (math.sqrt(math.pi**2 + 4.0 * area * (count - 1)) - math.pi) / (2.0 * area)
@@ -192,7 +190,7 @@ def _least_radius(count: int) -> float:
 
 
 def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
-    """Goals between which no links hold."""
+    """Report goals that cannot form a connected network."""
     if len(ends) < 2:
         return
     away = np.array([[math.dist(one.goal, other.goal) for other in ends] for one in ends])
@@ -212,15 +210,15 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
 
 
 def _longest(scenario: Scenario, one: _End, other: _End) -> float:
-    """Distance of two goals up to which the robots may be linked, m."""
+    """Return the largest distance between two goals at which the robots can be linked, m."""
     return link_length(scenario, one.model, other.model) + one.slack + other.slack
 
 
 def _is_hidden(walls: Sequence[Array], one: _End, other: _End) -> bool:
-    """Tell whether a convex wall is between two robots wherever they stand near their goals; two that fly may see over.
+    """Return whether a convex wall separates two robots wherever they are near their goals. Two drones see over it.
 
-    One can see past it if and only if a half-plane without it reaches both places: its normal n has n.g + slack >= n.w
-    for both goals g and all corners w. So many normals are tried that the best is near one of them.
+    Line of sight is possible if and only if a half-plane without the wall reaches both regions: its normal n has n.g +
+    slack >= n.w for both goals g and all corners w. The normals are sampled, with a margin for their spacing.
     """
     if one.model.dims == other.model.dims == 3:
         return False

@@ -1,4 +1,4 @@
-"""The base: that nobody sends it anywhere, and that the others can be linked to it where the mission sends them."""
+"""Checks of the base robot: it has no goal, and the other robots can stay connected to it."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import link_length
 from swarm_consensus.scenario.roster import members, names_of, robot_names
 
-NEAR = 0.5  # m: no behaviour asks a robot to be nearer to a place than this for it to count as there
+NEAR = 0.5  # m; no behaviour needs a robot nearer to its target than this
 
 
 def role_problems(mission: Mission, names: Sequence[str]) -> Iterator[str]:
-    """Say what the base is to do that only a robot can which moves."""
+    """Report roles of the base that need a moving robot."""
     base = mission.base
     if base not in names:
         return
@@ -33,10 +33,10 @@ def role_problems(mission: Mission, names: Sequence[str]) -> Iterator[str]:
 
 
 def chain_problems(scenario: Scenario) -> Iterator[str]:
-    r"""Say which places are farther from the base than all other robots in a chain reach.
+    r"""Report targets that are farther from the base than a chain of all other robots reaches.
 
-    The held network is connected, so that :math:`k` robots are at most :math:`k \ell` away from the base, with the
-    longest link :math:`\ell`. Walls, and others that have places of their own, only make that less.
+    The maintained network is connected, so :math:`k` robots reach at most :math:`k \ell` from the base, where
+    :math:`\ell` is the longest link. Walls, and other robots' goals, only shorten that.
     """
     mission, names = scenario.mission, robot_names(scenario)
     base, movers = mission.base, len(names) - 1
@@ -50,7 +50,7 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
         way = shapely.shortest_line(start, shapely.Point(place[:2]))
         if way.length <= movers * link + stray + near:
             continue
-        # what is named here lies on the safe side of that bound
+        # the suggested values lie on the safe side of the bound
         x, y = way.interpolate(max(movers * link - stray, 0.0)).coords[0]
         needed = way.length + stray
         yield (
@@ -66,7 +66,7 @@ def _chain(movers: int) -> str:
 
 
 def _places(mission: Mission) -> Iterator[tuple[str, Point]]:
-    """Yield where robots are sent, each with the path of its field; the centre of a formation may be empty."""
+    """Yield the mission's targets with their paths in the file. A formation's centre need not be reached."""
     if mission.goal_m is not None and not mission.slots_m:
         yield "mission.goal_m", mission.goal_m
     elif mission.goal_m is not None:

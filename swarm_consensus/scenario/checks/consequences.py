@@ -1,4 +1,4 @@
-"""What follows from the data of vehicles with inertia, in numbers that a person can measure out on the ground."""
+"""The distances that follow from the models of vehicles with inertia, for ``swarm check``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from swarm_consensus.scenario.placement import link_length, room, separation
 
 
 def consequences(scenario: Scenario) -> Iterator[str]:
-    """Say how much room each vehicle with inertia takes that is in a scenario; nothing of the others."""
     control = scenario.control
     for name, speed in fastest(scenario).items():
         model = model_of(scenario, name)
@@ -18,7 +17,7 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             continue
         apart, clear, rests = separation(model, model), room(model), model.stopping(speed)
         met = apart + 2.0 * ahead_at(model, speed, control)
-        # it trails by its way to rest when its power fails, and goes on as told last when only its node does
+        # it trails by its stopping distance on a power failure, and keeps its last command if only the node fails
         lies = model.reach + max(rests, (1.0 / control.rate_hz + model.silence) * speed)
         yield f"{name}: told to stop at {speed:g} m/s it rests after {rests:.2f} m"
         yield (

@@ -1,7 +1,7 @@
-"""Formations: that there is a place for each robot, and that all can stand in their places whoever takes which.
+"""Checks of formations: one slot per robot, and enough separation for every assignment of robots to slots.
 
-Multirotors may be above one another. A robot on the ground passes over the altitude of its place. So what counts is how
-far apart in space two robots are that take two places, for any two that may.
+Multirotors may be above one another, and a rover ignores its slot's altitude. So the check uses the distance in space
+between any two robots that may take two slots.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.roster import led_by, names_of, route_named, shapes_of
 
-_HAIR = 1e-9  # m, by which a distance may be rounded
+_HAIR = 1e-9  # m, rounding tolerance
 _MIDDLE = [0.0, 0.0, 0.0]
 
 
 @dataclass(frozen=True, slots=True)
 class _Kind:
-    """A kind of vehicle, by its name in the scenario."""
+    """A vehicle model with its name in the world file."""
 
     name: str
     model: VehicleModel
@@ -33,14 +33,14 @@ class _Kind:
 
 @dataclass(frozen=True, slots=True)
 class _Levels:
-    """How high the centre of the shape is."""
+    """The range of altitudes of the formation's centre."""
 
     lowest: float  # m
     highest: float  # m
-    common: bool  # for all who fly at any one time
+    common: bool  # all drones use the same altitude at any one time
 
     def between(self, one: _Kind, first: Point, other: _Kind, second: Point) -> float:
-        """Return the least difference of altitude of two robots in two places, m."""
+        """Return the smallest difference in altitude of two robots in two slots, m."""
         low, high = [*first, 0.0][2], [*second, 0.0][2]
         if one.model.dims == other.model.dims:
             spread = 0.0 if self.common else self.highest - self.lowest
@@ -50,13 +50,13 @@ class _Levels:
 
 
 def formation_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the places of a formation, apart from where they are."""
+    """Report problems of the slots, other than their positions on the site."""
     mission = scenario.mission
     if mission.behaviour == "formation":
         yield from _route_problems(mission)
     yield from sure(_time_problems, scenario)
     if not mission.slots_m:
-        return  # that is said elsewhere, as is who is no robot
+        return  # reported elsewhere, like an unknown leader
     robots = {name: entry for entry in scenario.robots for name in names_of(entry)}
     leader = led_by(mission)
     if leader is not None and leader not in robots:
@@ -77,7 +77,7 @@ def formation_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _route_problems(mission: Mission) -> Iterator[str]:
-    """In a formation the leader alone goes anywhere by itself."""
+    """In a formation only the leader may have a route."""
     for label in mission.routes_m:
         if mission.leader is None:
             yield f"mission.routes_m.{label} is given, but mission.leader is missing: in a formation it has the route"
@@ -99,7 +99,7 @@ def _time_problems(scenario: Scenario) -> Iterator[str]:
 def _room_problems(
     scenario: Scenario, path: str, slots: Sequence[Point], robots: Sequence[Robot], first: Robot | None
 ) -> Iterator[str]:
-    """Say which places are too near to each other, or too high or low, for some robots that may take them."""
+    """Report slots that are too close together, too high or too low for some robot that may take them."""
     leader = None if first is None else _Kind(first.vehicle, model_of(scenario, first.vehicle))
     many = Counter(entry.vehicle for entry in robots)
     kinds = [_Kind(vehicle, model_of(scenario, vehicle)) for vehicle in many]
@@ -124,7 +124,7 @@ def _room_problems(
 def _nearness(
     who: str, one: Point, other: Point, pairs: Iterable[tuple[_Kind, _Kind]], levels: _Levels
 ) -> Iterator[str]:
-    """Say that two places are too near to each other for the two robots that would be worst off there."""
+    """Report two slots that are too close for the worst pair of robots."""
     across = math.dist(one[:2], other[:2])
     found = []
     for first, second in pairs:
@@ -158,7 +158,7 @@ def _altitude_problems(
 
 
 def _levels(scenario: Scenario, flying: Sequence[Robot], first: Robot | None) -> _Levels:
-    """Return how high the centre is: as high as a leader that flies, else as the goal, or as robots begin."""
+    """Return the altitudes of the centre: those of a flying leader, else the goal's, else the robots' starts."""
     mission = scenario.mission
     if first is not None and model_of(scenario, first.vehicle).dims == 3:
         places = [*route_named(mission, str(mission.leader)), *([] if mission.goal_m is None else [mission.goal_m])]
@@ -171,5 +171,5 @@ def _levels(scenario: Scenario, flying: Sequence[Robot], first: Robot | None) ->
 
 
 def _start(entry: Robot) -> float:
-    """Return the altitude at which a robot that flies begins, m."""
+    """Return a drone's start altitude, m."""
     return entry.spawn.altitude_m if entry.spawn is not None else [*(entry.position_m or []), 0.0, 0.0, 0.0][2]

@@ -1,4 +1,4 @@
-"""The mission: that its behaviour exists, has what it needs, and is given nothing that it does not read."""
+"""Checks of the mission: its behaviour exists, gets the fields that it needs, and no field that it ignores."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from swarm_consensus.scenario.models import model_of, models_of, pace_of
 from swarm_consensus.scenario.placement import link_length, room, separation
 from swarm_consensus.scenario.roster import robot_names
 
-READS = {  # fields that each behaviour reads; of one that is not listed, anything is accepted
+READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
     "coverage": {"density", "sight_m"},
     "explore": {"sight_m"},
     "flocking": {"cruise_m_s", "goal_m", "spacing_m"},
@@ -31,17 +31,20 @@ READS = {  # fields that each behaviour reads; of one that is not listed, anythi
     "seek": {"agreed_goal", "goal_m", "spread_s"},
 }
 ANY = {"agreed_speed", "base"}  # fields that all behaviours read
-NEEDS = {  # fields without which a behaviour makes no sense
-    "explore": {"base": "the robot that stays, and to which the others keep a way"},
+NEEDS = {  # required fields, with their meaning
+    "explore": {"base": "the stationary robot that the others stay connected to"},
     "follow": {"leader": "the robot that the others follow", "goal_m": "where the leader goes"},
     "formation": {"slots_m": "a place for each robot"},
     "patrol": {"points_m": "the points that are visited in turn"},
-    "seek": {"agreed_goal": "the map whose peak it gathers at", "spread_s": "for so long it measures before"},
+    "seek": {
+        "agreed_goal": "the map whose peak it gathers at",
+        "spread_s": "the time for which the swarm measures first",
+    },
 }
 
 
 def mission_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the mission, apart from where its goals are."""
+    """Report problems of the mission, other than the positions of its goals."""
     mission, names = scenario.mission, robot_names(scenario)
     try:
         maker_of(mission.behaviour)
@@ -67,7 +70,7 @@ def mission_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _field_problems(mission: Mission) -> Iterator[str]:
-    """Name the fields that are missing, and those that mean nothing here."""
+    """Report missing and unused fields."""
     fields = {field.name: field.default for field in msgspec.structs.fields(Mission) if field.name != "behaviour"}
     given = {name for name in fields if getattr(mission, name) not in (None, [], {}, False)}
     for name, meaning in NEEDS.get(mission.behaviour, {}).items():
@@ -79,7 +82,7 @@ def _field_problems(mission: Mission) -> Iterator[str]:
 
 
 def _spacing_problems(scenario: Scenario) -> Iterator[str]:
-    """A lattice of a flock lies between what bodies allow and what links allow."""
+    """A flock's spacing must lie between the minimum separation and the longest link."""
     spacing = scenario.mission.spacing_m
     if spacing is None:
         return
@@ -108,11 +111,11 @@ def _cruise_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def sight_problems(scenario: Scenario) -> Iterator[str]:
-    """Who explores or covers an area has to see into its corners, from where a robot can be."""
+    """A robot that explores or covers an area must see into its corners while keeping clear of the walls."""
     sight = scenario.mission.sight_m
     if sight is None:
         return
-    from swarm_consensus.motion.behaviours.common.survey import least_sight  # noqa: PLC0415 - few missions say how far robots see
+    from swarm_consensus.motion.behaviours.common.survey import least_sight  # noqa: PLC0415 - seldom needed
 
     clearance = max(map(room, models_of(scenario)), default=0.0)
     least = math.ceil(100.0 * least_sight(fence_corners(scenario.bounds_m), clearance)) / 100.0

@@ -1,4 +1,4 @@
-"""Where robots can go at all."""
+"""The parts of the free space that robots can reach."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import prisms, room
 
-POCKET = 1e-3  # of a spawn area: what is cut off there and smaller is a corner between obstacles, not a room
+POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
 
 
 def free_ways(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
-    """Return where a vehicle can be, in parts between which no way leads; what can be flown over is no wall."""
+    """Return the connected components of a vehicle's free space. Obstacles that it can fly over are ignored."""
     needed = room(model)
     ceiling = scenario.altitude_m[1] - model.headroom if model.dims == 3 else 0.0
     walls = [wall.polygon for wall in prisms(scenario) if wall.height + needed > ceiling]
@@ -23,17 +23,17 @@ def free_ways(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
 
 
 def start_of(entry: Robot) -> shapely.Geometry:
-    """Return where an entry's robots begin: a point, or the area in which they do."""
+    """Return the start point or the start area of an entry."""
     return shapely.Polygon(entry.spawn.polygon_m) if entry.spawn else shapely.Point((entry.position_m or [0, 0])[:2])
 
 
 def leads_to(place: shapely.Point, near: float, divided: bool, parts: list[shapely.Polygon]) -> bool:
-    """Tell whether there is a way to a place from some parts; from all, if robots are drawn into any of them."""
+    """Return whether a point is reachable from any of the parts; from all of them if the start area is `divided`."""
     return bool(parts) and (all if divided else any)(part.distance(place) <= near for part in parts)
 
 
 def ways_of_robots(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]]:
-    """Return the parts in which each entry's robots begin, and whether walls divide the area from which they start."""
+    """Return for each entry whether walls divide its start area, and the components in which its robots start."""
     models = [model_of(scenario, entry.vehicle) for entry in scenario.robots]
     free = {model: free_ways(scenario, model) for model in set(models)}
     found = []

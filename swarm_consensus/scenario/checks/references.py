@@ -1,4 +1,4 @@
-"""Names in the file that stand for robots or behaviours defined elsewhere."""
+"""Checks of names that refer to robots and groups."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarm_consensus.scenario.roster import group_of, members, robot_names
 
 
 def reference_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which names stand for nothing, or for two things."""
+    """Report names that are unknown or ambiguous."""
     names = robot_names(scenario)
     for index, fault in enumerate(scenario.faults):
         if fault.robot not in names:
@@ -34,7 +34,7 @@ def _partition_problems(path: str, groups: Sequence[Sequence[str]], names: Seque
 
 
 def label_problems(path: str, label: str, names: Sequence[str]) -> Iterator[str]:
-    """A label must stand for a robot or for a group."""
+    """A label must name either a robot or a group."""
     groups = {group_of(name): None for name in names if group_of(name)}
     if label in names and label in groups:
         yield f"{path} has '{label}', which is both a robot and the group of '{label}_1' and others"

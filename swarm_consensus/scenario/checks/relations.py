@@ -1,4 +1,4 @@
-"""Numbers that must stand in some order: control and radio, times and durations."""
+"""Checks of numbers that constrain each other: control, radio, times and durations."""
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ _WORLD_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
 
 
 def relation_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which numbers contradict each other."""
     if not _WORLD_NAME.fullmatch(scenario.name):
         yield f"name is {scenario.name!r}, must be up to 64 letters, digits, _ and -: run folders are called after it"
     for find in (
@@ -50,13 +49,13 @@ def _control_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _radio_problems(scenario: Scenario) -> Iterator[str]:
-    """Links that can be kept at all: news come in time, and bodies keep apart within range."""
+    """Links must be maintainable: states arrive in time, and the minimum separation is within radio range."""
     radio, control = scenario.radio, scenario.control
     pairs = _vehicle_pairs(scenario)
     if pairs and radio.delay_s >= control.max_age_s:
         yield (
-            f"radio.delay_s is {radio.delay_s:g}, must be below control.max_age_s, which is {control.max_age_s:g}: "
-            "no robot moves on older news of a neighbour"
+            f"radio.delay_s is {radio.delay_s:g}, must be below control.max_age_s, which is "
+            f"{control.max_age_s:g}: a robot stops if a neighbour's state is older"
         )
     if control.margin_m >= radio.range_m:
         yield f"control.margin_m is {control.margin_m:g}, must be below radio.range_m, which is {radio.range_m:g}"
@@ -67,9 +66,9 @@ def _radio_problems(scenario: Scenario) -> Iterator[str]:
         silence = model_of(scenario, name).silence
         if silence > control.max_age_s:
             yield (
-                f"control.max_age_s is {control.max_age_s:g}, must be at least {silence:g}: for so long a {name} goes "
-                "on as told last when its node has died, while others count on old news of it; or shorten the time "
-                "after which it stops by itself, and silence_s with it"
+                f"control.max_age_s is {control.max_age_s:g}, must be at least {silence:g}: a {name} keeps its "
+                "last command that long if its node fails, while the others assume that it stops; or shorten "
+                "its command timeout, and silence_s with it"
             )
     for first, second in pairs:
         one, other = model_of(scenario, first), model_of(scenario, second)
@@ -86,19 +85,19 @@ def _radio_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _margin_problems(scenario: Scenario) -> Iterator[str]:
-    """Clocks of two robots may differ by half a period, in which one moves on."""
+    """The margin must cover the distance travelled in half a tick, by which two clocks may differ."""
     control = scenario.control
     speed, name = max((speed, name) for name, speed in fastest(scenario).items())
     move = 0.5 * speed / control.rate_hz
     if control.margin_m < move:
         yield (
-            f"control.margin_m is {control.margin_m:g}, must be at least {move:.3g}: as far a {name} "
-            "moves in half a tick, by which the clocks of two robots may differ"
+            f"control.margin_m is {control.margin_m:g}, must be at least {move:.3g}: the distance that a "
+            f"{name} moves in half a tick, by which the clocks of two robots may differ"
         )
 
 
 def _vehicle_pairs(scenario: Scenario) -> list[tuple[str, str]]:
-    """Return the kinds of vehicles of which two can meet."""
+    """Return the pairs of vehicle names that can meet."""
     kinds = sorted(entry.vehicle for entry in scenario.robots for _ in names_of(entry)[:2])
     return sorted(set(itertools.combinations(kinds, 2)))
 
@@ -111,12 +110,12 @@ def _partition_problems(scenario: Scenario) -> Iterator[str]:
         if partition.from_s >= scenario.duration_s:
             yield f"{path}.from_s is {partition.from_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
         if not partition.groups:
-            yield f"{path}.groups is empty, must hold at least one: it parts that group from all others"
+            yield f"{path}.groups is empty, must hold at least one: the group that is cut off from all others"
 
 
 def _fault_problems(scenario: Scenario) -> Iterator[str]:
     rate = scenario.control.rate_hz
-    back: dict[str, float] = {}  # when each robot is on again after its faults so far
+    back: dict[str, float] = {}  # when each robot restarts after its faults so far
     for index, fault in sorted(enumerate(scenario.faults), key=lambda pair: pair[1].crash_s):
         path = f"faults[{index}]"
         if fault.restart_s is not None and round(fault.restart_s * rate) <= round(fault.crash_s * rate):

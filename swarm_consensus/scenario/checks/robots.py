@@ -1,4 +1,4 @@
-"""Robots and groups, each by itself, and their names."""
+"""Checks of each robot and group, and of their names."""
 
 from __future__ import annotations
 
@@ -13,16 +13,15 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.roster import names_of
 
-MOST_ROBOTS = 256  # a frame names robots by one byte, and its bitmaps hold so many
-LONGEST_NAME = 64  # characters; ROS topic names end at 255, and every robot's topics begin with its name
+MOST_ROBOTS = 256  # a frame has one byte for the robot index
+LONGEST_NAME = 64  # characters; it starts every topic name, and those are limited to 255
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*")
-_TURN = 6.2832  # rad, 2 pi rounded up: nobody types more digits
+_TURN = 6.2832  # rad, 2 pi rounded up
 LIKELY = 3.0  # standard deviations of noise that the tracking bound has to cover
-SPARE = 1.0 - LEASH  # share of the tracking bound that is left for odometry that is wrong for long
+SPARE = 1.0 - LEASH  # share of the tracking bound that is left for lasting odometry errors
 
 
 def robot_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with each robot and group, and with their number."""
     for index, entry in enumerate(scenario.robots):
         for find in (_form_problems, _name_problems):
             yield from sure(find, f"robots[{index}]", entry)
@@ -73,7 +72,7 @@ def _vehicle_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[s
 
 
 def limit_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which robots are to be faster, or to see worse, than their vehicle can bear."""
+    """Report speeds and sensor errors beyond what a robot's vehicle model allows."""
     for index, entry in enumerate(scenario.robots):
         yield from sure(_limit_problems, scenario, f"robots[{index}]", entry)
 
@@ -98,7 +97,7 @@ def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str
 
 
 def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[str]:
-    """Say that a robot would be farther from where it believes to be than others count with."""
+    """Report odometry errors that exceed what the other robots allow for."""
     sensors, speed = entry.sensors, entry.speed_m_s or model.speed
     if sensors.delay_s >= DEADMAN_S:
         yield f"{path}.sensors.delay_s is {sensors.delay_s:g}, must be below {DEADMAN_S:g}: older odometry is not used"
@@ -113,8 +112,8 @@ def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[s
 
 
 def namesake_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which robots are made twice."""
-    owner: dict[str, int] = {}  # entry that makes the robot of this name
+    """Report duplicate robot names."""
+    owner: dict[str, int] = {}  # the entry that defines each name
     for index, entry in enumerate(scenario.robots):
         for name in sure(names_of, entry):
             if name in owner:

@@ -1,4 +1,4 @@
-"""Polygons that bound something, the altitude band, and goals that can be reached."""
+"""Checks of polygons, the altitude band, and the positions of goals."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from swarm_consensus.scenario.roster import led_by, shapes_of
 
 
 def shape_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the fence, the obstacles, the spawn areas and the altitude band."""
+    """Report problems of the fence, the obstacles, the spawn areas and the altitude band."""
     yield from sure(_fence_problems, scenario)
     for index, obstacle in enumerate(sure(lambda: scenario.obstacles)):
         yield from sure(_obstacle_problems, f"obstacles[{index}]", obstacle)
@@ -67,7 +67,7 @@ def _altitude_problems(scenario: Scenario) -> Iterator[str]:
     if not low < high:
         yield f"altitude_m is [{low:g}, {high:g}], the first must be below the second"
         return
-    # a multirotor is asked for even where all drive: orders may change the band, and it is the default
+    # check the default multirotor even in a world of rovers, since orders may change the band
     names = sorted({entry.vehicle for entry in scenario.robots if model_of(scenario, entry.vehicle).dims == 3})
     for name in names or ["multirotor"]:
         model = model_of(scenario, name)
@@ -80,12 +80,12 @@ def _altitude_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def goal_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which goals can't be reached in sound shapes."""
+    """Report goals outside the free space."""
     mission = scenario.mission
     goals = {f"mission.goals_m.{name}": goal for name, goal in mission.goals_m.items()}
     if mission.goal_m is not None:
         goals["mission.goal_m"] = mission.goal_m
-        # a leader is there at the end only
+        # with a leader, only the last shape reaches the goal
         for path, slots in shapes_of(mission)[-1 if led_by(mission) else 0 :]:
             for index, slot in enumerate(slots):
                 goals[f"mission.goal_m + {path.removeprefix('mission.')}[{index}]"] = _sum(mission.goal_m, slot)
@@ -100,7 +100,7 @@ def goal_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _sum(goal: Point, slot: Point) -> Point:
-    """A place of a formation; without an altitude in the goal, one in the slot is from where a robot starts."""
+    """Return a slot's position. If the goal has no altitude, the slot's is relative to the robot's start."""
     return [a + b for a, b in zip(goal, [*slot, 0.0], strict=False)]
 
 

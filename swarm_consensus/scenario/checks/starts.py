@@ -1,4 +1,4 @@
-"""Where robots start: inside, apart and connected, by their bodies and by the references that they steer."""
+"""Checks of the start: bodies and setpoints are inside the free space, separated and connected."""
 
 from __future__ import annotations
 
@@ -29,15 +29,15 @@ from swarm_consensus.scenario.placement import (
 from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.resilience import liar_problems
 
-_HAIR = 1e-9  # m, by which a distance may be rounded: who starts at exactly the bound is fine
-_TOLD = 20  # pairs of robots too near to each other, before the rest is only counted
+_HAIR = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
+_TOLD = 20  # overlapping pairs that are listed; the rest are counted
 
 
 def start_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with the start of a scenario, as far as its shapes and robots are sound.
+    """Report problems of the start, as far as the shapes and the robots are valid.
 
-    Groups are drawn such that they satisfy all of it, or not at all: one draw, with a seed of its own, shows whether
-    their areas hold them. A run with another seed may still draw in vain, and then says so.
+    Groups are drawn so that they satisfy all conditions, or not at all. One draw with a fixed seed shows whether their
+    areas are large enough. A run with another seed may still fail to draw a start, and then reports that.
     """
     singles: list[PlacedRobot] = []
     misplaced: list[str] = []
@@ -45,7 +45,7 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
     for index, entry in enumerate(scenario.robots):
         path = f"robots[{index}]"
         if not any(sure(_has_place, entry)):
-            whole = False  # the key that says where may be misspelt
+            whole = False  # the key with the position may be misspelt
             continue
         misplaced += sure(_altitude_problems, scenario, path, entry)
         for robot in sure(_standing, scenario, entry):
@@ -110,7 +110,7 @@ def _fence_problems(scenario: Scenario, path: str, robot: PlacedRobot) -> Iterat
 
 
 def _obstacle_problems(path: str, robot: PlacedRobot, number: int, obstacle: Obstacle) -> Iterator[str]:
-    """Clear of every obstacle, also of those it flies over."""
+    """Check the distance in space, so that a drone may start above an obstacle."""
     shape, needed = shapely.Polygon(obstacle.polygon_m), room(robot.model)
     distance = min(_distance(shape, obstacle.height_m, spot) for spot in (robot.position, robot.reference))
     if distance == 0:
@@ -151,8 +151,8 @@ def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterat
         if scenario.control.redundancy > 1:
             for node in cut_nodes(links):
                 yield (
-                    f"robots: without '{robots[node].name}' the start falls apart, and control.redundancy is 2: "
-                    "any one robot may die"
+                    f"robots: without '{robots[node].name}' the start falls apart, and control.redundancy is "
+                    "2: the network must survive the failure of any one robot"
                 )
         yield from liar_problems(scenario, links > 0.0)
         return
@@ -175,19 +175,14 @@ def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterat
 
 
 def nearest_parted(part: NDArray[np.intp], excess: Array) -> tuple[int, int]:
-    """Return the two nodes of different parts that lack least to a link.
+    """Return the two nodes of different components that are nearest to forming a link.
 
-    Parameters
-    ----------
-    part
-        Which part of a split network each node is in, (n,).
-    excess
-        By how much each pair is farther apart than a link holds, (n, n) m.
+    `part` is each node's component, (n,). `excess` is each pair's distance beyond its longest link, (n, n) m.
     """
     i, j = np.unravel_index(np.argmin(np.where(part[:, None] != part[None], excess, np.inf)), excess.shape)
     return int(i), int(j)
 
 
 def _ahead(bodies: Array, measured: Array, i: int, j: int) -> str:
-    """Say so where a distance is not the one between the positions in the file."""
+    """Return a remark if a distance is not the one between the positions in the file."""
     return "" if bodies[i, j] == measured[i, j] else " (between the points ahead of their axles, which they steer)"

@@ -1,4 +1,4 @@
-"""Systems of the user's own: that they are there, can be made, and find nothing wrong with the world."""
+"""Checks of users' systems: they can be loaded and constructed, and their own checks pass."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from swarm_consensus.scenario.systems import system_of
 
 
 def system_problems(scenario: Scenario) -> Iterator[str]:
-    """Say what is wrong with each system, and what it finds wrong itself."""
     names: dict[str, int] = {}
     for index, entry in enumerate(scenario.systems):
         path = f"systems[{index}]"

@@ -1,4 +1,4 @@
-"""The vehicles of a scenario: each by itself, and that every robot's is known."""
+"""Checks of vehicle models, and of the robots' references to them."""
 
 from __future__ import annotations
 
@@ -18,13 +18,12 @@ from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
 from swarm_consensus.scenario.placement import room
 from swarm_consensus.scenario.reading.partly import sure
 
-_SPIN = 20.0  # rad/s, three turns a second: nothing that carries a computer turns faster
-_HAIR = 1e-9  # m, by which a length may be rounded
+_SPIN = 20.0  # rad/s, about three turns per second: no real vehicle is faster
+_HAIR = 1e-9  # m, rounding tolerance
 _ROVERS = ("lookahead_m",)  # fields that mean nothing for a multirotor
 
 
 def vehicle_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which vehicles can't be as described, and which robots have one that nobody knows."""
     for name in scenario.vehicles:
         yield from sure(_form_problems, f"vehicles.{name}", scenario.vehicles[name], scenario.vehicles)
         yield from sure(_pace_problems, scenario, f"vehicles.{name}", name)
@@ -60,7 +59,7 @@ def _form_problems(path: str, vehicle: Vehicle, described: Mapping[str, Vehicle]
 
 
 def _pace_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
-    """In a tick a reference runs ahead by a part of the tracking bound at most."""
+    """In one tick, a setpoint may lead by only a share of the tracking error bound, which limits the speed."""
     model, rate = model_of(scenario, name), scenario.control.rate_hz
     reached = pace(model, model.speed, rate)
     if reached < model.speed:
@@ -73,7 +72,7 @@ def _pace_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
 
 
 def stopping_problems(scenario: Scenario) -> Iterator[str]:
-    """Say which vehicles are too fast for the fence: it leaves them less way than they need to come to rest."""
+    """Report vehicles whose stopping distance is longer than the fence allows."""
     shape = shapely.Polygon(fence_corners(scenario.bounds_m)).minimum_rotated_rectangle
     corners = np.array(shape.exterior.coords)
     long = float(length(np.diff(corners[:3], axis=0)).max())
@@ -89,10 +88,10 @@ def stopping_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def rounded_up(value: float) -> float:
-    """Round up to two digits after the point, so that whoever takes it is right."""
+    """Round up to two decimals, so that a suggested value satisfies its bound."""
     return math.ceil(round(value * 100.0, 6)) / 100.0
 
 
 def rounded_down(value: float) -> float:
-    """Round down likewise."""
+    """Round down to two decimals."""
     return math.floor(round(value * 100.0, 6)) / 100.0

@@ -1,7 +1,7 @@
-"""Places in degrees: where a world file may say [x, y], it may also say {latitude_deg: .., longitude_deg: ..}.
+"""Geodetic points: wherever a world file takes [x, y], it also takes {latitude_deg: .., longitude_deg: ..}.
 
-They become metres from the file's origin before anything else is read, by the formula by which vehicles know where they
-are. So nothing but this module, and the schema, knows that there were degrees.
+They are converted to metres from the file's origin before anything else is read, with the formula that the vehicle
+drivers use. Only this module and the schema know about degrees.
 """
 
 from __future__ import annotations
@@ -17,29 +17,23 @@ from swarm_consensus.scenario.basics import Number, Strict
 from swarm_consensus.scenario.reading.form import SCENARIO, problems
 from swarm_consensus.scenario.vehicles import Origin
 
-FARTHEST = 50.0  # km from the origin: the plane that touches the earth there is half a metre off at its ends
-RELATIVE = {"slots_m"}  # points that count from the centre of a formation, and not from the origin
-_DIGITS = 4  # after the point, m: what a person reads in messages and in stored worlds
-_TOLD = 3  # places of which the same is wrong
+FARTHEST = 50.0  # km from the origin, where the tangent plane is off by half a metre
+RELATIVE = {"slots_m"}  # offsets from a formation's centre, not positions
+_DIGITS = 4  # decimals of a converted coordinate in m
+_TOLD = 3  # points that are listed with the same problem
 _HOW = "{{latitude_deg: {:.7g}, longitude_deg: {:.7g}}}"
 
 
 class DegreesPoint(Strict, frozen=True):
-    """A place on the earth (WGS 84), in place of [x, y] or [x, y, z]."""
+    """A WGS 84 position, in place of [x, y] or [x, y, z]."""
 
     latitude_deg: Annotated[float, Meta(ge=-90.0, le=90.0)]  # north is positive
     longitude_deg: Annotated[float, Meta(ge=-180.0, le=180.0)]  # east is positive
-    altitude_m: Number | None = None  # above the world's zero, as z; None: [x, y]
+    altitude_m: Number | None = None  # z, above the origin; None: [x, y]
 
 
 class InMetres:
-    """The plain values of a world file with all places in metres.
-
-    Parameters
-    ----------
-    content
-        As the YAML has them; may be anything.
-    """
+    """Converts all positions in a world file's unvalidated content to metres."""
 
     def __init__(self, content: Any) -> None:
         given = content.get("origin") if isinstance(content, dict) else None
@@ -48,23 +42,23 @@ class InMetres:
         self._origin = (
             None if origin is None else GeoPlace(origin.latitude_deg, origin.longitude_deg, origin.altitude_m)
         )
-        self._is_told = given is not None and not sound  # what is wrong with the origin, others say
+        self._is_told = given is not None and not sound  # other checks report an invalid origin
         self._astray: list[str] = []
-        self.problems: list[str] = []  # a sentence each
-        self.read: set[str] = set()  # paths of places that were in degrees
-        self.unread: list[str] = []  # paths of places that can't be told in metres; [0, 0] stands there
+        self.problems: list[str] = []
+        self.read: set[str] = set()  # paths of the points that were in degrees
+        self.unread: list[str] = []  # paths of the points that cannot be converted; they become [0, 0]
         self.content = self._read(content, SCENARIO, "")
         self.problems += self._astray[:_TOLD]
         if len(self._astray) > _TOLD:
             self.problems.append(f"origin is as far from other places, {len(self._astray) - _TOLD} more")
 
     def worded(self, problem: str) -> str:
-        """Return a sentence about the file as it suits one who gave degrees and is told of [x, y, z]."""
+        """Adapt a message about [x, y, z] to a point that was given in degrees."""
         counted = " numbers, must be [" in problem and problem.partition(" ")[0] in self.read
         return f"{problem}; in degrees z is altitude_m" if counted else problem
 
     def _read(self, value: Any, kind: inspect.Type, path: str, places: bool = False) -> Any:
-        """Return a value of a type with all places in it in metres; points in it are places, or are not."""
+        """Convert all positions within a value; `places` says whether its points are positions."""
         if isinstance(kind, inspect.UnionType):
             kind = next(member for member in kind.types if not isinstance(member, inspect.NoneType))
         if isinstance(kind, inspect.StructType) and isinstance(value, dict):
@@ -82,7 +76,7 @@ class InMetres:
         return self._point(value, path) if places and is_point and isinstance(value, dict) else value
 
     def _point(self, value: dict[Any, Any], path: str) -> list[float]:
-        """Return a place in metres, [0, 0] if that can't be."""
+        """Return a position in metres; [0, 0] if it cannot be converted."""
         found = list(self._wrong(value, path))
         self.problems += found
         if found or self._origin is None:
@@ -104,7 +98,7 @@ class InMetres:
         return [round(each, _DIGITS) + 0.0 for each in (*metres, *altitude)]
 
     def _wrong(self, value: dict[Any, Any], path: str) -> Iterator[str]:
-        """Say what keeps a mapping from being a place; that there is no origin only once."""
+        """Report why a mapping is not a position. A missing origin is reported once."""
         found = list(problems(value, inspect.type_info(DegreesPoint), path))
         if found:
             turned = self._turned(value)
@@ -118,7 +112,7 @@ class InMetres:
             )
 
     def _turned(self, value: dict[Any, Any]) -> str:
-        """Ask whether latitude and longitude are swapped, if the place were near the origin then."""
+        """Suggest swapping latitude and longitude if that would put the point near the origin."""
         latitude, longitude = value.get("longitude_deg"), value.get("latitude_deg")
         turned = {"latitude_deg": latitude, "longitude_deg": longitude}
         if self._origin is None or next(problems(turned, inspect.type_info(DegreesPoint), ""), None) is not None:
@@ -130,7 +124,7 @@ class InMetres:
 
 
 def has_places(field: str) -> bool:
-    """Tell whether points in a field are places of the world's frame, by its name, which ends in their unit."""
+    """Return whether a field's points are positions in the world frame, by the unit in its name."""
     return field.endswith("_m") and field not in RELATIVE
 
 

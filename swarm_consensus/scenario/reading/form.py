@@ -1,6 +1,6 @@
-"""The form of a scenario file, checked against the structs of `scenario`: keys, types and bounds, all problems at once.
+"""Checks the keys, types and bounds of a world file against the structs of `scenario`, and reports all problems.
 
-msgspec validates as well, but stops at the first problem.
+msgspec validates too, but stops at the first problem.
 """
 
 from __future__ import annotations
@@ -27,24 +27,24 @@ _UNITS = {"_m_s2": "m/s²", "_rad_s": "rad/s", "_m_s": "m/s", "_rad": "rad", "_d
 
 
 def form_problems(content: Any) -> list[str]:
-    """Return all that keeps plain values from being a `Scenario`, each with the path of the field."""
+    """Return every reason why plain values are not a `Scenario`, each with the path of its field."""
     return list(problems(content, SCENARIO, ""))
 
 
 def spell(value: Any) -> str:
-    """Spell a value as it would stand in the file, shortened."""
+    """Format a value as it would appear in the file, shortened."""
     if value is None:
         return "empty"
     if isinstance(value, bool):
         return str(value).lower()
     try:
         return reprlib.repr(value)
-    except ValueError:  # Python refuses to spell whole numbers of more than 4300 digits
+    except ValueError:  # Python refuses to format integers of more than 4300 digits
         return "a number too long to show"
 
 
 def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noqa: PLR0912 - one case for each type
-    """Say what is wrong with a value of a type, one sentence each, with the path of the field ('' for the file)."""
+    """Yield the problems of a value of a type, each with the path of its field ('' for the file)."""
     name = path or "the file"
     match kind:
         case inspect.StructType():
@@ -70,7 +70,7 @@ def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noq
         case inspect.IntType() | inspect.FloatType():
             yield from _number_problems(value, kind, name)
         case inspect.AnyType():
-            return  # options of a user's own code, which judges them itself
+            return  # a user's code validates its own options
         case _:
             raise TypeError(f"no rule for {kind}")  # a new kind of field in scenario.py needs its rule here
 
@@ -135,7 +135,7 @@ def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name
 
 
 def _typed_otherwise(value: Any, name: str) -> str:
-    """Say how to write a number that was given as text: with a unit, a comma or quotes."""
+    """Suggest how to write a number that was given with a unit, a decimal comma or quotes."""
     amount = _AMOUNT.fullmatch(value) if isinstance(value, str) else None
     if amount is None:
         return ""
@@ -161,5 +161,5 @@ def _literal_problem(name: str, value: Any, known: tuple[Any, ...]) -> str:
 
 
 def _key(key: Any) -> str:
-    """Spell a key such that a terminal can show it."""
+    """Format a key so that a terminal can show it."""
     return key if isinstance(key, str) and key.isprintable() else spell(key)

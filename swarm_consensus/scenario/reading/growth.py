@@ -1,8 +1,7 @@
-"""A scenario with other lengths and times: the same world for larger, or slower, robots.
+"""Scales a scenario's lengths and times, for larger or slower robots.
 
-Every length grows by one factor, so that whatever was in the way, in reach or in sight still is. Times at which
-something happens, and by which something is expected, grow by another one. What belongs to the radio, the log and the
-vehicles themselves stays: a message takes as long in a large world as in a small one.
+All lengths grow by one factor, which preserves every obstruction, range and line of sight. Event times and deadlines
+grow by another. The parameters of the radio, the log and the vehicles stay: a message takes as long in a large world.
 """
 
 from __future__ import annotations
@@ -18,10 +17,10 @@ from swarm_consensus.scenario.numbers import READERS
 
 _Part = TypeVar("_Part", bound=msgspec.Struct)
 
-# names that end in _m and don't grow: noise and what bodies keep apart come with the vehicle, energy is done below
+# Lengths that stay: noise and separation belong to the vehicle, and energy is scaled separately.
 KEPT = {"position_std_m", "drift_std_m", "jump_m", "min_separation_m", "motion_j_m"}
 KEPT |= {"gnss_error_m", "gnss_accuracy_m", "barometer_drift_m", "placement_error_m", "offset_m"}  # of `sortie`
-UP = {"altitude_m", "height_m"}  # stay in a world where nobody flies
+UP = {"altitude_m", "height_m"}  # stay in a world without drones
 TIMES = {
     "active_by_s",
     "at_s",
@@ -42,29 +41,20 @@ TIMES = {
     "spread_s",
     "stay_s",
 }
-ENDS = {"restart_s": "crash_s", "until_s": ""}  # and what begins then: of until_s from_s, or else at_s
+ENDS = {"restart_s": "crash_s", "until_s": ""}  # end times with their start times; that of until_s is from_s or at_s
 _PLACES = ("position", "altitude")  # sources of quantities that are lengths
-_DIGITS = 9  # after the point: 3.804 times 4 is 15.216
+_DIGITS = 9  # decimals kept, to remove floating-point noise
 
 
 def grown(scenario: Scenario, size: float, pace: float, *, upwards: bool) -> Scenario:
-    """Return a scenario with other lengths and times.
+    """Return a validated scenario with lengths times `size` and times times `pace` (at least 1).
 
-    Parameters
-    ----------
-    scenario
-        Checked.
-    size
-        Factor of all lengths.
-    pace
-        Factor of times, at least 1. What is over before a robot is taken for dead lasts as long as before.
-    upwards
-        Whether altitudes and heights grow, too.
+    A fault that ends before a robot is marked as lost keeps its length. `upwards` also scales altitudes and heights.
     """
     growth = _Growth(size, pace, upwards, scenario.control.lost_after_s)
     larger = growth.part(scenario)
     battery, lengths = larger.battery, {each.name for each in scenario.quantities if each.source in _PLACES}
-    if battery is not None:  # it is as full as before at each moment
+    if battery is not None:  # keep the state of charge the same at corresponding times
         battery = msgspec.structs.replace(
             battery, capacity_j=battery.capacity_j * pace, motion_j_m=_rounded(battery.motion_j_m * pace / size)
         )
@@ -78,14 +68,14 @@ def grown(scenario: Scenario, size: float, pace: float, *, upwards: bool) -> Sce
 
 
 class _Growth:
-    """Grows parts of a scenario by the names of their fields."""
+    """Scales the sections of a scenario by the names of their fields."""
 
     def __init__(self, size: float, pace: float, upwards: bool, brief: float) -> None:
         self._size, self._pace, self._brief = size, pace, brief
         self._kept = KEPT if upwards else KEPT | UP
 
     def part(self, part: _Part) -> _Part:
-        """Return a struct with all that grows in it, however deep."""
+        """Return a section with all nested fields scaled."""
         if isinstance(part, Vehicle):
             return part
         changed = {name: self._field(part, name, getattr(part, name)) for name in part.__struct_fields__}
@@ -93,7 +83,7 @@ class _Growth:
 
     def _field(self, part: msgspec.Struct, name: str, value: Any) -> Any:
         if value is None or (isinstance(part, Choice) and part.kind not in READERS.get(name, (part.kind,))):
-            return value  # what is not read must not be given either
+            return value  # an unused field must keep its default
         if name.endswith("_m") and name not in self._kept:
             return _times(value, self._size)
         if name in TIMES:

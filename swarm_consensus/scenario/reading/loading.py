@@ -1,4 +1,4 @@
-"""From the text of a scenario file to a `Scenario`, or to all that is wrong with it in one go."""
+"""Parses a world file into a `Scenario`, or reports all its problems at once."""
 
 from __future__ import annotations
 
@@ -19,27 +19,22 @@ VERSION = 1
 
 
 def parse(text: str, source: str, judged: bool = True) -> Scenario:
-    """Read a scenario.
+    """Parse and validate a world file.
 
     Parameters
     ----------
     text
         YAML, as docs/worlds.md describes it.
     source
-        Name of the file, for the messages.
+        File name for the messages.
     judged
-        False: nobody will judge a run, as on board of a robot, so that what is expected of it is left out.
-
-    Returns
-    -------
-    Scenario
-        Complete and consistent.
+        False ignores the section ``expect``, as on board a robot.
 
     Raises
     ------
     InputError
-        With one sentence for each problem, in the order of the lines: those of form (unknown keys, types, bounds), and
-        those of sense (geometry, names, relations) that do not rest on a field whose form is wrong.
+        With one sentence per problem, in the order of the lines: unknown keys, types and bounds, and the semantic
+        problems (geometry, names, relations) that do not depend on an invalid field.
     """
     content, node = read(text, source)
     if not judged and isinstance(content, dict):
@@ -64,12 +59,12 @@ def parse(text: str, source: str, judged: bool = True) -> Scenario:
 
 
 def dump(scenario: Scenario) -> str:
-    """Return the text of a scenario; `parse` reads the same back, to the bit."""
+    """Return a scenario as YAML, which `parse` reads back exactly."""
     return write(msgspec.to_builtins(scenario))
 
 
 def _other_version(content: Any) -> bool:
-    """Tell whether the text says that it is of another version; what else is wrong with it is not for us to say."""
+    """Return whether the file declares another version. Its other problems are then not reported."""
     version = content.get("file_version") if isinstance(content, dict) else None
     return isinstance(version, int) and not isinstance(version, bool) and version != VERSION
 

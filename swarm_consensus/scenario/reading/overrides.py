@@ -1,4 +1,4 @@
-"""Changes to a scenario that the command line may ask for: another number of robots, another duration."""
+"""Command-line overrides of a scenario: the number of robots and the duration."""
 
 from __future__ import annotations
 
@@ -12,13 +12,9 @@ from swarm_consensus.scenario.checks import check
 
 
 def with_robots(scenario: Scenario, count: int) -> Scenario:
-    """Return the scenario with so many robots: groups grow or shrink in proportion, robots named singly stay.
+    """Return the scenario with `count` robots. Groups are scaled in proportion; single robots stay.
 
-    Raises
-    ------
-    InputError
-        If there is no group to change, fewer robots are asked for than can be, or what is left is inconsistent (a
-        fault that names a robot that is gone, say).
+    Raises `InputError` if there is no group, the count is too small, or the result is invalid.
     """
     groups = [robot for robot in scenario.robots if robot.group is not None]
     singles = len(scenario.robots) - len(groups)
@@ -37,15 +33,9 @@ def with_robots(scenario: Scenario, count: int) -> Scenario:
 
 
 def with_duration(scenario: Scenario, duration: float) -> Scenario:
-    """Return the scenario with another duration.
+    """Return the scenario with another duration, or raise `InputError` if that is shorter than a tick or too long.
 
-    What it expects by a later time is expected at the end; faults, partitions and commands that would come later never
-    do. A formation keeps the shape that it has then.
-
-    Raises
-    ------
-    InputError
-        If the duration is shorter than a tick, or no duration at all.
+    Later deadlines move to the end. Later faults, partitions, orders and formation shapes are dropped.
     """
     least = 1.0 / scenario.control.rate_hz
     if not least <= duration <= LARGEST:

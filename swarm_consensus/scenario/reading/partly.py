@@ -1,7 +1,8 @@
-"""What can be read of a scenario that has faults, so that all of them are told at once and none is made up.
+"""Partial reading of an invalid world file, so that all its problems are reported at once and none is spurious.
 
-A part with a broken field becomes a `Partly`, which has the sound fields alone. Whoever asks it for another one gets
-`Unread`, and `sure` ends there what was asked: so a check says what it is sure of, whatever the broken field should be.
+A section with an invalid field becomes a `Partly`, which has only the valid fields. Reading another one raises
+`Unread`, and `sure` ends the check at that point. A check thus reports only what holds whatever the invalid field
+should be.
 """
 
 from __future__ import annotations
@@ -20,23 +21,22 @@ _Found = TypeVar("_Found")
 _Path = Sequence[str | int]
 
 
-class Unread(Exception):  # noqa: N818 - no error of anybody's: it ends a check whose sentence would rest on nothing
-    """A field was asked for that is broken in the file."""
+class Unread(Exception):  # noqa: N818 - control flow, not an error
+    """A check has read a field that is invalid in the file."""
 
 
 class Partly:
-    """Stands for a struct of the scenario of which not all fields could be read."""
+    """A stand-in for a section of which some fields are invalid."""
 
     def __init__(self, fields: dict[str, Any]) -> None:
         self.__dict__.update(fields)
 
     def __getattr__(self, name: str) -> Any:
-        """Asked only for what is not there."""
         raise Unread(name)
 
 
 def sure(find: Callable[..., Iterable[_Found]], *arguments: Any) -> Iterator[_Found]:
-    """Pass on what a function finds, up to where it asks for a field that could not be read."""
+    """Yield what a check finds, until it reads an invalid field."""
     try:
         yield from find(*arguments)
     except Unread:
@@ -44,12 +44,12 @@ def sure(find: Callable[..., Iterable[_Found]], *arguments: Any) -> Iterator[_Fo
 
 
 def legible(content: Any) -> Scenario:
-    """Return what can be read of the plain values of a file; what is broken in it has a `Partly` in its place."""
+    """Return the valid part of a file's content, with a `Partly` for each invalid section."""
     return cast("Scenario", next(_typed(content, Scenario), Partly({})))
 
 
 def _typed(value: Any, meant: Any) -> Iterator[Any]:
-    """Pass on a plain value as the type that is meant, or what can be read of it, or nothing."""
+    """Yield a value converted to a type, or its valid part, or nothing."""
     kind = inspect.type_info(meant)
     if next(problems(value, kind, ""), None) is None:
         yield msgspec.convert(value, meant)
@@ -66,7 +66,8 @@ def _typed(value: Any, meant: Any) -> Iterator[Any]:
 
 def _sound_fields(value: dict[Any, Any], struct: type[msgspec.Struct]) -> Iterator[tuple[str, Any]]:
     fields = {field.name: field for field in msgspec.structs.fields(struct)}
-    misspelt = {closest(str(key), fields) for key in value if key not in fields}  # given, but nobody knows what
+    # probably given under a misspelt key, so the default does not apply
+    misspelt = {closest(str(key), fields) for key in value if key not in fields}
     for name, field in fields.items():
         if name in value:
             yield from ((name, each) for each in _typed(value[name], field.type))
@@ -75,15 +76,10 @@ def _sound_fields(value: dict[Any, Any], struct: type[msgspec.Struct]) -> Iterat
 
 
 def without(part: Any, path: _Path) -> Any:
-    """Return a part of a scenario as if the field at a path could not be read.
+    """Return a section (a struct, a `Partly` or a list of them) as if the field at a path were invalid.
 
-    Parameters
-    ----------
-    part
-        A struct, a `Partly`, or a list of them.
-    path
-        Such as ``["robots", 2, "position_m"]``. What it names inside of a plain value stands for the whole value; one
-        that leads nowhere changes nothing.
+    A path such as ``["robots", 2, "position_m"]`` that leads into a plain value removes the whole value. One that leads
+    nowhere changes nothing.
     """
     step, *rest = path
     if isinstance(part, list):

@@ -1,4 +1,4 @@
-"""Any world with another vehicle, as large as that needs it: what ``--vehicle`` asks for."""
+"""The option ``--vehicle``: any world with another vehicle, scaled as that vehicle needs."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from swarm_consensus.scenario.reading.growth import grown
 from swarm_consensus.scenario.roster import names_of
 
 SIZES = (1.0, 1.25, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0, 12.0, 15.0, 20.0, 25.0, 30.0, 40.0, 50.0, 100.0)
-_NEARLY = 1.05  # by so much robots may be more crowded than before: nobody makes a world larger for that
-_STEPS = 4  # times grow by quarters
-_TOLD = 3  # problems that no size mends
+_NEARLY = 1.05  # factor of additional crowding that is accepted without scaling
+_STEPS = 4  # the time factor grows in quarters
+_TOLD = 3  # problems that are listed if no scale removes them
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Refit:
     pace: float  # factor of its times
 
     def words(self, duration: float) -> str:
-        """Say in one line what became of the world, which is run for so long, s."""
+        """Describe the scaling in one line; `duration` is in s."""
         if self.size > 1.0:
             return f"{self.size:g} times as large, for {duration:g} s: {self.vehicle} needs the room"
         if self.pace > 1.0:
@@ -44,24 +44,12 @@ class Refit:
 
 
 def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
-    """Return the scenario with all robots of a vehicle's kind replaced by that vehicle.
+    """Return the scenario with every robot of a vehicle's kind replaced by that vehicle.
 
-    Nothing gets more crowded by it: all lengths grow by the least readable factor by which what robots keep from each
-    other and from walls has grown at most, and at which every check holds. Times grow with distance over speed.
+    Lengths grow by the smallest round factor that covers the growth of separations and wall clearances, and at which
+    all checks pass. Times grow with distance over speed. `source` is a file name for the messages.
 
-    Parameters
-    ----------
-    scenario
-        Checked.
-    vehicle
-        One of the scenario's `vehicles`, or a preset.
-    source
-        Name of the file, for messages about one of several.
-
-    Raises
-    ------
-    InputError
-        If nobody knows the vehicle, no robot is of its kind, or no size suits it.
+    Raises `InputError` if the vehicle is unknown, no robot is of its kind, or no scale suits it.
     """
     known, told = sorted({*presets(), *scenario.vehicles}), source and f"{source}: "
     if vehicle not in known:
@@ -89,7 +77,7 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
             )
         if not problems:
             return fitted
-        if unmended is None:  # what the largest world does not mend, none does
+        if unmended is None:  # a problem of the largest scale exists at every scale
             unmended = check(change.at(SIZES[-1]).scenario)
             if unmended:
                 raise InputError(f"{asked}, but then {problem}" for problem in unmended[:_TOLD])
@@ -98,7 +86,7 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
 
 
 class _Change:
-    """Another vehicle in a world: how much more room and time that takes."""
+    """The additional space and time that another vehicle needs."""
 
     def __init__(self, before: Scenario, after: Scenario, vehicle: str) -> None:
         self._before, self._after, self._vehicle = before, after, vehicle
@@ -107,7 +95,7 @@ class _Change:
         self.crowding = self._crowding()
 
     def at(self, size: float) -> Refit:
-        """Return the world so many times as large."""
+        """Return the world scaled by `size`."""
         slower = self._slower(size)
         upwards = any(new.dims == 3 for _, new in self._models)
         larger = grown(self._after, size, slower, upwards=upwards)
@@ -117,7 +105,7 @@ class _Change:
         return Refit(larger, self._vehicle, size, slower)
 
     def _crowding(self) -> float:
-        """By how much what is kept between two robots, and between one and a wall, has grown at most."""
+        """Return the largest factor by which a separation or a wall clearance has grown."""
         pairs = zip(self._after.robots, self._models, strict=True)
         count = Counter(pair for entry, pair in pairs for _ in names_of(entry)[:2])
         meet = [pair for pair in count for _ in range(min(count[pair], 2))]
@@ -125,20 +113,20 @@ class _Change:
         return max([*apart, *(room(new) / room(old) for old, new in self._models)])
 
     def _slower(self, size: float) -> float:
-        """By how much longer the ways take: distance over speed."""
+        """Return the factor by which travel times grow."""
         rate, mission = self._after.control.rate_hz, self._after.mission
         longest = 1.0
         for was, entry, (old, new) in zip(self._before.robots, self._after.robots, self._models, strict=True):
             before, now = pace(old, was.speed_m_s or old.speed, rate), pace(new, entry.speed_m_s or new.speed, rate)
             if mission.agreed_speed is not None:
-                now = min(now, before)  # robots agree on it by what a metre costs them, however far they go
+                now = min(now, before)  # the agreed speed depends on the cost per metre, not on the distance
             longest = max(longest, size * before / now)
         if mission.behaviour == "explore" and mission.sight_m is None:
-            longest *= size  # robots see as far as before: so many more ways lead over the area
+            longest *= size  # the sensing range stays, so covering the area takes more passes
         return math.ceil(round(longest * _STEPS, 6)) / _STEPS
 
     def _clock_error(self, scenario: Scenario) -> float:
-        """Return the least margin of links, m: clocks of two robots may differ by half a tick."""
+        """Return the smallest link margin, m, for clocks that differ by half a tick."""
         rate = scenario.control.rate_hz
         speeds = [
             pace(new, entry.speed_m_s or new.speed, rate)
@@ -148,7 +136,7 @@ class _Change:
 
 
 def _cruising(scenario: Scenario, robots: list[Robot]) -> Scenario:
-    """Return the scenario with other robots, whose flock is as much slower than it could be as the old one was."""
+    """Replace the robots, keeping the ratio of the flock's cruise speed to its speed limit."""
     other, mission = msgspec.structs.replace(scenario, robots=robots), scenario.mission
     if mission.cruise_m_s is None:
         return other
@@ -158,6 +146,6 @@ def _cruising(scenario: Scenario, robots: list[Robot]) -> Scenario:
 
 
 def _replaced(entry: Robot, old: VehicleModel, vehicle: str, new: VehicleModel) -> Robot:
-    """Return a robot or group as another vehicle, which is as much slower than it could be as the old one was."""
+    """Replace an entry's vehicle, keeping the ratio of its speed limit to the vehicle's."""
     speed = None if entry.speed_m_s is None else min(float(f"{entry.speed_m_s / old.speed * new.speed:.4g}"), new.speed)
     return msgspec.structs.replace(entry, vehicle=vehicle, speed_m_s=speed)

@@ -1,4 +1,4 @@
-"""YAML text to plain values and back, and in which line of the text a field stands."""
+"""Reads and writes YAML, and finds the line of a field."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import yaml
 
 from swarm_consensus.errors import InputError
 
-_POWER = re.compile(r"[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # 1e-3: PyYAML reads text without it
-# other numbers as YAML 1.2 has them: 010 is ten, not eight, and 1:30 is no ninety
+_POWER = re.compile(r"[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML would read 1e-3 as text
+# Numbers as in YAML 1.2: 010 is ten, not eight, and 1:30 is not ninety.
 _WHOLE = re.compile(r"(?:[-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+)\Z")
 _POINT = re.compile(r"(?:[-+]?(?:[0-9]+\.[0-9]*|\.[0-9]+|\.(?:inf|Inf|INF))|\.(?:nan|NaN|NAN))\Z")
 _INT, _REAL = "tag:yaml.org,2002:int", "tag:yaml.org,2002:float"
@@ -19,10 +19,9 @@ _STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
 class _Loader(yaml.SafeLoader):
-    """YAML in which a key given twice is an error: one of the two would be lost in silence."""
+    """Refuses a duplicate key, since one of its values would silently be lost."""
 
     def construct_mapping(self, node: yaml.MappingNode, deep: bool = False) -> dict[Any, Any]:
-        """Check the keys, then let SafeLoader work."""
         seen: set[str] = set()
         for key, _ in node.value:
             if not isinstance(key, yaml.ScalarNode):
@@ -33,7 +32,7 @@ class _Loader(yaml.SafeLoader):
         return dict(super().construct_mapping(node, deep=deep))
 
     def construct_yaml_int(self, node: yaml.ScalarNode) -> int:
-        """Read decimal digits as such, whatever zeros they begin with."""
+        """Read digits with leading zeros as decimal."""
         digits = str(self.construct_scalar(node))
         return int(digits, 0) if digits[:2] in ("0x", "0o") else int(digits)
 
@@ -54,15 +53,9 @@ for _tool in (_Loader, _Dumper):
 
 
 def read(text: str, source: str) -> tuple[Any, yaml.Node | None]:
-    """Return the content of a YAML text, and its nodes for `line_of`.
-
-    Raises
-    ------
-    InputError
-        If it is no YAML, or a key is given twice.
-    """
+    """Return the content of a YAML text and its nodes for `line_of`, or raise `InputError`."""
     try:
-        loader = _Loader(text.replace("\u00a0", " "))  # as web pages and some keyboards have it after a colon
+        loader = _Loader(text.replace("\u00a0", " "))  # non-breaking spaces come from web pages and some keyboards
         node = loader.get_single_node()
         return (None if node is None else loader.construct_document(node)), node
     except yaml.MarkedYAMLError as error:
@@ -71,15 +64,15 @@ def read(text: str, source: str) -> tuple[Any, yaml.Node | None]:
         raise InputError([f"{source}: {', '.join(filter(None, (error.context, error.problem, tab)))}{where}"]) from None
     except RecursionError:
         raise InputError([f"{source}: too deeply nested"]) from None
-    except (yaml.YAMLError, ValueError, TypeError, LookupError, AttributeError) as error:  # of tags: !!bool maybe
+    except (yaml.YAMLError, ValueError, TypeError, LookupError, AttributeError) as error:  # from tags such as !!bool
         reason = str(error).splitlines()[0] if str(error) else type(error).__name__
         raise InputError([f"{source}: not YAML that this program reads: {reason}"]) from None
 
 
 def write(content: Any) -> str:
-    """Return plain values as YAML in ASCII; `read` gives the same back, numbers to the bit.
+    """Return plain values as ASCII YAML, which `read` restores exactly.
 
-    Other characters are escaped: written as they are, PyYAML loses the rarer line breaks among them.
+    Other characters are escaped, because PyYAML loses some Unicode line breaks otherwise.
     """
     return str(yaml.dump(content, Dumper=_Dumper, sort_keys=False, default_flow_style=None))
 
@@ -98,20 +91,7 @@ def path_of(sentence: str) -> list[str | int]:
 
 
 def line_of(sentence: str, node: yaml.Node | None) -> int | None:
-    """Return the line, from 1, of the field whose path begins a sentence, or of the nearest part that holds it.
-
-    Parameters
-    ----------
-    sentence
-        Such as ``radio.range_m is -3, must be greater than 0``.
-    node
-        Top of the text's nodes.
-
-    Returns
-    -------
-    int or None
-        None if the sentence does not begin with a path of this text.
-    """
+    """Return the line, from 1, of the field whose path begins a sentence, or of its nearest parent; else None."""
     found = None
     for step in path_of(sentence):
         child = _child(node, step)
