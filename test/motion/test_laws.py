@@ -127,7 +127,7 @@ def test_failing_behaviour_stops_the_robot_and_the_verdict_names_the_line(module
 @pytest.mark.parametrize(
     ("name", "says"),
     [
-        ("nowhere:law", "there is no module 'nowhere': call from the folder that has it"),
+        ("nowhere:law", "there is no module 'nowhere': run from the folder that contains it"),
         ("{}:plane", "has no 'plane'; did you mean 'plain'?"),
         ("{}_broken:law", "_broken.py:2: "),
         ("{}_lacks:law", "_lacks.py:1: ModuleNotFoundError: No module named 'missing'"),

@@ -136,15 +136,15 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     ({"control": {"margin_m": 4}}, "control.margin_m is 4, must be below radio.range_m, which is 4"),
     (
         {"control": {"margin_m": 0}},
-        "control.margin_m is 0, must be at least 0.015: as far a rover moves in half a tick, by which the clocks of",
+        "control.margin_m is 0, must be at least 0.015: the distance that a rover moves in half a tick, by which",
     ),
     (
         {"control": {"margin_m": 0.01}, "robots": [rover("a", 0, 0), rover("b", 1, 0, speed_m_s=0.1)]},
-        "control.margin_m is 0.01, must be at least 0.015: as far a rover moves in half a tick",
+        "control.margin_m is 0.01, must be at least 0.015: the distance that a rover moves in half a tick",
     ),
     (
         {"radio": {"range_m": 4, "delay_s": 1}},
-        "radio.delay_s is 1, must be below control.max_age_s, which is 1: no robot moves on older news of a neighbour",
+        "radio.delay_s is 1, must be below control.max_age_s, which is 1: a robot stops if a neighbour's state is older",
     ),
     (
         # S = 2 (0.18 + 0.18); the link: 1.1 - 0.1 - 2 * 0.18
@@ -164,7 +164,7 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"radio": partition()},
-        "radio.partitions[0].groups is empty, must hold at least one: it parts that group from all",
+        "radio.partitions[0].groups is empty, must hold at least one: the group that is cut off from all",
     ),
     (
         {"faults": [{"robot": "a", "crash_s": 3, "restart_s": 3}]},
@@ -335,7 +335,7 @@ PLACES: list[tuple[dict[str, Any], str]] = [
     (
         # a and c are 6 m apart, b stands between them
         {"robots": [rover("a", -3, 0), rover("b", 0, 0), rover("c", 3, 0)], "control": {"redundancy": 2}},
-        "robots: without 'b' the start falls apart, and control.redundancy is 2: any one robot may die",
+        "robots: without 'b' the start falls apart, and control.redundancy is 2: the network must survive",
     ),
     # rovers keep 2 * (0.18 + 0.18) apart, and a link up to 4 - 0.1 - 2 * 0.18
     *[

@@ -77,7 +77,7 @@ def problems(text: str) -> tuple[str, ...]:
             "kind: multirotor, speed_m_s: 10, tracking_m: 0.3",
             "vehicles.mine.speed_m_s is 10, but with tracking_m 0.3 at control.rate_hz 20 it comes to 3.6 m/s; ",
         ),
-        ("kind: multirotor, silence_s: 3", "control.max_age_s is 1, must be at least 3: for so long a mine goes on"),
+        ("kind: multirotor, silence_s: 3", "control.max_age_s is 1, must be at least 3: a mine keeps its last command"),
     ],
 )
 def test_a_vehicle_that_can_not_be_is_refused(fields: str, sentence: str) -> None:
