@@ -66,10 +66,10 @@ def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) ->
         return
     captured, configured = len(named(decision.captured, names)), liars_of(decision, names)
     if captured > configured and not decision.unsafe:
-        why = f"they stand {tolerated} (n >= 3f + 1)" if configured == tolerated else f"liars is {configured}"
+        why = f"they tolerate {tolerated} (n >= 3f + 1)" if configured == tolerated else f"liars is {configured}"
         yield (
-            f"{path}.captured names {captured} of {count} members, but {count} members can't stand {captured} liars; "
-            f"{why}; unsafe: true runs it all the same, without a promise"
+            f"{path}.captured names {captured} of {count} members, which is too many Byzantine faults; "
+            f"{why}; unsafe: true runs it anyway, without a guarantee"
         )
     if captured <= configured and decision.unsafe:
         yield f"{path}.unsafe is given, but no more robots are captured than the {configured} that are tolerated"
@@ -114,7 +114,7 @@ def notes(scenario: Scenario) -> Iterator[str]:
         if decision.unsafe:
             yield (
                 f"decision '{decision.name}' is unsafe: {captured} of {members} members are captured, {tolerated} "
-                "are borne; that the honest decide alike was not guaranteed"
+                "are tolerated; agreement of the honest robots was not guaranteed"
             )
 
 

@@ -63,7 +63,9 @@ class DecisionsJudge(Judge):
         if known[0] == time and known[1] == value:
             self._tell(time, f"{self._names[robot]} knows of decision '{decision}': {value}")
         if value not in (first, known[1]) or value != first:
-            self.wrong = self.wrong or f"at {time:.2f} s {self._names[robot]} goes by {value} in decision '{decision}'"
+            self.wrong = (
+                self.wrong or f"at {time:.2f} s {self._names[robot]} has decided {value} in decision '{decision}'"
+            )
 
     def _note_proof(self, time: float, decision: str, liar: str, holder: str) -> None:
         holders = self.proven.setdefault((decision, liar), {})

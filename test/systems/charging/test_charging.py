@@ -73,7 +73,7 @@ def room(found: ChargingPlanner, own: int, table: Table) -> bool:
 AWAY = (9.0, 9.0)
 
 
-def test_a_holder_may_go_where_nobody_is(orders: Callable[..., AgentConfig]) -> None:
+def test_holder_may_enter_an_empty_dock(orders: Callable[..., AgentConfig]) -> None:
     found = robot(0, 3, orders, [pack(Ask("west", 0))])
     assert room(found, 0, Table([AWAY] * 3, [20] * 3, [0.1] * 3))
 
@@ -89,7 +89,7 @@ def test_a_holder_may_go_where_nobody_is(orders: Callable[..., AgentConfig]) -> 
         ((9.0, 0.0), -1, 0.0, True),  # never heard of: may be anywhere
     ],
 )
-def test_who_has_no_permit_any_more_counts_if_it_may_be_there(
+def test_robot_with_expired_permit_counts_if_it_may_be_on_the_dock(
     orders: Callable[..., AgentConfig], where: tuple[float, float], news: int, rho: float, counts: bool
 ) -> None:
     # 1 and 2 have the two permits; both are taken from them, and 0 and 3 come to them
@@ -113,7 +113,7 @@ def test_who_has_no_permit_any_more_counts_if_it_may_be_there(
         ((9.0, 0.0), -1, (1,), 1),  # never heard of, and presumed dead: may lie there
     ],
 )
-def test_the_dead_block_the_places_where_they_may_lie(
+def test_lost_robots_block_the_slots_they_may_occupy(
     orders: Callable[..., AgentConfig], where: tuple[float, float], news: int, lost: tuple[int, ...], places: int
 ) -> None:
     found = robot(0, 3, orders, [pack(Ask("west", 1)), pack(Ask("west", 0)), pack(Reclaim("west", 1, 0))])
@@ -123,9 +123,7 @@ def test_the_dead_block_the_places_where_they_may_lie(
 
 @settings(deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])  # it gives a function
 @given(data=st.data())
-def test_however_far_each_has_followed_the_log_no_more_go_on_than_there_are_places(
-    orders: Callable[..., AgentConfig], data: st.DataObject
-) -> None:
+def test_capacity_holds_however_far_each_log_copy_lags(orders: Callable[..., AgentConfig], data: st.DataObject) -> None:
     count = 5
     log: list[bytes] = []
     out: list[tuple[int, int]] = []  # permits that are out: robot and token
@@ -269,7 +267,7 @@ def test_the_reserve_covers_the_way_and_the_wait() -> None:
     )
 
 
-def test_the_dead_on_places_make_the_wait_longer() -> None:
+def test_blocked_slots_increase_the_reserve() -> None:
     free, blocked = (reserve(BATTERY, (DOCK,), 6, 0.6, 4.0, 12.0, dead) for dead in (0, 1))
     assert blocked - free == pytest.approx(2 * (400 / 39 + 4 * 1.5 / 0.6))  # five turns instead of three
     assert reserve(BATTERY, (DOCK,), 6, 0.6, 4.0, 12.0, 2) == blocked  # it assumes at least one slot
@@ -282,7 +280,7 @@ def test_renewals_by_a_robot_that_lost_its_permit_change_nothing() -> None:
     assert semaphores.places["west"].grants == []
 
 
-def test_a_robot_that_was_never_told_its_charge_stands(
+def test_robot_without_a_battery_reading_stops(
     orders: Callable[..., AgentConfig], at: Callable[..., TickInput]
 ) -> None:
     agent, place = Agent(equipped(orders)), (-6.0, 0.0, 0.06)

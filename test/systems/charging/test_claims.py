@@ -72,7 +72,7 @@ class One:
         return [each for _ in range(ticks) for each in self.hear()]
 
 
-def test_it_asks_again_until_it_is_answered_and_then_only_every_so_often() -> None:
+def test_claim_is_retried_until_answered_and_then_renewed_periodically() -> None:
     one = One(1)
     assert one.hear() == [(0, Claim(0, 0, 0, 100))]
     assert [request.asked for _, request in one.wait(7)] == [103, 106]
@@ -82,7 +82,7 @@ def test_it_asks_again_until_it_is_answered_and_then_only_every_so_often() -> No
     assert renewals == [(0, Claim(0, 0, 1, tick)) for tick in (112, 115)]  # the second as there was no answer
 
 
-def test_by_its_own_clock_it_stops_when_nobody_answers() -> None:
+def test_lease_expires_locally_without_replies() -> None:
     one = One(1)
     one.hear()
     one.hear(pack_answer(0, (Held(1, 100, 0),)))
@@ -93,7 +93,7 @@ def test_by_its_own_clock_it_stops_when_nobody_answers() -> None:
     assert one.claims.grant("a") is not None  # for all that it knows
 
 
-def test_what_it_gave_back_it_does_not_use_again_and_says_so_until_the_dock_has_moved_on() -> None:
+def test_released_claim_is_never_reused_and_the_release_is_repeated() -> None:
     one = One(1)
     one.hear()
     one.hear(pack_answer(0, (Held(1, 100, 0),)))
@@ -113,7 +113,7 @@ def test_it_asks_for_a_free_place_and_when_it_hears_of_one_at_once() -> None:
     assert one.hear(pack_answer(0, (taken[0], Held(3)))) == [(0, Claim(0, 1, 3, 101))]
 
 
-def test_of_those_who_wait_the_emptier_one_asks_first() -> None:
+def test_emptier_robot_claims_a_freed_slot_first() -> None:
     def asks_after(charge: float) -> int:
         one = One(1)
         one.claims.charge = charge
@@ -125,13 +125,13 @@ def test_of_those_who_wait_the_emptier_one_asks_first() -> None:
     assert [asks_after(charge) for charge in (0.0, 0.2, 0.3, 1.0)] == [0, 6, 9, 30]
 
 
-def test_nobody_waits_where_nobody_else_did() -> None:
+def test_uncontended_slot_is_claimed_without_back_off() -> None:
     one = One(1)
     one.claims.charge = 1.0
     assert one.hear() == [(0, Claim(0, 0, 0, 100))]
 
 
-def test_of_two_places_that_came_to_it_it_gives_the_newer_back() -> None:
+def test_newer_of_two_granted_slots_is_released() -> None:
     one = One(2)
     one.hear()
     assert one.hear(pack_answer(0, (Held(2, 100, 0), Held(1, 100, 0)))) == [(0, Release(0, 0, 2, 101))]
@@ -166,13 +166,13 @@ def test_older_answers_and_replays_count_for_nothing() -> None:
 @pytest.mark.parametrize(
     "packet", [b"SD", b"SD\x00", b"SD\x09\x91\x93\x07\x64\x00", b"SD\x00\xc0", b"SD\x00\x91\x93\x07"]
 )
-def test_answers_that_are_none_are_passed_over(packet: bytes) -> None:
+def test_malformed_replies_are_ignored(packet: bytes) -> None:
     one = One(1)
     one.hear(packet)
     assert one.claims.holders(0) == []
 
 
-def test_what_was_not_heard_for_a_lease_may_be_free_again() -> None:
+def test_dock_state_older_than_a_lease_counts_as_free() -> None:
     one = One(2)
     assert one.claims.load("a") == 0.0
     one.hear(pack_answer(0, (Held(7, 90, 1), Held(8, 90, 2))))
@@ -201,7 +201,7 @@ def trusting() -> Devices:
         (voice(KEY, SWARM)(pack_answer(1, (Held(7, 100, 0),))), "forged"),  # in the name of the other dock
     ],
 )
-def test_where_frames_are_sealed_only_the_dock_itself_is_believed(signed: bytes, cause: str | None) -> None:
+def test_only_replies_signed_by_the_dock_are_accepted(signed: bytes, cause: str | None) -> None:
     devices = trusting()
     one = One(1, 1, devices=devices)
     one.hear(signed)
@@ -217,7 +217,7 @@ def note(request: Request, dock: int = 0) -> tuple[Raw, ...]:
     return (packed(Note(CLAIM, Raw(_encode((dock, Raw(pack(request))))))),)
 
 
-def test_a_dock_answers_all_who_asked_at_once_and_nobody_who_did_not() -> None:
+def test_dock_broadcasts_one_reply_and_only_if_asked() -> None:
     station = Station(0, 1, LEASE, EARS)
     assert station.step([]) is None
     assert station.step([frame(1, 5, ()), b"noise"]) is None
@@ -233,7 +233,7 @@ def test_what_is_for_another_dock_or_in_another_name_changes_nothing(words: tupl
     assert station.held == ()
 
 
-def test_what_a_dock_gave_is_on_its_disk_before_it_answers() -> None:
+def test_dock_stores_a_grant_before_it_replies() -> None:
     station = Station(0, 1, LEASE, EARS)
     station.step([frame(1, 5, note(Claim(1, 0, 0, 5)))])
     assert station.disk.state == (Held(1, 5, 1),)

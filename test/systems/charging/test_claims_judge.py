@@ -69,7 +69,7 @@ def test_a_dock_that_does_not_compare_versions_is_overfull(monkeypatch: pytest.M
 
 
 @pytest.mark.slow
-def test_without_looking_who_stands_there_a_dock_with_a_dead_robot_is_overfull(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_the_occupancy_check_a_dock_with_a_failed_robot_overfills(monkeypatch: pytest.MonkeyPatch) -> None:
     blind(monkeypatch)
     assert not held(judged_run(WORLD, 0))["over_places"]
 
@@ -118,7 +118,7 @@ def test_a_holder_that_dies_loses_its_place_after_its_lease_and_no_sooner_than_i
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seal", ["identity", "group"])
-def test_who_forges_the_word_of_a_dock_is_not_believed(seal: str) -> None:
+def test_forged_dock_replies_are_rejected(seal: str) -> None:
     verdict = judged_run(crowd(security=Security(seal=seal), attackers=[MALLORY]), 0)  # type: ignore[arg-type]
     assert verdict.held
     assert verdict.metrics["dock_refused"] == 0
@@ -126,7 +126,7 @@ def test_who_forges_the_word_of_a_dock_is_not_believed(seal: str) -> None:
 
 
 @pytest.mark.slow
-def test_without_seals_or_without_their_check_he_is(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_forged_dock_replies_work_without_authentication(monkeypatch: pytest.MonkeyPatch) -> None:
     assert judged_run(crowd(attackers=[MALLORY]), 0).metrics["dock_refused"] > 0
     monkeypatch.setattr(Devices, "heard", lambda self, who, packet, now: packet[:-64])
     sealed = crowd(security=Security(seal="identity"), attackers=[MALLORY])

@@ -124,7 +124,7 @@ def test_a_dock_that_does_not_check_tokens_gives_it_power(monkeypatch: pytest.Mo
 
 
 @pytest.mark.slow
-def test_without_breaking_the_circle_the_tours_never_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tours_never_end_without_deadlock_resolution(monkeypatch: pytest.MonkeyPatch) -> None:
     world = with_duration(load(WORLDS / "deadlock.yaml"), 45.0)
     assert held(judged_run(world, 0))["tours_done"]
     monkeypatch.setattr(permits, "who_yields", lambda places: None)
@@ -178,13 +178,13 @@ def test_locks_tells_who_had_which_lock_of_programs() -> None:
     assert [cells[0] for cells in rows] == ["1", "lock west", "", "mortal", "5.00", "7.00", "returned", "2 to 6"]
 
 
-def test_a_world_without_permits_and_locks_is_a_sentence() -> None:
+def test_a_world_without_permits_and_locks_is_reported() -> None:
     world = parse(MORTAL, "world")
     without = msgspec.structs.replace(world, docks=[], agreement=msgspec.structs.replace(world.agreement, permits=None))
     with pytest.raises(InputError, match="neither permits nor locks"):
         locks_of(SharedLog((), 10, {}), without, "world")
 
 
-def test_a_folder_that_is_none_of_a_run_is_a_sentence(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_folder_that_is_none_of_a_run_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["locks", str(tmp_path)]) == 2
     assert "no run folder" in capsys.readouterr().err

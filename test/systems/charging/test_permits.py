@@ -74,7 +74,7 @@ class Swarm:
             yield self.tick
 
 
-def test_who_asks_first_is_served_first_and_tokens_grow() -> None:
+def test_permits_are_first_come_first_served_with_increasing_tokens() -> None:
     swarm = Swarm()
     since, until = {2: 200, 0: 210, 1: 220}, dict[int, int]()  # each gives it back 60 ticks after it began to use it
     served: list[tuple[int, int]] = []  # tokens and robots, in the order in which they were used first
@@ -174,13 +174,13 @@ def opposite(swarm: Swarm, ticks: int) -> tuple[set[tuple[int, str]], set[int]]:
     return had, yielded
 
 
-def test_a_circle_of_waiting_robots_is_broken_by_one_of_them_alone() -> None:
+def test_deadlock_is_broken_by_exactly_one_robot() -> None:
     had, yielded = opposite(Swarm(), 500)
     assert {(1, "a"), (1, "b"), (2, "a"), (2, "b")} <= had
     assert len(yielded) == 1
 
 
-def test_without_that_they_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deadlock_persists_without_a_victim(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(permits, "who_yields", lambda places: None)
     swarm = Swarm()
     had, _ = opposite(swarm, 500)
@@ -191,7 +191,7 @@ def test_without_that_they_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> Non
 @pytest.mark.slow
 @settings(deadline=None, max_examples=20)
 @given(st.data())
-def test_whoever_wants_what_and_whoever_is_cut_off_no_two_use_one_permit(data: st.DataObject) -> None:
+def test_no_two_robots_use_one_permit_under_random_demand_and_partitions(data: st.DataObject) -> None:
     swarm = Swarm()
     for _ in range(data.draw(st.integers(2, 5))):
         for robot in range(3):

@@ -48,7 +48,7 @@ def test_a_dock_sees_bodies_with_power_or_without_and_nothing_else() -> None:
     assert found.power.tolist() == [0.0] * 4
 
 
-def test_who_stands_on_it_and_shows_a_token_is_given_power_and_nobody_else() -> None:
+def test_only_a_docked_robot_with_a_token_gets_power() -> None:
     found = Docks([DOCK], 4, EARS)
     sight = look(found, Token(0, 0, 7), None, Token(0, 1, 8), Token(0, 1, 9))
     assert found.power.tolist() == [30.0, 0.0, 30.0, 0.0]  # robot 3 is 5 m away
@@ -104,7 +104,7 @@ def test_powered_tokens_never_go_backwards(shown: list[tuple[int, int, int]]) ->
 
 
 @pytest.mark.parametrize("words", [b"\xc0", b"\x93\x00\xff\x05", b"\x93\x00\x00\xff", b"\x01", b"\x92\x00\x00"])
-def test_words_that_are_no_token_are_none(words: bytes) -> None:
+def test_malformed_tokens_are_ignored(words: bytes) -> None:
     assert token_in(decode(frame(0, words))) is None
     assert token_in(None) is None
     assert look(Docks([DOCK], 4, EARS), words).who == ()
@@ -245,7 +245,7 @@ def test_the_scenarios_that_the_others_are_made_from_are_sound() -> None:
 
 
 @pytest.mark.parametrize(("parts", "said"), WRONG_CLAIMS)
-def test_what_can_not_work_with_claims_is_a_sentence(parts: dict[str, Any], said: str) -> None:
+def test_invalid_world_with_claims_is_reported(parts: dict[str, Any], said: str) -> None:
     (problem,) = check(scenario(**CLAIMED | parts))
     assert problem.startswith(said)
 
@@ -261,13 +261,13 @@ def test_claims_have_no_log_a_queue_for_each_dock_and_a_key_for_each() -> None:
 
 
 @pytest.mark.parametrize(("parts", "said"), WRONG)
-def test_what_can_not_work_is_a_sentence(parts: dict[str, Any], said: str) -> None:
+def test_invalid_world_is_reported(parts: dict[str, Any], said: str) -> None:
     (problem,) = check(scenario(**parts))
     assert problem.startswith(said)
 
 
 @pytest.mark.parametrize("count", [0, -2])
-def test_permits_that_are_none_are_a_sentence(count: int) -> None:
+def test_permit_count_below_one_is_rejected(count: int) -> None:
     assert form_problems(content(agreement={"permits": {"count": count}})) == [
         f"agreement.permits.count is {count}, must be at least 1"
     ]

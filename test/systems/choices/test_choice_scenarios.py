@@ -97,6 +97,6 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("choices", "parts", "sentence"), WRONG)
-def test_what_is_wrong_is_told(choices: list[dict[str, Any]], parts: dict[str, Any], sentence: str) -> None:
+def test_what_is_wrong_is_reported(choices: list[dict[str, Any]], parts: dict[str, Any], sentence: str) -> None:
     problems = check(scenario(*choices, **parts))
     assert any(sentence in problem for problem in problems), problems

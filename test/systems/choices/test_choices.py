@@ -103,7 +103,7 @@ def test_all_settle_on_the_best_speed_and_know_that_they_have(loss: float) -> No
     assert all(robot.settled("speed") for robot in swarm.robots.values())
 
 
-def test_who_missed_that_all_were_content_is_told_however_the_others_meet_new_ones() -> None:
+def test_converged_flag_reaches_a_restarted_robot_while_the_topology_changes() -> None:
     """Moving robots meet a new neighbour every few ticks, so they never all converge at once again."""
     swarm = Swarm(policy)
     swarm.run(400)
@@ -128,7 +128,7 @@ def test_one_alone_takes_its_own_best() -> None:
     assert swarm.values("speed")[0, 0] == pytest.approx(SPEEDS[0].best, abs=1e-6)
 
 
-def test_who_dies_is_left_out_and_who_comes_back_counts_again() -> None:
+def test_lost_robot_is_excluded_and_counts_again_after_a_restart() -> None:
     swarm = Swarm(policy, loss=0.2)
     swarm.run(150)
     del swarm.robots[0]
@@ -142,7 +142,7 @@ def test_who_dies_is_left_out_and_who_comes_back_counts_again() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("dropped", [False, True])
-def test_two_who_part_while_all_are_at_rest_stir_up_nobody(dropped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_losing_a_link_at_convergence_disturbs_no_robot(dropped: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     if dropped:  # mutant: expire silent neighbours even at convergence
 
         def always(part: Settling, now: ChoiceInput) -> Offer:
@@ -268,7 +268,7 @@ def test_no_bytes_of_a_neighbour_stop_a_tick(orders: Callable[[int], Choice]) ->
 
 
 @pytest.mark.parametrize("orders", [policy, chart, power])
-def test_what_is_said_fits_into_its_room_however_many_are_near(orders: Callable[[int], Choice]) -> None:
+def test_message_fits_its_byte_budget_with_many_neighbours(orders: Callable[[int], Choice]) -> None:
     swarm = Swarm(orders, count=24)
     for _ in range(12):
         swarm.run(1)
@@ -276,7 +276,7 @@ def test_what_is_said_fits_into_its_room_however_many_are_near(orders: Callable[
     assert ROOM < FRAME
 
 
-def test_those_who_take_turns_agree_too() -> None:
+def test_robots_converge_when_offers_are_sent_in_turns() -> None:
     swarm = Swarm(lambda robot: policy(robot, 6), count=6)
     for robot in swarm.robots.values():
         robot._parts[0].negotiator.most = 2  # type: ignore[attr-defined]

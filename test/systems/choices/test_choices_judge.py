@@ -84,7 +84,7 @@ def test_without_a_time_the_end_is_judged_and_a_crash_just_before_it_is_not() ->
 
 
 @pytest.mark.source
-def test_who_sends_no_frame_in_a_tick_still_has_its_choice() -> None:
+def test_robot_that_skips_a_frame_keeps_its_choice() -> None:
     def silent(config: AgentConfig, **parts: Any) -> Agent:
         agent = Agent(config, **parts)
         tick = agent.tick
@@ -116,7 +116,7 @@ def believer(config: AgentConfig, **parts: Any) -> Agent:
 
 
 @pytest.mark.slow
-def test_who_believes_its_own_price_overloads_the_charger() -> None:
+def test_trusting_the_local_price_overloads_the_charger() -> None:
     verdict = judged_run(station(), 1, make_agent=believer)
     (found,) = [each for each in verdict.expectations if each.name == "overloaded"]
     assert not found.held
@@ -132,13 +132,13 @@ def deaf(config: AgentConfig, **parts: Any) -> Agent:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("world", [flight(), survey()], ids=["flight", "survey"])
-def test_who_hears_nobody_misses_the_optimum(world: Scenario) -> None:
+def test_ignoring_offers_misses_the_optimum(world: Scenario) -> None:
     assert "chosen_within" in failed(world, deaf)
 
 
 @pytest.mark.slow
 @pytest.mark.source
-def test_who_flies_its_own_speed_is_seen() -> None:
+def test_flying_at_another_speed_is_detected() -> None:
     def wilful(config: AgentConfig, **parts: Any) -> Agent:
         agent = Agent(config, **parts)
         agent._arbiter._pace = lambda: 0.6  # type: ignore[method-assign]

@@ -51,12 +51,12 @@ def loaded(count: int = 7, **fields: Any) -> Scenario:
 # decisions
 
 
-def test_two_captured_of_seven_are_borne_and_three_are_refused_in_a_sentence() -> None:
+def test_two_compromised_of_seven_are_accepted_and_three_are_rejected() -> None:
     assert check(decided()) == []
     (problem,) = check(decided(captured=["r_1", "r_4", "r_6"]))
     assert problem == (
-        "decisions[0].captured names 3 of 7 members, but 7 members can't stand 3 liars; they stand 2 (n >= 3f + 1); "
-        "unsafe: true runs it all the same, without a promise"
+        "decisions[0].captured names 3 of 7 members, which is too many Byzantine faults; "
+        "they tolerate 2 (n >= 3f + 1); unsafe: true runs it anyway, without a guarantee"
     )
 
 
@@ -65,14 +65,14 @@ def test_forced_it_runs_and_the_verdict_says_that_nothing_was_guaranteed() -> No
     assert check(forced) == []
     (note,) = weaker(forced)
     assert note == (
-        "decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are borne; "
-        "that the honest decide alike was not guaranteed"
+        "decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are tolerated; "
+        "agreement of the honest robots was not guaranteed"
     )
     assert weaker(decided()) == ()
 
 
 @pytest.mark.parametrize(("count", "bears"), [(1, 0), (3, 0), (4, 1), (6, 1), (7, 2), (10, 3)])
-def test_as_many_are_borne_as_n_bears(count: int, bears: int) -> None:
+def test_fault_tolerance_follows_n_at_least_3f_plus_1(count: int, bears: int) -> None:
     for liars in range(4):
         problems = check(scenario(count, decisions=[{**MEETING, "liars": liars}]))
         assert bool(problems) == (liars > bears)
@@ -86,7 +86,7 @@ WRONG: list[tuple[dict[str, Any], str]] = [
     ({"members": ["r_99"]}, "decisions[0].members has 'r_99', there is no such robot or group"),
     ({"captured": ["q"]}, "decisions[0].captured has 'q', there is no such robot or group"),
     ({"members": ["r_2", "r_3", "r_4", "r_5"], "captured": ["r_1"]}, "has 'r_1', which is no member: it has no vote"),
-    ({"liars": 1}, "captured names 2 of 7 members, but 7 members can't stand 2 liars; liars is 1"),
+    ({"liars": 1}, "captured names 2 of 7 members, which is too many Byzantine faults; liars is 1"),
     ({"unsafe": True}, "unsafe is given, but no more robots are captured than the 2 that are tolerated"),
     ({"lures_m": []}, "decisions[0].lures_m has 0 places, must have two that differ"),
     ({"lures_m": [[1, 1], [1, 1]]}, "decisions[0].lures_m has 2 places, must have two that differ"),
@@ -102,7 +102,7 @@ WRONG: list[tuple[dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("fields", "said"), WRONG, ids=[said for _, said in WRONG])
-def test_a_decision_that_can_not_work_is_a_sentence(fields: dict[str, Any], said: str) -> None:
+def test_a_decision_that_can_not_work_is_reported(fields: dict[str, Any], said: str) -> None:
     (problem,) = check(decided(**fields))
     assert said in problem
 
@@ -126,7 +126,7 @@ ASIDE: list[tuple[dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("parts", "said"), ASIDE, ids=[said for _, said in ASIDE])
-def test_what_a_decision_needs_around_it_is_a_sentence(parts: dict[str, Any], said: str) -> None:
+def test_what_a_decision_needs_around_it_is_reported(parts: dict[str, Any], said: str) -> None:
     (problem,) = check(scenario(**parts))
     assert said in problem
 
@@ -138,7 +138,7 @@ def test_eleven_members_are_refused_and_ten_of_eleven_are_not() -> None:
     assert check(scenario(11, decisions=[{**MEETING, "members": members}])) == []
 
 
-def test_only_the_captured_are_told_that_they_are_and_each_honest_one_is_on_one_side() -> None:
+def test_only_compromised_robots_get_the_byzantine_participant() -> None:
     world = decided()
     for number in range(1, 8):
         orders = decisions_of(world, f"r_{number}")
@@ -184,7 +184,7 @@ BAD: list[tuple[dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("fields", "said"), BAD, ids=[said for _, said in BAD])
-def test_a_bundle_that_can_not_work_is_a_sentence(fields: dict[str, Any], said: str) -> None:
+def test_a_bundle_that_can_not_work_is_reported(fields: dict[str, Any], said: str) -> None:
     (problem,) = check(loaded(**fields))
     assert said in problem
 
@@ -207,7 +207,7 @@ SIZES = [
 
 
 @pytest.mark.parametrize(("fields", "said"), SIZES)
-def test_sizes_that_can_not_be_are_sentences(fields: dict[str, Any], said: str) -> None:
+def test_sizes_that_can_not_be_are_reported(fields: dict[str, Any], said: str) -> None:
     assert form_problems(content(bundle={**MAP, **fields})) == [said]
 
 

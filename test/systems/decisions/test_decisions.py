@@ -60,9 +60,7 @@ from swarm_consensus.systems.decisions.replicas import (
 
 
 @given(st.binary(min_size=1, max_size=4 * SHEET), st.randoms(use_true_random=False))
-def test_a_letter_is_whole_again_whatever_order_its_sheets_come_in_and_however_often(
-    letter: bytes, rng: object
-) -> None:
+def test_message_is_reassembled_despite_reordering_and_duplicates(letter: bytes, rng: object) -> None:
     sheets = cut(letter) * 2
     rng.shuffle(sheets)  # type: ignore[attr-defined]
     desk = FragmentInbox()
@@ -72,7 +70,7 @@ def test_a_letter_is_whole_again_whatever_order_its_sheets_come_in_and_however_o
     assert all(len(sheet) <= LARGEST for sheet in sheets)  # each goes as one message of the mesh
 
 
-def test_sheets_of_two_letters_and_of_two_origins_never_mix() -> None:
+def test_fragments_of_different_messages_or_senders_never_mix() -> None:
     one, other = bytes(2 * SHEET), b"\x01" * 2 * SHEET
     (a, _), (_, d) = map(cut, (one, other))
     desk = FragmentInbox()
@@ -87,7 +85,7 @@ def test_sheets_of_two_letters_and_of_two_origins_never_mix() -> None:
     assert desk.held > 0
 
 
-def test_a_flood_of_halves_of_letters_fills_no_memory() -> None:
+def test_incomplete_messages_use_bounded_memory() -> None:
     desk = FragmentInbox()
     for number in range(1000):
         desk.add(7, Fragment(name_of(b"%d" % number), 0, SHEETS, bytes(SHEET)))
@@ -119,7 +117,7 @@ def test_without_faults_all_decide_what_the_first_member_proposes_and_soon() -> 
     assert place.tolist() == [0.0, 0.5]
 
 
-def test_a_log_that_always_has_something_to_say_silences_no_decision() -> None:
+def test_busy_log_does_not_starve_a_decision() -> None:
     council = Council(7)
     (noise,) = cut(bytes(60))
     while not all(council.values()):
@@ -141,7 +139,7 @@ def test_over_several_hops_and_with_loss_they_decide_alike(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_two_traitors_of_seven_part_nobody_and_both_are_caught(seed: int) -> None:
+def test_two_byzantine_of_seven_cause_no_disagreement_and_are_detected(seed: int) -> None:
     """The primary of the first view is one of them: it proposes two values."""
     council = Council(7, traitors=[0, 3], reach=3, loss=0.1, seed=seed).run()
     assert len(set(council.values())) == 1
@@ -160,7 +158,7 @@ def test_what_is_kept_as_proof_convinces_whoever_was_not_there() -> None:
         assert all(is_proof(conflict, ring) for conflict in ballot.conflicts)
 
 
-def test_three_traitors_of_seven_part_the_honest() -> None:
+def test_three_byzantine_of_seven_cause_disagreement() -> None:
     """The bound n >= 3f + 1 is tight."""
     council = Council(7, traitors=[0, 3, 5], budget=60_000).run()
     assert len(set(council.values())) == 2
@@ -174,7 +172,7 @@ class SmallQuorum(Decider):
         self._quorum = self._rules._quorum = majority(fields["members"])
 
 
-def test_two_traitors_part_robots_to_whom_more_than_half_is_a_quorum(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_majority_quorum_lets_two_byzantine_members_cause_disagreement(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.systems.decisions.replicas.Decider", SmallQuorum)
     council = Council(7, traitors=[0, 3], budget=60_000).run()
     assert len(set(council.values())) == 2
@@ -187,7 +185,7 @@ def test_a_silent_primary_is_replaced() -> None:
     assert council.robots[2].status(NAMES)[0].view == 1
 
 
-def test_who_has_no_vote_takes_the_value_with_its_proof_and_nothing_less() -> None:
+def test_observer_accepts_only_a_certified_value() -> None:
     council = Council(6, members=[1, 2, 3, 4], reach=1, loss=0.1).run()
     assert council.values() == ["1.000 0.500"] * 6
     signer = KeySigner(KEYS[0])  # a robot that is no member makes a decision up
@@ -216,9 +214,7 @@ def test_one_who_proposes_to_abort_and_is_asked_first_stops_all() -> None:
 @pytest.mark.slow
 @settings(max_examples=15, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 30), st.integers(0, 6)), max_size=8), st.integers(0, 99))
-def test_whoever_crashes_and_comes_back_the_honest_decide_alike_and_nobody_is_shown_to_lie(
-    crashes: list[tuple[int, int]], seed: int
-) -> None:
+def test_crashes_cause_no_disagreement_and_no_false_accusation(crashes: list[tuple[int, int]], seed: int) -> None:
     council = Council(7, traitors=[0, 3], reach=4, loss=0.1, seed=seed)
     for ticks, robot in crashes:
         council.step(ticks)
@@ -286,7 +282,7 @@ def test_any_bytes_are_a_place_or_none(value: bytes) -> None:
     assert spell(value)
 
 
-def test_a_place_where_nobody_can_stand_is_not_voted_for() -> None:
+def test_meeting_point_outside_the_free_space_is_invalid() -> None:
     fence = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
     wall = Prism(np.array([[0.0, 0.0], [2.0, 0.0], [2.0, 2.0], [0.0, 2.0]]), 1.0)
     is_valid = judge_of("meeting_point", fence, (wall,))
@@ -295,7 +291,7 @@ def test_a_place_where_nobody_can_stand_is_not_voted_for() -> None:
     assert [judge_of("mission", fence, ())(value) for value in (b"commit", b"abort", b"")] == [True, True, False]
 
 
-def test_the_largest_proposal_of_ten_members_fits_into_one_letter() -> None:
+def test_largest_proposal_of_ten_members_fits_into_one_message() -> None:
     """A new primary's proposal carries a quorum of view changes, each with a quorum certificate: over 7 x 7 votes."""
     signer = KeySigner(KEYS[0])
     votes = tuple(cast(signer, "prepare", bytes(16), 2**20, bytes(32), member) for member in range(7))
@@ -307,7 +303,7 @@ def test_the_largest_proposal_of_ten_members_fits_into_one_letter() -> None:
     assert len(letter) <= SHEET * SHEETS
 
 
-def test_a_new_primary_comes_into_office_with_a_letter_of_many_sheets(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_view_change_works_with_a_fragmented_proposal(monkeypatch: pytest.MonkeyPatch) -> None:
     """All commits of view 0 are lost, so the next proposal carries a quorum of certificates."""
 
     class NoCommit(Decider):

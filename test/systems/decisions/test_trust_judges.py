@@ -107,7 +107,7 @@ def decide(values: dict[float, str], liars: dict[str, tuple[str, ...]] | None = 
     return watch
 
 
-def test_the_honest_decide_alike_in_time_and_the_captured_are_not_asked() -> None:
+def test_only_honest_robots_must_agree_in_time() -> None:
     verdict = decide({2.0: "1.000 0.000"}).verdict()
     assert verdict["decided_alike"] == (True, "")
     assert verdict["met_within_m"][0]  # d at 3 m is 2 m away
@@ -115,7 +115,7 @@ def test_the_honest_decide_alike_in_time_and_the_captured_are_not_asked() -> Non
     assert verdict["met_within_m"] == (False, "d at 5.00 s, held up by: near b")
 
 
-def test_too_late_or_never_is_not_held() -> None:
+def test_late_or_missing_decision_fails() -> None:
     held, detail = decide({6.0: "1.000 0.000"}).verdict()["decided_alike"]
     assert (held, detail) == (False, "not in time: a of 'meeting', c of 'meeting', d of 'meeting'")
     verdict = decide({}).verdict()
@@ -123,13 +123,13 @@ def test_too_late_or_never_is_not_held() -> None:
     assert verdict["met_within_m"] == (False, "no meeting point decided at 5.00 s")
 
 
-def test_whoever_changes_its_mind_or_knows_of_another_value_is_cried_out_about() -> None:
+def test_changed_or_conflicting_decision_fails() -> None:
     watch = decide({1.0: "1.000 0.000", 3.0: "2.000 0.000"})
     held, detail = watch.verdict()["decided_alike"]
-    assert (held, detail) == (False, "at 3.00 s a goes by 2.000 0.000 in decision 'meeting'")
+    assert (held, detail) == (False, "at 3.00 s a has decided 2.000 0.000 in decision 'meeting'")
     watch = Watch(DECIDE)
     watch.judge.look(record(1.0, [status(Decided("meeting", value)) for value in ("1 0", "7 7", "1 0", "2 0")]))
-    assert watch.verdict()["decided_alike"] == (False, "at 1.00 s d goes by 2 0 in decision 'meeting'")
+    assert watch.verdict()["decided_alike"] == (False, "at 1.00 s d has decided 2 0 in decision 'meeting'")
 
 
 def test_proofs_of_the_captured_are_told_and_a_proof_against_an_honest_one_fails_the_run() -> None:
@@ -144,14 +144,14 @@ def test_proofs_of_the_captured_are_told_and_a_proof_against_an_honest_one_fails
     assert (held, detail) == (False, "at 0.00 s a accuses honest c of equivocation in decision 'meeting'")
 
 
-def test_the_dead_are_not_asked() -> None:
+def test_failed_robots_need_not_decide() -> None:
     watch = Watch(DECIDE)
     said = status(Decided("meeting", "1.000 0.000"))
     watch.judge.look(record(1.0, [said, said, said, None], (True, True, True, False)))
     assert watch.verdict()["decided_alike"][0]
 
 
-def test_who_forgot_it_in_a_crash_or_with_its_disk_must_know_it_again() -> None:
+def test_restarted_robot_must_learn_the_decision_again() -> None:
     said, nothing = status(Decided("meeting", "1.000 0.000")), status(Decided("meeting", ""))
     for last, held in ((nothing, False), (None, False), (said, True)):
         watch = Watch(DECIDE)
@@ -177,7 +177,7 @@ def whole(**fields: object) -> BundleStatus:
     )
 
 
-def test_the_same_bytes_from_one_entry_on_are_held() -> None:
+def test_identical_bundles_activated_at_one_index_pass() -> None:
     assert carry(*[whole()] * 4).verdict() == {"active_by_s": (True, "")}
 
 
@@ -192,7 +192,7 @@ def test_the_same_bytes_from_one_entry_on_are_held() -> None:
         (whole(index=10), ""),  # two entries
     ],
 )
-def test_anything_else_is_not(last: BundleStatus | None, detail: str) -> None:
+def test_altered_incomplete_or_inconsistent_bundles_fail(last: BundleStatus | None, detail: str) -> None:
     assert carry(whole(), whole(), whole(), last).verdict() == {"active_by_s": (False, detail)}
 
 
@@ -209,13 +209,13 @@ def test_too_late_is_not_held_and_a_robot_that_comes_back_must_have_it_again() -
     assert watch.judge.metrics()["bundle_resumed_chunks"] == {"d": 1}
 
 
-def test_who_died_without_it_and_holds_up_all_others_is_named() -> None:
+def test_failed_robot_that_blocks_activation_is_named() -> None:
     watch = carry(*[whole(index=0)] * 3, None)
     watch.judge.look(record(2.0, [status(cargo=whole(index=0))] * 3 + [None], (True, True, True, False)))
     assert watch.verdict() == {"active_by_s": (False, "not a, b, c; blocked by d, which failed before receiving it")}
 
 
-def test_who_named_the_corrupting_relay_is_told() -> None:
+def test_detected_corrupting_relay_is_reported() -> None:
     watch = carry(whole(), whole(), whole(named=("b",)), whole(named=("b",)))
     assert watch.verdict()["active_by_s"][0]
     assert list(watch.judge.notes()) == ["b forwarded altered chunks of bundle 'map'; detected by c, d"]
@@ -236,7 +236,7 @@ def test_a_folder_keeps_what_a_disk_in_memory_keeps(tmp_path: Path) -> None:
     assert sorted(path.name for path in (tmp_path / "a").iterdir()) == ["x", "y"]
 
 
-def test_a_folder_that_can_not_be_used_is_a_sentence(tmp_path: Path) -> None:
+def test_a_folder_that_can_not_be_used_is_reported(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("a file")
     disk = FolderDisk(tmp_path / "a")
     with pytest.raises(StorageError, match="can't be written: "):
@@ -288,7 +288,7 @@ def test_what_robots_keep_is_checked_anew_and_what_proves_nothing_is_told(
     assert capsys.readouterr().out.count("PROVES NOTHING") == 2
 
 
-def test_what_is_no_run_with_decisions_is_a_sentence(folder: Path, tmp_path: Path) -> None:
+def test_what_is_no_run_with_decisions_is_reported(folder: Path, tmp_path: Path) -> None:
     with pytest.raises(InputError, match=r"no run folder, world.yaml is missing"):
         read_decisions(tmp_path / "nowhere")
     (folder / "world.yaml").write_text(WORLD + "duration_s: 10\n")

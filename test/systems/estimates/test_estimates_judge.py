@@ -9,11 +9,11 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.find import find_world, load
@@ -92,7 +92,7 @@ def test_a_place_is_as_far_from_the_mean_as_it_is_in_the_plane() -> None:
         assert judged(told, quantities=[place], lies=[], expect=expect)["mean_within"] == held
 
 
-def test_who_is_dead_or_tells_nothing_is_not_judged_and_nobody_is_no_agreement() -> None:
+def test_failed_robots_are_excluded_and_no_values_is_no_agreement() -> None:
     start = says(1, 3, 50)
     assert judged(start, (((2.0,),), None, None), alive=(True, False, True))["agreed_within"]
     nobody = judged(start, (NAN, NAN, NAN))

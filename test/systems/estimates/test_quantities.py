@@ -78,7 +78,7 @@ def believed(robots: Sequence[Quantities]) -> list[float]:
     return [float(robot.status()[0].value[0]) for robot in robots]
 
 
-def test_alone_every_law_believes_its_own_input_and_says_it() -> None:
+def test_lone_robot_estimates_and_broadcasts_its_own_input() -> None:
     for law in LAWS:
         (robot,) = swarm(law, [3.0])
         said = robot.tick(0, (), NOWHERE, ())
@@ -135,7 +135,7 @@ def test_lost_frames_move_the_plain_average_and_not_the_mean() -> None:
     assert believed(exact) == [4.0] * 4
 
 
-def test_the_dead_are_forgotten_and_the_rest_has_the_average_of_the_rest() -> None:
+def test_mean_excludes_lost_robots() -> None:
     robots = swarm("mean", [0.0, 3.0, 12.0])
     talk(robots, range(100), loss=0.3)
     assert believed(robots) == [5.0] * 3
@@ -145,7 +145,7 @@ def test_the_dead_are_forgotten_and_the_rest_has_the_average_of_the_rest() -> No
 
 @pytest.mark.slow
 @pytest.mark.parametrize("loss", [0.0, 0.5])
-def test_many_are_told_of_in_turns_and_nobody_is_dropped_on_the_way(loss: float) -> None:
+def test_mean_relays_many_inputs_in_turns_without_dropping_any(loss: float) -> None:
     robots = swarm("mean", [float(i) for i in range(30)])  # a frame has room for 15
     talk(robots, range(700), loss=loss, heard=lambda i, j: abs(i - j) == 1)
     for tick in range(700, 800):
@@ -203,7 +203,7 @@ GARBAGE = st.one_of(
 @pytest.mark.parametrize("law", LAWS)
 @settings(deadline=None, max_examples=60)
 @given(said=st.lists(GARBAGE, min_size=1, max_size=20))
-def test_whatever_a_neighbour_says_a_tick_ends_in_a_number_that_others_can_read(law: str, said: list[bytes]) -> None:
+def test_arbitrary_entries_never_make_an_estimate_non_finite(law: str, said: list[bytes]) -> None:
     (robot,) = swarm(law, [1.0], liars=1)
     for tick, words in enumerate(said):
         robot.take_values(1, tick, Values((Raw(words),)))
@@ -213,7 +213,7 @@ def test_whatever_a_neighbour_says_a_tick_ends_in_a_number_that_others_can_read(
 
 @settings(deadline=None, max_examples=60)
 @given(said=st.lists(GARBAGE, min_size=1, max_size=30))
-def test_one_who_says_anything_at_all_never_moves_the_resilient_out_of_the_honest_range(said: list[bytes]) -> None:
+def test_w_msr_stays_in_the_honest_range_under_arbitrary_entries(said: list[bytes]) -> None:
     robots = swarm("resilient", [1.0, 2.0, 4.0, 8.0], liars=1)
     for tick, words in enumerate(said):
         messages = [robot.tick(tick, (), NOWHERE, ()) for robot in robots]
@@ -225,7 +225,7 @@ def test_one_who_says_anything_at_all_never_moves_the_resilient_out_of_the_hones
                     robot.take_values(i, tick + 1, spoken(message))
 
 
-def test_without_the_filter_one_liar_has_its_way() -> None:
+def test_one_byzantine_robot_moves_the_plain_average() -> None:
     for law, inside in (("resilient", True), ("average", False)):
         robots = swarm(law, [1.0, 2.0, 4.0, 8.0], liars=1)
         for tick in range(200):
@@ -238,7 +238,7 @@ def test_without_the_filter_one_liar_has_its_way() -> None:
         assert all(1.0 <= value <= 8.0 for value in believed(robots)) == inside, law
 
 
-def test_what_is_no_value_is_a_proven_lie_and_not_silence() -> None:
+def test_malformed_value_counts_among_the_f_faults() -> None:
     # F = 1 and the NaN exposes the one Byzantine robot, so the other neighbour is trusted at once
     (robot,) = swarm("resilient", [0.0], liars=1)
     robot.take_values(1, 1, Values((write(ToldValue((math.nan,), 2)),)))

@@ -61,7 +61,7 @@ FORM = [
 
 
 @pytest.mark.parametrize(("parts", "sentence"), FORM, ids=[sentence for _, sentence in FORM])
-def test_a_wrong_form_is_told(parts: dict[str, Any], sentence: str) -> None:
+def test_schema_errors_are_reported(parts: dict[str, Any], sentence: str) -> None:
     assert any(sentence in problem for problem in form_problems(content(**parts)))
 
 
@@ -136,7 +136,7 @@ PROBLEMS = [
 
 
 @pytest.mark.parametrize(("parts", "sentence"), PROBLEMS, ids=[sentence[:60] for _, sentence in PROBLEMS])
-def test_what_makes_no_sense_is_told(parts: dict[str, Any], sentence: str) -> None:
+def test_inconsistent_quantities_are_reported(parts: dict[str, Any], sentence: str) -> None:
     problems = check(scenario(**parts))
     assert any(problem.startswith(sentence) for problem in problems), problems
 
@@ -230,7 +230,7 @@ def test_the_honest_are_left_alone_and_so_is_what_is_no_frame() -> None:
     assert liars.spoil([[b"noise"], []]) == [[b"noise"], []]
 
 
-def test_liars_of_each_kind_say_what_they_are_to() -> None:
+def test_each_kind_of_lie_sends_the_configured_values() -> None:
     def said(**lie: Any) -> list[tuple[float, ...]]:
         return [
             values_in(messages_of(frame), (2, 1))[0]

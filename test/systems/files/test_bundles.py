@@ -118,7 +118,7 @@ def offered(manifest: Manifest, upto: int = 24) -> Note:
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_all_have_the_same_bytes_and_go_by_them_from_one_entry_on(seed: int) -> None:
+def test_all_robots_activate_identical_bytes_at_one_index(seed: int) -> None:
     convoy = Convoy(loss=0.1, seed=seed).run()
     assert convoy.digests() == {digest_of(DATA)}
     assert len({convoy.index(robot) for robot in range(4)}) == 1
@@ -127,7 +127,7 @@ def test_all_have_the_same_bytes_and_go_by_them_from_one_entry_on(seed: int) -> 
     assert convoy.index(0) == 1 + 4
 
 
-def test_nobody_goes_by_it_while_one_lacks_it() -> None:
+def test_no_robot_activates_while_one_lacks_the_bundle() -> None:
     convoy = Convoy()
     convoy.off = {3}
     convoy.step(400)
@@ -137,7 +137,7 @@ def test_nobody_goes_by_it_while_one_lacks_it() -> None:
 
 @settings(max_examples=10, deadline=None)
 @given(st.integers(600, 20_000), st.integers(300, 1200), st.integers(0, 99))
-def test_no_robot_ever_says_more_than_its_budget_and_its_room(budget: int, room: int, seed: int) -> None:
+def test_no_robot_exceeds_its_byte_budget_or_frame_space(budget: int, room: int, seed: int) -> None:
     convoy = Convoy(budget=budget, room=room, loss=0.2, seed=seed)
     convoy.step(300)
     assert convoy.largest <= room
@@ -216,9 +216,7 @@ REFUSED = [
 
 
 @pytest.mark.parametrize(("manifest", "words"), REFUSED, ids=[words for _, words in REFUSED])
-def test_what_nobody_vouches_for_is_refused_in_a_sentence_and_nothing_of_it_is_taken(
-    manifest: Manifest, words: str
-) -> None:
+def test_invalid_manifest_is_rejected_with_a_reason(manifest: Manifest, words: str) -> None:
     convoy = Convoy()
     robot = convoy.robots[2]
     robot.take_note(1, offered(manifest))

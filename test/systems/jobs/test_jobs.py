@@ -60,7 +60,7 @@ def test_what_does_not_fit_into_a_frame_waits_for_the_next() -> None:
     assert sum(map(len, frames)) == 40
 
 
-def test_the_executor_is_told_again_and_again_until_it_answers_and_only_then_is_it_done() -> None:
+def test_request_is_repeated_until_the_executor_confirms() -> None:
     robot = jobs()
     told(robot, 5, Begin("tea", 10, 0))
     when = []
@@ -86,7 +86,7 @@ def test_the_executor_is_told_again_and_again_until_it_answers_and_only_then_is_
     ],
     ids=["of another robot", "of no attempt", "stale", "of no job", "of an earlier log"],
 )
-def test_what_is_no_yes_to_the_own_attempt_ends_nothing(ruling: JobRuling) -> None:
+def test_only_a_confirmation_of_the_own_attempt_ends_it(ruling: JobRuling) -> None:
     robot = jobs()
     told(robot, 5, Begin("tea", 10, 0))
     robot.take_ruling(pack_ruling(ruling))
@@ -125,7 +125,7 @@ def hot(value: float) -> Values:
     return values
 
 
-def test_all_who_see_a_condition_name_the_same_occurrence_and_then_are_quiet() -> None:
+def test_robots_name_the_same_occurrence_and_respect_the_quiet_time() -> None:
     robots = [jobs(own, condition=True) for own in range(3)]
     assert [asked(robot, 10, values=hot(30.0)) for robot in robots] == [[]] * 3  # above, not at
     assert [asked(robot, 11, values=hot(30.1)) for robot in robots] == [[Notice("tea", 1)]] * 3
@@ -139,7 +139,7 @@ def test_all_who_see_a_condition_name_the_same_occurrence_and_then_are_quiet() -
     assert [asked(robot, 13 + QUIET, values=hot(29.0)) for robot in robots] == [[]] * 3
 
 
-def test_what_was_noticed_and_got_lost_is_said_again() -> None:
+def test_lost_notice_is_proposed_again() -> None:
     robot = jobs(condition=True)
     said = [tick for tick in range(1, 1 + 2 * PATIENCE) if asked(robot, tick, values=hot(40.0))]
     assert said == [1, 1 + PATIENCE]
@@ -157,7 +157,7 @@ def test_only_the_leader_begins_what_was_noticed() -> None:
     assert asked(robot, 2, leads=True) == [Begin("tea", 1, 0)]
 
 
-def test_garbage_is_no_effort() -> None:
+def test_malformed_request_is_ignored() -> None:
     from msgspec import Raw
 
     from swarm_consensus.network.frame import Note

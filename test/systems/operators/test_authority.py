@@ -126,7 +126,7 @@ def test_the_bound_covers_the_longest_ticks(fresh: int, drift: float, which: flo
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 90, 30))
-def test_no_robot_obeys_a_dismissed_operator_beyond_the_bound(first: int) -> None:
+def test_no_robot_obeys_a_revoked_operator_beyond_the_bound(first: int) -> None:
     for seed in range(first, first + 30):
         run(seed)
 
@@ -137,7 +137,7 @@ def test_a_planted_bug_is_found(name: str) -> None:
     assert bench.fails_play(parts) or bench.first_violation(parts, range(bench.TRIED))
 
 
-def test_the_gate_as_it_should_be_stands_the_play() -> None:
+def test_correct_gate_passes_the_scripted_scenario() -> None:
     assert not bench.fails_play(Components())
 
 

@@ -35,7 +35,7 @@ def test_a_formation_needs_no_place_for_the_base(places: int) -> None:
     assert (OrderValidator(CONFIG)(form) == "") == (places == COUNT)
 
 
-def test_the_base_leads_nobody_and_is_fenced_out_by_nobody() -> None:
+def test_base_cannot_lead_or_be_fenced_out() -> None:
     assert "leader that moves" in OrderValidator(BASED)(order("behaviour", Behave("follow", 1)))
     assert OrderValidator(BASED)(order("behaviour", Behave("follow", 0))) == ""
     validator = OrderValidator(BASED, sites=np.array([[-4.0, -4.0]]))

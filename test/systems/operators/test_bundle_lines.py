@@ -38,7 +38,7 @@ def unsigned(number: int) -> Manifest:
     return msgspec.structs.replace(SECOND, signature=b"", number=number)
 
 
-def test_it_tells_who_vouched_for_what_and_when_and_once() -> None:
+def test_journal_records_signer_and_time_once() -> None:
     log = Log()
     assert log.told(Announce(FIRST, (0, 1), robot=1, tick=7)) == ""
     assert "not newer" in log.told(Announce(FIRST, (0, 1), robot=2, tick=8))  # told once more: no second line

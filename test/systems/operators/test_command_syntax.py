@@ -43,7 +43,7 @@ def test_arm_disarm_and_fence() -> None:
         ("fence 0,0 1,0 1,1 1..", "'' is not a number"),
     ],
 )
-def test_words_that_make_no_order_are_a_sentence(words: str, why: str) -> None:
+def test_invalid_arguments_are_reported(words: str, why: str) -> None:
     with pytest.raises(InputError, match=re.escape(why)):
         asked(words)
 

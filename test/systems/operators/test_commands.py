@@ -21,7 +21,7 @@ def grant(key: bytes) -> Grant:
     return Grant(key, "eve", "operator", 0)
 
 
-def test_a_request_that_is_brought_long_after_the_next_ones_has_the_ruling_that_it_had() -> None:
+def test_late_duplicate_gets_the_original_ruling() -> None:
     machine = Commands(PEOPLE, b"swarm")
     first = [machine.apply(number, bring(0, number, request(number))) for number in range(1, KEPT + 1)]
     again = [machine.apply(100 + number, bring(1, 99, request(number))) for number in range(1, KEPT + 1)]
@@ -33,7 +33,7 @@ def test_a_request_that_is_brought_long_after_the_next_ones_has_the_ruling_that_
     assert restored.apply(200, bring(2, 99, request(1))) == first[0]
 
 
-def test_what_is_left_of_a_request_that_others_bring_too_does_as_much_as_all_of_it() -> None:
+def test_shortened_duplicates_have_the_same_effect() -> None:
     whole, short = (Commands(PEOPLE, b"swarm", count=4) for _ in range(2))
     first, second = (bring(0, 20 * k, request(k)) for k in (1, 2))
     copies = [bring(robot, 40 * robot, request(1)) for robot in range(1, 4)]
@@ -60,7 +60,7 @@ def test_another_request_with_a_number_that_was_used_is_denied_and_written_down(
     assert len(machine.lines) == 3
 
 
-def test_what_a_robot_kept_while_it_was_cut_off_lifts_no_halt_that_came_since() -> None:
+def test_request_delayed_by_a_partition_does_not_lift_a_later_halt() -> None:
     bob = PrivateKey(b"b" * 32)
     machine = Commands({**PEOPLE, bob.public.raw: Person("bob", "operator", 0, 0)}, b"swarm")
     machine.apply(1, bring(0, 6000, request(1)))
@@ -70,7 +70,7 @@ def test_what_a_robot_kept_while_it_was_cut_off_lifts_no_halt_that_came_since() 
         assert ruling.why == ("" if allowed else "ada ordered 'halt' since: give it anew")
 
 
-def test_what_somebody_kept_from_the_air_lifts_no_halt_that_came_since() -> None:
+def test_replayed_request_does_not_lift_a_later_halt() -> None:
     """Real stations number requests by Unix time in ms, which shows when a request was signed."""
     bob, now = PrivateKey(b"b" * 32), 1_800_000_000
     machine = Commands({**PEOPLE, bob.public.raw: Person("bob", "operator", 0, 0)}, b"swarm")
@@ -81,7 +81,7 @@ def test_what_somebody_kept_from_the_air_lifts_no_halt_that_came_since() -> None
     assert ruling_of(machine.apply(3, bring(0, (now + 40) * 20, fresh))).allowed
 
 
-def test_what_was_signed_for_an_earlier_log_of_the_same_people_does_not_count_in_a_new_one() -> None:
+def test_request_signed_for_an_earlier_log_is_denied() -> None:
     """It is denied even as the first entry, whereas a request delayed during this log's lifetime is allowed."""
     now, day = 1_800_000_000, 86_400
     eve = PrivateKey(b"e" * 32).public.raw
@@ -100,7 +100,7 @@ def test_what_was_signed_for_an_earlier_log_of_the_same_people_does_not_count_in
 
 
 @pytest.mark.parametrize("ahead", [10, 2**40])
-def test_who_ordered_a_halt_may_lift_it_whatever_the_clocks_of_robots_say(ahead: int) -> None:
+def test_author_of_a_halt_can_lift_it_despite_clock_skew(ahead: int) -> None:
     bob = PrivateKey(b"b" * 32)
     machine = Commands({**PEOPLE, bob.public.raw: Person("bob", "operator", 0, 0)}, b"swarm")
     machine.apply(1, bring(0, 6000 + ahead, sign(ADA, 1, Order("halt"), b"swarm")))

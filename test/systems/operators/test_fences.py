@@ -62,7 +62,7 @@ def test_distances_are_those_of_the_library(corners: list[fences.Corner], x: flo
 
 @pytest.mark.slow
 @given(CORNERS, st.floats(0.01, 1.0))
-def test_room_is_never_more_than_there_is(corners: list[fences.Corner], clearance: float) -> None:
+def test_usable_area_is_a_lower_bound(corners: list[fences.Corner], clearance: float) -> None:
     assume(fences.crossing(corners) is None)
     free = shapely.Polygon(corners).buffer(-clearance, quad_segs=64).area
     assert fences.room(corners, clearance) <= free + 1e-2 * clearance
@@ -125,7 +125,7 @@ def test_a_fence_that_robots_could_not_keep_to_is_denied(
     assert sense(given_order) == why
 
 
-def test_what_is_in_force_counts_and_not_what_the_mission_said_before() -> None:
+def test_ordered_goals_replace_mission_goals_in_validation() -> None:
 
     def stands(given_order: Order) -> StandingOrder:
         return StandingOrder(3, bytes(32), given_order)
@@ -158,7 +158,7 @@ def walled(corners: list[fences.Corner], place: tuple[float, float]) -> Geofence
 @pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(CORNERS, st.data())
-def test_who_is_inside_stays_inside_whatever_it_wishes(corners: list[fences.Corner], data: st.DataObject) -> None:
+def test_robot_stays_inside_for_any_preferred_velocity(corners: list[fences.Corner], data: st.DataObject) -> None:
     assume(fences.crossing(corners) is None)
     free = shapely.Polygon(corners).buffer(-CLEAR)
     assume(not free.is_empty)
@@ -177,7 +177,7 @@ def test_who_is_inside_stays_inside_whatever_it_wishes(corners: list[fences.Corn
     assert reach >= CLEAR - 5e-3  # a corner that points inwards is rounded by short straight pieces
 
 
-def test_who_is_outside_has_no_wall_until_it_has_come_in() -> None:
+def test_geofence_constraint_starts_once_the_robot_is_inside() -> None:
     enclosure = walled(SQUARE, (4.5, 0.0))
     assert (enclosure.told, enclosure.wall) == ("outside", None)
     aim = enclosure.aim(np.array([4.5, 0.0, 0.06]), 0)

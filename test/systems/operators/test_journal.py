@@ -36,7 +36,7 @@ def test_it_goes_on_where_it_was() -> None:
     assert len(again) == 10
 
 
-def test_a_line_is_proved_to_who_knows_the_head_only() -> None:
+def test_inclusion_proof_needs_only_the_head() -> None:
     journal = Journal(Paper())
     head = journal.append(LINES)
     proof = journal.prove_line(3)

@@ -93,7 +93,7 @@ class Watch:
         return {found.name: (found.held, found.value, found.detail) for found in self.judge.findings()}
 
 
-def test_who_is_inside_and_stands_is_held() -> None:
+def test_stationary_robots_inside_the_geofence_pass() -> None:
     verdict = Watch().run().verdict()
     assert verdict["fenced_within_s"] == verdict["disarmed_within_s"] == (True, "0.00 s", "")
 
@@ -126,7 +126,7 @@ def test_how_a_disarmed_robot_falls_when_its_power_fails_is_not_judged() -> None
     assert watch.run([(6, 10, 1, (2, 0, 0.03))]).verdict()["disarmed_within_s"] == (True, "0.00 s", "")
 
 
-def test_who_obeyed_a_dismissed_one_and_died_is_remembered_and_a_role_given_anew_counts() -> None:
+def test_obedience_before_a_crash_counts_and_a_new_grant_is_respected() -> None:
     """Entry 40 revokes the operator, and entry 50 grants the role again."""
     for revoked, held, value in ((True, False, "0.50 s"), (False, True, "never")):
         watch = Watch(
@@ -144,7 +144,7 @@ def test_orders_that_were_denied_bind_nobody_and_without_any_nothing_is_held() -
     assert watch.events == [(1.0, "ada is denied 'fence': no")]
 
 
-def test_what_was_ruled_on_is_settled_though_no_robot_told_so_before_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ruling_supplies_the_commit_time_if_no_status_does(monkeypatch: pytest.MonkeyPatch) -> None:
     """Over DDS a status arrives only twice per second, so the ruling must supply the commit time."""
     monkeypatch.delitem(SETTLED, 40)
     judge = Watch({3: True}, (Obeyed(35, "bob", "goto", 170),)).run().judge

@@ -113,7 +113,7 @@ def words_of(note: bytes) -> bytes:
     return msgspec.Raw(msgspec.msgpack.encode(msgspec.msgpack.decode(note)[2]))
 
 
-def test_an_order_that_is_learnt_of_after_its_author_was_dismissed_is_not_obeyed_nor_when_he_is_taken_back() -> None:
+def test_an_order_that_is_learnt_of_after_its_author_was_revoked_is_not_obeyed_nor_when_he_is_taken_back() -> None:
     robot = Robot()
     robot.settle(GOTO, BOB, 1)
     robot.settle(Revoke(BOB.public.raw), ALICE, 1)
@@ -141,7 +141,7 @@ def test_an_order_of_a_newer_station_that_nobody_here_can_read_does_not_fill_the
     assert len(robot.desk.machine.lines) == 1
 
 
-def test_halt_waits_for_nobody_and_only_the_log_lifts_it() -> None:
+def test_halt_is_obeyed_at_once_and_lifted_only_through_the_log() -> None:
     robot = Robot(answers=False).run(said(order("halt")), log=False)
     assert robot.desk.halted == "halted by bob"
     robot.settle(order("resume"), ALICE, 1)
@@ -182,14 +182,14 @@ def test_a_flood_of_strangers_neither_fills_the_journal_nor_the_log() -> None:
     assert refused(robot) == {"stranger": 200}
 
 
-def test_a_dismissed_operator_can_not_halt_once_it_is_known() -> None:
+def test_a_revoked_operator_can_not_halt_once_it_is_known() -> None:
     robot = Robot()
     robot.settle(Revoke(BOB.public.raw), ALICE, 1)
     assert robot.run(said(order("halt")), ticks=5).desk.halted == ""
     assert "dismissed" in robot.desk.status("armed", "").denied
 
 
-def test_the_dismissed_are_told_so_also_where_a_later_request_of_theirs_was_ruled_on_and_need_not_sign_again() -> None:
+def test_revoked_operator_is_denied_and_not_asked_to_sign_again() -> None:
     robot = Robot()
     for body, key, number in ((Revoke(BOB.public.raw), ALICE, 1), (GOTO, BOB, 9)):
         robot.settle(body, key, number)
@@ -250,7 +250,7 @@ class Cut(MemoryDisk):
 
 
 @pytest.mark.parametrize("writes", [0, 1, 2])
-def test_power_that_goes_while_a_halt_is_lifted_does_not_keep_it(writes: int) -> None:
+def test_power_failure_while_lifting_a_halt_does_not_keep_it(writes: int) -> None:
     disk = Cut()
     robot = Robot(disk=disk).run(said(order("halt")), ticks=10)
     disk.left = writes
@@ -271,7 +271,7 @@ def test_a_halt_of_somebody_whom_a_new_log_does_not_know_can_be_lifted() -> None
     assert again.run(ticks=10).desk.halted == ""
 
 
-def test_neither_strangers_nor_the_dismissed_keep_a_halt_from_being_heard_or_fill_the_journal() -> None:
+def test_neither_strangers_nor_the_revoked_keep_a_halt_from_being_heard_or_fill_the_journal() -> None:
     robot = Robot(people=(*PEOPLE, (EVE.public.raw, Person("eve", "operator", 0, 0))))
     robot.settle(Revoke(EVE.public.raw), ALICE, 1)
     for number in range(1, 200):
@@ -347,7 +347,7 @@ def test_any_bytes_are_refused_and_nothing_comes_of_them(noise: bytes) -> None:
         (order("land", Goto([0.0, 0.0])), "'land' takes no words"),
     ],
 )
-def test_an_order_without_sense_is_denied_by_all_with_a_sentence(given_order: Body, why: str) -> None:
+def test_infeasible_order_is_denied_with_a_reason(given_order: Body, why: str) -> None:
     robot = Robot().run(said(given_order), ticks=10)
     assert robot.obeyed == []
     assert robot.desk.status("armed", "").denied.endswith(why)
@@ -375,7 +375,7 @@ def test_arm_disarm_and_fence_take_a_commander_and_the_newest_counts() -> None:
     assert robot.run(ticks=10).desk.disarmed == ""
 
 
-def test_neither_a_fence_nor_an_arm_is_obeyed_by_who_does_not_know_its_roles_to_be_fresh() -> None:
+def test_fence_and_disarm_need_fresh_roles() -> None:
     robot = Robot(answers=False)
     robot.settle(order("disarm"), ALICE, 1)
     robot.settle(order("fence", Fence([(-3.0, -3.0), (3.0, -3.0), (3.0, 3.0)])), ALICE, 2)
@@ -394,7 +394,7 @@ def test_a_robot_that_starts_again_holds_until_the_log_has_told_it_what_was_orde
     assert Robot().desk.halted == ""  # at the first start there is nothing to be told
 
 
-def test_what_restrains_robots_counts_for_all_whoever_was_dismissed_since() -> None:
+def test_restraining_orders_outlast_their_authors_revocation() -> None:
     carol = PrivateKey(b"\x04" * 32)
     people = (*PEOPLE, (carol.public.raw, Person("carol", "commander", 0, 0)))
     robot, square = Robot(people=people), Fence([(-3.0, -3.0), (3.0, -3.0), (3.0, 3.0), (-3.0, 3.0)])
@@ -445,7 +445,7 @@ def test_robots_that_look_at_any_time_end_up_with_the_same_orders(seed: int) -> 
     assert ends == [ends[0]] * len(ends)
 
 
-def test_with_an_operator_goes_what_he_set_in_motion_and_what_was_ordered_before_is_in_force_again() -> None:
+def test_revocation_lapses_motion_orders_and_restores_earlier_ones() -> None:
     robot = Robot()
     robot.settle(order("goto", Goto([-1.0, 0.0])), ALICE, 1)
     robot.run(ticks=10)
@@ -513,7 +513,7 @@ def to(action: str, *robots: int, words: Goto | None = None) -> Order:
     return order(action, words, robots)
 
 
-def test_who_an_order_is_not_for_does_not_obey_it() -> None:
+def test_only_addressed_robots_obey() -> None:
     robot = Robot().run(said(to("goto", 1, 2, words=Goto([1.0, 2.0]))), ticks=5)
     assert not robot.obeyed
     assert robot.desk.task(Task("rendezvous"), 1.5).goal is None
@@ -581,7 +581,7 @@ def test_for_each_robot_its_newest_order_is_in_force_also_after_a_snapshot(
     assert len(robot.desk.machine.standing) <= 4  # one for each robot, and one that was for all
 
 
-def test_with_who_gave_it_a_role_an_order_for_some_lapses_for_them_alone() -> None:
+def test_revocation_lapses_an_order_to_a_subset() -> None:
     robot = Robot()
     robot.settle(order("goto", Goto([1.0, 1.0])), ALICE, 1)
     robot.settle(to("goto", 0, words=Goto([2.0, 2.0])), BOB, 1)

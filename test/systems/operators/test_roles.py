@@ -92,7 +92,7 @@ def test_a_grant_counts_until_it_is_revoked() -> None:
         (ALICE, Grant(ALICE.public.raw, "alice", "administrator", 99), "no administrator whose key never expires"),
     ],
 )
-def test_what_is_refused_is_a_sentence_and_changes_nothing(key: PrivateKey, body: Body, words: str) -> None:
+def test_denied_request_has_a_reason_and_changes_nothing(key: PrivateKey, body: Body, words: str) -> None:
     roles = register()
     people = dict(roles.people)
     ruling = told(roles, 1, key, 1, body)

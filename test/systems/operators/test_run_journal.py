@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from swarm_consensus.run.run import run
 
 from swarm_consensus.agreement.machines import pack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
@@ -19,7 +20,6 @@ from swarm_consensus.network.key_files import leaks
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.folder_disk import open_disk
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
 from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import secrets_of, simulated_key, swarm_of
 from swarm_consensus.systems.operators.audit_log import AuditLog, fault
@@ -160,7 +160,7 @@ def signed(robot: str, world: Path) -> list[bytes]:
         ([0], "lines from 0 on are not covered by a signed head: the end is missing or was added"),
     ],
 )
-def test_where_lines_were_moved_left_out_or_added_is_said(lines: list[int], words: str) -> None:
+def test_fault_names_the_affected_lines(lines: list[int], words: str) -> None:
     whole = written()
     assert fault([whole[line] for line in lines], ROBOT.public, SWARM) == words
 

@@ -47,7 +47,7 @@ def test_a_door_for_one_is_a_lane_and_one_for_two_is_none() -> None:
     assert 5.0 < passage.entry[0] < 6.0 < passage.exit[0] < 7.0
 
 
-def test_who_stays_where_it_is_goes_through_no_lane() -> None:
+def test_stationary_robot_passes_no_lane() -> None:
     assert Lanes(_door(1.0), 0.87).on(shapely.LineString([(6, 4), (6, 4)])) == []
 
 
@@ -69,7 +69,7 @@ ranks = st.tuples(st.integers(0, 3), st.integers(0, 3))
 
 
 @given(ranks, ranks, st.booleans(), st.booleans())
-def test_of_two_that_meet_exactly_one_makes_way(one: tuple, other: tuple, first_in: bool, second_in: bool) -> None:
+def test_exactly_one_of_two_opposing_robots_yields(one: tuple, other: tuple, first_in: bool, second_in: bool) -> None:
     def intent(begun: tuple[int, int], robot: int, inside: bool) -> Intent:
         rank = (begun[0] if inside else LAST + 1, begun[1], robot)
         return replace(OUTSIDE, rank=rank, order=(begun[1], robot), inside=inside, eta=0 if inside else 10)
@@ -80,7 +80,7 @@ def test_of_two_that_meet_exactly_one_makes_way(one: tuple, other: tuple, first_
 
 
 @given(st.lists(st.integers(0, 100), min_size=1, max_size=6))
-def test_of_those_side_by_side_before_a_lane_the_nearest_goes_in_and_the_others_queue(ticks: list[int]) -> None:
+def test_nearest_robot_enters_first_and_the_others_queue(ticks: list[int]) -> None:
     """Two places in the queue are 24 ticks apart."""
     robots = [replace(OUTSIDE, eta=eta, rank=(LAST + 1, 0, robot)) for robot, eta in enumerate(ticks)]
     known = [Other(robot, np.zeros(2), 0, says) for robot, says in enumerate(robots)]
@@ -90,7 +90,7 @@ def test_of_those_side_by_side_before_a_lane_the_nearest_goes_in_and_the_others_
     assert not queues(robots[0], [Other(1, np.zeros(2), 0, _turned(OUTSIDE))], 24.0)
 
 
-def test_who_comes_close_behind_others_goes_with_them() -> None:
+def test_close_follower_joins_the_platoon() -> None:
     """Two robots come from the west, and one from the east announces an arrival between theirs."""
     first = replace(OUTSIDE, rank=(LAST + 1, 1000, 0), eta=0)
     second = replace(OUTSIDE, rank=(LAST + 1, 1060, 1), eta=60)
@@ -105,7 +105,7 @@ def test_who_comes_close_behind_others_goes_with_them() -> None:
 
 
 @given(st.lists(st.tuples(st.booleans(), st.integers(0, 3), st.integers(0, 3)), min_size=3, max_size=6))
-def test_of_any_number_that_want_into_a_lane_one_waits_for_nobody(said: list[tuple[bool, int, int]]) -> None:
+def test_at_least_one_robot_never_yields(said: list[tuple[bool, int, int]]) -> None:
     """This holds whether or not they are stuck; otherwise they could deadlock in a cycle."""
     robots = [
         replace(
@@ -121,20 +121,20 @@ def test_of_any_number_that_want_into_a_lane_one_waits_for_nobody(said: list[tup
     assert [] in waits
 
 
-def test_who_is_at_home_in_a_lane_makes_way_for_who_wants_through() -> None:
+def test_robot_at_its_goal_in_a_lane_yields() -> None:
     home = replace(OUTSIDE, home=True, inside=True, eta=0)
     assert _ahead(home, OUTSIDE, _turned(OUTSIDE)) == [0, 1]
     assert _ahead(home, home) == []
 
 
-def test_who_cannot_make_way_is_made_way_for() -> None:
+def test_pinned_robot_has_priority() -> None:
     inside = replace(OUTSIDE, inside=True, rank=(5, 0, 0))
     pinned = replace(_turned(OUTSIDE), pinned=True)
     assert _ahead(inside, pinned) == [0]
 
 
 @given(st.binary(max_size=80))
-def test_what_is_no_intent_is_none(words: bytes) -> None:
+def test_arbitrary_bytes_decode_to_an_intent_or_none(words: bytes) -> None:
     assert read(words) is None or isinstance(read(words), Intent)
 
 

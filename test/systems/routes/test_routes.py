@@ -33,7 +33,7 @@ def test_each_visits_its_places_in_order_and_stays_at_the_last() -> None:
     assert _held(WORLD) == {"contacts": True, "arrived_within_m": True, "visited_at_least": True}
 
 
-def test_who_is_to_stay_for_long_does_not_get_as_far() -> None:
+def test_long_dwell_time_reduces_the_visits() -> None:
     waits = WORLD.replace("expect:", "  stay_s: 10\nexpect:")
     assert _held(waits)["visited_at_least"] is False
     assert _held(waits.replace("duration_s: 14", "duration_s: 30"))["visited_at_least"] is True

@@ -35,7 +35,7 @@ def scenario(count: int = 5, **parts: Any) -> Scenario:
         (5, ["r"], (0, 1, 2, 3, 4)),
     ],
 )
-def test_who_votes(count: int, voters: list[str] | None, chosen: tuple[int, ...]) -> None:
+def test_choice_of_voters(count: int, voters: list[str] | None, chosen: tuple[int, ...]) -> None:
     world = scenario(count, agreement={"voters": voters})
     assert check(world) == []
     orders = facts_of(world)
@@ -139,13 +139,13 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("parts", "said"), WRONG)
-def test_what_can_not_work_is_a_sentence(parts: dict[str, Any], said: str) -> None:
+def test_invalid_world_is_reported(parts: dict[str, Any], said: str) -> None:
     (problem,) = check(scenario(**parts))
     assert said in problem
 
 
 @pytest.mark.parametrize("schedule", ["61 * * * *", "daily", "0 0 31 2 *"])
-def test_a_schedule_that_can_not_be_kept_is_a_sentence(schedule: str) -> None:
+def test_a_schedule_that_can_not_be_kept_is_reported(schedule: str) -> None:
     pytest.importorskip("croniter")
     (problem,) = check(scenario(agreement={"jobs": [{"name": "tea", "schedule": schedule}]}))
     assert problem.startswith(f"agreement.jobs[0].schedule is invalid: schedule '{schedule}'")
@@ -168,11 +168,11 @@ FORM = [
 
 
 @pytest.mark.parametrize(("given", "said"), FORM)
-def test_a_field_out_of_its_bound_is_a_sentence(given: dict[str, Any], said: str) -> None:
+def test_a_field_out_of_its_bound_is_reported(given: dict[str, Any], said: str) -> None:
     assert form_problems(content(agreement=given)) == [said]
 
 
-def test_deaths_after_which_nothing_goes_on_are_told() -> None:
+def test_crashes_that_lose_the_quorum_cause_a_warning() -> None:
     deaths = [{"robot": f"r_{robot}", "crash_s": robot} for robot in (5, 1, 2)]
     back = {"robot": "r_5", "crash_s": 6, "restart_s": 7}
     voters = {"voters": ["r_1", "r_2", "r_3"]}

@@ -105,7 +105,7 @@ def test_a_reader_beside_a_busy_writer_sees_whole_states_that_only_grow(path: Pa
     assert ends[-1] == 400
 
 
-def test_a_copy_of_two_moments_is_taken_again(path: Path) -> None:
+def test_inconsistent_copy_is_repeated(path: Path) -> None:
     disk = Storage(path, "a", CONFIG)
     disk.save(entries(1))
     copied: list[str] = []
@@ -123,7 +123,7 @@ def test_a_copy_of_two_moments_is_taken_again(path: Path) -> None:
     disk.close()
 
 
-def test_what_is_never_at_rest_and_what_is_damaged_is_a_sentence(path: Path) -> None:
+def test_constantly_changing_or_corrupt_file_is_reported(path: Path) -> None:
     disk = Storage(path, "a", CONFIG)
     count = 0
 
@@ -150,7 +150,7 @@ def test_what_is_never_at_rest_and_what_is_damaged_is_a_sentence(path: Path) -> 
         read_disk(path, "a")
 
 
-def test_a_sentence_names_the_file_that_was_asked_for_and_no_copy(path: Path) -> None:
+def test_error_names_the_original_file(path: Path) -> None:
     Storage(path, "a", CONFIG).close()
     for owner, spoil in (("b", lambda: None), ("a", lambda: path.write_bytes(b"no database at all" * 100))):
         spoil()
@@ -159,7 +159,7 @@ def test_a_sentence_names_the_file_that_was_asked_for_and_no_copy(path: Path) ->
         assert str(error.value).startswith(f"{path} ")
 
 
-def test_what_can_not_be_read_is_a_sentence(tmp_path: Path) -> None:
+def test_what_can_not_be_read_is_reported(tmp_path: Path) -> None:
     folder = tmp_path / "a.sqlite"
     folder.mkdir()
     with pytest.raises(StorageError, match=r"a\.sqlite can't be read: is a directory"):

@@ -113,7 +113,7 @@ def what(log: SharedLog, robot: str) -> list[str]:
 
 
 @pytest.mark.parametrize("robot", "abc")
-def test_a_robot_tells_what_its_disk_holds_in_the_same_words(flown: Flown, robot: str) -> None:
+def test_live_log_equals_the_stored_log(flown: Flown, robot: str) -> None:
     told = log_of(flown.ask(robot, "log"))
     kept = read_log(flown.folder)
     assert told.saved[robot].entries == kept.saved[robot].entries
@@ -129,7 +129,7 @@ def test_jobs_of_a_robot_that_knows_all_are_those_of_the_folder(flown: Flown) ->
     assert "done" in shown(jobs_table(log, jobs_of(log, told.scenario, "x")))
 
 
-def test_a_robot_that_is_cut_off_answers_and_what_it_cannot_know_to_be_settled_is_not(flown: Flown) -> None:
+def test_a_robot_that_is_cut_off_answers_and_what_it_cannot_know_to_be_committed_is_not(flown: Flown) -> None:
     alone, other = flown.ask("c", "log"), flown.ask("a", "log")
     assert alone.asker.known is not None
     assert other.asker.known is not None
@@ -140,7 +140,7 @@ def test_a_robot_that_is_cut_off_answers_and_what_it_cannot_know_to_be_settled_i
     assert len(settled) == alone.asker.known.commit
 
 
-def test_what_it_tells_is_vouched_for(flown: Flown) -> None:
+def test_replies_are_signed(flown: Flown) -> None:
     told = flown.ask("b", "log")
     assert told.key is not None
     assert standing(told).endswith(f"; signed by {told.key.fingerprint}")
@@ -163,7 +163,7 @@ def test_a_robot_tells_its_journal_and_its_heads_are_verified(flown: Flown, robo
         assert flaw(told)
 
 
-def test_pages_signed_for_another_swarm_or_by_no_key_that_is_known_are_refused_in_a_sentence(
+def test_pages_signed_for_another_swarm_or_by_no_key_that_is_known_are_refused_with_a_reason(
     flown: Flown, tmp_path: Path
 ) -> None:
     other = flown.ask("a", "log", swarm="others")
@@ -178,7 +178,7 @@ def test_pages_signed_for_another_swarm_or_by_no_key_that_is_known_are_refused_i
         check(stranger, 60.0, {})
 
 
-def test_who_asks_for_no_proof_is_told_that_there_is_none(flown: Flown) -> None:
+def test_unverified_replies_are_marked(flown: Flown) -> None:
     believing = flown.ask("a", "log", "none")
     assert believing.asker.done
     assert standing(believing).endswith("not signed: any node on this network could impersonate it")
@@ -195,14 +195,14 @@ def world(tmp_path: Path) -> Path:
     return path
 
 
-def test_a_robot_that_there_is_not_is_a_sentence_with_the_nearest_name(world: Path) -> None:
+def test_a_robot_that_there_is_not_is_reported_with_the_nearest_name(world: Path) -> None:
     with pytest.raises(InputError, match="no robot is named 'aa'; did you mean 'a'"):
         call("aa", world, "log")
     with pytest.raises(InputError, match="no robot is named 'scout'; its robots are a, b, c"):
         call("scout", world, "log")
 
 
-def test_a_world_in_which_there_is_nothing_to_ask_for_is_a_sentence(tmp_path: Path) -> None:
+def test_a_world_in_which_there_is_nothing_to_ask_for_is_reported(tmp_path: Path) -> None:
     (tmp_path / "bare.yaml").write_text(BARE)
     assert call("a", tmp_path / "bare.yaml", "log", "simulated").key is None
     with pytest.raises(InputError, match="its robots keep no journal"):
@@ -232,7 +232,7 @@ def test_questions_have_numbers_that_were_never_used(world: Path) -> None:
     assert len(numbers) == 20
 
 
-def test_silence_is_a_sentence_that_says_whom_where_and_how_long(world: Path) -> None:
+def test_timeout_names_the_robot_topics_and_duration(world: Path) -> None:
     asking = call("b", world, "log", "simulated")
     for k in range(4):
         asking.asker.due(k * AGAIN_S)
@@ -266,7 +266,7 @@ def lying(asking: Call, snapshot: Snapshot, entries: Sequence[Entry]) -> None:
         (Snapshot(0, 0, members([0, 1, 2])), (Entry(1, MEMBERS, b"\x91" * 3000),)),
     ],
 )
-def test_what_makes_no_sense_is_a_sentence(world: Path, snapshot: Snapshot, entries: tuple[Entry, ...]) -> None:
+def test_malformed_reply_is_reported(world: Path, snapshot: Snapshot, entries: tuple[Entry, ...]) -> None:
     asking = call("a", world, "log", "none")
     lying(asking, snapshot, entries)
 
@@ -291,7 +291,7 @@ def test_what_makes_no_sense_is_a_sentence(world: Path, snapshot: Snapshot, entr
         (("journal", "a", "b", "--live", "WORLD"), "one robot at a time; 'b' is one more"),
     ],
 )
-def test_what_does_not_go_together_is_a_sentence(
+def test_what_does_not_go_together_is_reported(
     world: Path, capsys: pytest.CaptureFixture[str], arguments: tuple[str, ...], sentence: str
 ) -> None:
     assert main([str(world) if each == "WORLD" else each for each in arguments]) == 2

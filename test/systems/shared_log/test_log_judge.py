@@ -144,7 +144,7 @@ def test_a_part_that_stands_still_is_found_after_the_cut_and_after_the_healing()
     assert (found.held, found.value) == (False, "inf s")
 
 
-def test_the_dead_are_not_waited_for() -> None:
+def test_failed_robots_do_not_count_towards_recovery_time() -> None:
     told = Told()
     told.run(40)
     told.alive[4] = False
@@ -190,7 +190,7 @@ def test_half_of_what_goes_to_and_from_the_executor_may_be_lost(seed: int) -> No
 
 
 @pytest.mark.slow
-def test_a_robot_that_takes_its_own_word_for_the_deed_is_caught_by_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ending_a_job_without_confirmation_is_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     do = Jobs._do
 
     def do_and_believe(self: Jobs, tick: int) -> None:

@@ -121,7 +121,7 @@ class Swarm:
         assert replica.node.propose(pack("reports", data))
 
 
-def test_who_is_cut_off_stops_using_a_lock_before_the_next_begins() -> None:
+def test_partitioned_holder_stops_using_a_lock_before_the_next_starts() -> None:
     swarm = Swarm()
     swarm.orders = replace(swarm.orders, locks=("gate",))
     swarm.robots = [swarm.make(robot) for robot in range(3)]
@@ -158,7 +158,7 @@ class Large:
         self.state = state
 
 
-def test_who_needs_a_long_snapshot_catches_up_while_the_log_is_busy() -> None:
+def test_follower_catches_up_from_a_large_snapshot_under_load() -> None:
     """Over a hundred pieces, during which the log takes in more than four further snapshots."""
     swarm = Swarm()
     swarm.orders = replace(swarm.orders, settings=replace(SETTINGS, snapshot_entries=16, window=8))
@@ -184,7 +184,7 @@ def test_no_job_was_due_while_the_clock_was_wrong(wrong: int) -> None:
     assert [each.number for each in facts._jobs.triggers.jobs["report"].attempts][:1] == [91 * 24 * 3600]
 
 
-def test_nor_does_a_restart_make_up_for_it() -> None:
+def test_restart_does_not_catch_up_jobs_skipped_by_a_clock_jump() -> None:
     orders, day = LogConfig((0,), SETTINGS, jobs=(("report", Every(3600)),)), 24 * 3600 * 20
     disk = MemoryStorage(orders.config(1))
     for ticks in (
@@ -200,14 +200,14 @@ def test_nor_does_a_restart_make_up_for_it() -> None:
     assert job.done // (24 * 3600) == 91
 
 
-def test_one_robot_alone_settles_what_it_says() -> None:
+def test_lone_robot_commits() -> None:
     swarm = Swarm(count=1, voters=1, report=20)
     swarm.step(300)
     assert swarm.settled(0) > 10
     assert swarm.robots[0].mesh.sent == 0
 
 
-def test_at_one_hop_a_command_is_settled_in_two_ticks() -> None:
+def test_at_one_hop_a_command_is_committed_in_two_ticks() -> None:
     swarm = Swarm(count=5, voters=5)
     leader = swarm.leader()
     swarm.step(20)
@@ -222,7 +222,7 @@ def test_at_one_hop_a_command_is_settled_in_two_ticks() -> None:
 
 
 @pytest.mark.parametrize("hops", [1, 2, 4])
-def test_all_get_it_and_learners_too_a_tick_a_hop(hops: int) -> None:
+def test_entries_reach_learners_at_one_hop_per_tick(hops: int) -> None:
     swarm = Swarm(count=hops + 1, voters=1, reach=1)
     assert swarm.leader() == 0
     swarm.step(30)
@@ -264,7 +264,7 @@ def test_a_leader_that_dies_is_followed_by_another_and_comes_back_with_its_disk(
     assert swarm.standing(first).digest == swarm.standing(second).digest
 
 
-def test_without_a_majority_nothing_is_settled_and_with_it_again_all_is() -> None:
+def test_without_a_majority_nothing_is_committed_and_with_it_again_all_is() -> None:
     swarm = Swarm(count=3, voters=3, report=20)
     swarm.leader()
     swarm.step(100)
@@ -279,7 +279,7 @@ def test_without_a_majority_nothing_is_settled_and_with_it_again_all_is() -> Non
     assert swarm.settled(alone) > before
 
 
-def test_the_same_words_to_several_go_over_the_air_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_identical_messages_are_multicast(monkeypatch: pytest.MonkeyPatch) -> None:
     sent: list[tuple[list[int], bytes]] = []
     send = Mesh.send
 
@@ -311,7 +311,7 @@ def test_a_learner_answers_once_a_round_and_gets_everything_all_the_same() -> No
     assert swarm.settled(3) == swarm.settled(0)
 
 
-def test_commands_wait_while_there_is_more_to_say_than_budget_and_then_go_together() -> None:
+def test_forwarded_commands_are_batched_under_congestion() -> None:
     facts = LoneFacts(0, 3, LogConfig((0,), SETTINGS), 20)
     facts.begin(100)
     facts.act()
@@ -350,7 +350,7 @@ def test_a_command_that_waits_in_the_log_is_not_appended_again() -> None:
     assert replica.node.state.log.last == before + 1
 
 
-def test_nor_is_one_that_is_settled_before_who_asks_could_know() -> None:
+def test_committed_command_is_not_appended_again_before_its_sender_knows() -> None:
     swarm = Swarm()
     leader = swarm.leader()
     swarm.step(20)
@@ -389,7 +389,7 @@ def test_an_order_that_all_hear_and_bring_is_soon_known_to_all_with_half_of_all_
         assert sum(request in entry.data for entry in log.between(1, log.last)) == 1
 
 
-def test_who_stopped_with_its_disk_keeps_nothing_of_what_it_hears() -> None:
+def test_stopped_replica_buffers_no_messages() -> None:
     swarm = Swarm()
     swarm.leader()
     replica = swarm.robots[0]._replica
@@ -433,7 +433,7 @@ def test_what_was_missed_is_caught_up_with_while_others_go_on() -> None:
     assert after_an_outage(0.3) >= 0.8 * 7 * 20
 
 
-def test_a_leader_that_says_it_all_again_while_it_waits_for_its_turn_falls_behind(
+def test_leader_that_retransmits_under_congestion_falls_behind(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Heartbeats overtake entries, are refused, and the entries join the queue once more."""
@@ -452,7 +452,7 @@ def test_a_leader_that_says_it_all_again_while_it_waits_for_its_turn_falls_behin
         _encoder.encode(VoteRequest(2**60, 1, 0, 0, 0, False, False)),
     ],
 )
-def test_what_is_none_of_the_logs_is_counted_and_does_nothing(payload: bytes) -> None:
+def test_invalid_message_is_counted_and_ignored(payload: bytes) -> None:
     facts = LoneFacts(0, 3, LogConfig((0, 1, 2), SETTINGS), 20)
     facts.begin(100)
     mesh = Mesh(1, 3, LogConfig(()).mesh, 20)
@@ -470,7 +470,7 @@ def test_what_is_none_of_the_logs_is_counted_and_does_nothing(payload: bytes) ->
 @pytest.mark.parametrize(
     "data", [b"", b"\xc1", b"\x91" * 3000, _encoder.encode(([], [])), _encoder.encode(([1, 1], [])), b"\x90"]
 )
-def test_a_configuration_that_is_none_is_a_fault_and_changes_nothing(data: bytes) -> None:
+def test_malformed_configuration_is_counted_and_ignored(data: bytes) -> None:
     swarm = Swarm()
     swarm.leader()
     swarm.step(20)
@@ -530,7 +530,7 @@ def fly(robots: list[Agent], at: Callable[..., object], ticks: int) -> list[list
     return frames
 
 
-def test_a_snapshot_that_is_none_stops_the_log_and_stays_off_the_disk() -> None:
+def test_malformed_snapshot_stops_the_log_and_is_not_stored() -> None:
     """Without authentication any sender can claim to be the leader and send a snapshot."""
     disk = MemoryStorage(LogConfig((0, 1, 2), SETTINGS).config(3))
     facts = LoneFacts(0, 3, LogConfig((0, 1, 2), SETTINGS), 20, disk)
@@ -667,7 +667,7 @@ def test_the_digest_tells_other_places_from_the_same_commands() -> None:
     assert one.digest != other.digest
 
 
-def test_over_the_air_all_begin_a_log_and_who_lost_its_disk_says_why_it_has_no_vote() -> None:
+def test_log_bootstraps_and_a_voter_with_a_new_disk_reports_why_it_waits() -> None:
     rng = np.random.default_rng(0)
     swarm = Swarm(count=5, voters=3, reach=2)
     swarm.disks = [MemoryStorage(swarm.orders.config(5), 100 + robot) for robot in range(5)]

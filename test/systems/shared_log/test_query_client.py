@@ -219,7 +219,7 @@ def test_an_end_that_is_cut_off_while_it_is_read_is_not_told() -> None:
     assert len(client.saved.entries) == 60
 
 
-def test_a_robot_that_takes_back_what_it_called_settled_is_told_so() -> None:
+def test_contradicting_a_committed_entry_is_a_fault() -> None:
     robot, client, air = Robot(commands(200)), asker(), Air()
     robot.state.log.commit = 200
 
@@ -307,7 +307,7 @@ def test_with_forged_pages_only_nothing_is_believed() -> None:
     assert client.silence(5.0) == 5.0
 
 
-def test_who_does_not_ask_for_a_proof_believes_a_stranger() -> None:
+def test_client_without_verification_accepts_forged_pages() -> None:
     robot, air = Robot(commands(20)), Air()
     client = asker(accept=lambda _, __: True)
 
@@ -409,7 +409,7 @@ def test_no_bytes_and_no_page_make_it_raise(wanted: Wanted, heard: list[bytes | 
         assert client.saved
 
 
-def test_a_log_beyond_all_numbers_is_a_sentence() -> None:
+def test_index_out_of_range_is_a_fault() -> None:
     """Its next index would not fit into a request."""
     client = asker(accept=lambda _, __: True)
     known = Known(1, 0, 2**53, 2**53, 2**53)

@@ -76,7 +76,7 @@ def test_of_an_empty_log_there_is_a_snapshot_and_nothing_behind_it() -> None:
 @pytest.mark.parametrize(
     ("part", "place"), [("log", 0), ("log", 12), ("log", MOST), ("journal", 2), ("journal", MOST), ("state", MOST)]
 )
-def test_from_a_place_where_nothing_is_nothing_is_told(part: SystemComponent, place: int) -> None:
+def test_position_out_of_range_gives_an_empty_page(part: SystemComponent, place: int) -> None:
     page = asked(teller(standing(commands(10)), [b"line"]), part, place)
     told = page.data if isinstance(page, Chunk) else page.lines if isinstance(page, Lines) else page.entries
     assert not told
@@ -126,7 +126,7 @@ def test_what_a_snapshot_covers_is_told_as_long_as_it_is_kept() -> None:
     assert whole == log.snapshot
 
 
-def test_what_is_not_stored_is_not_told() -> None:
+def test_unstored_entries_are_not_sent() -> None:
     state = standing(commands(2))
     state.append(commands(1))
     page = asked(teller(state), "log", 1)
@@ -137,7 +137,7 @@ def test_what_is_not_stored_is_not_told() -> None:
     assert read_told(data)[0].known == Known(7, None, 0, 0, 2)
 
 
-def test_whoever_asks_how_often_only_so_many_are_answered_in_a_second() -> None:
+def test_replies_are_rate_limited() -> None:
     robot = teller(standing())
     question = pack_question(LogQuestion(5, OWN, "log", 1))
     answered = sum(robot.answer(question, k / 10_000) is not None for k in range(10_000))
@@ -165,7 +165,7 @@ GOOD = pack_question(LogQuestion(5, OWN, "log", 1))
         (asking.wrap(b"SA", 1, b"\xc1", QUESTION), "garbage"),
     ],
 )
-def test_what_is_no_question_to_it_is_counted_and_not_answered(data: bytes, cause: str) -> None:
+def test_invalid_request_is_counted_and_not_answered(data: bytes, cause: str) -> None:
     robot = teller(standing(commands(3)))
     assert robot.answer(data, 0.0) is None
     assert robot.refused == {cause: 1}

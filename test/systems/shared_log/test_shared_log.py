@@ -72,7 +72,7 @@ def test_an_entry_is_said_in_words(entry: Entry, words: str) -> None:
     assert say(entry, NAMES, 20) == words
 
 
-def test_what_a_majority_of_the_voters_holds_is_settled_and_the_rest_is_not() -> None:
+def test_what_a_majority_of_the_voters_holds_is_committed_and_the_rest_is_not() -> None:
     start = Snapshot(0, 0, members([0, 1, 2], [3]))
     first, second, other = Entry(1, NOTHING), Entry(1, COMMAND, REPORT), Entry(2, NOTHING)
     held = {"a": (first, second), "b": (first, other), "c": (first,), "d": (first, second)}
@@ -106,7 +106,7 @@ def test_of_a_run_in_memory_the_folder_keeps_each_disk(tmp_path: Path, capsys: p
     assert "has no jobs" in capsys.readouterr().err
 
 
-def test_what_one_snapshot_covers_is_settled_whoever_holds_it() -> None:
+def test_what_one_snapshot_covers_is_committed_whoever_holds_it() -> None:
     start, later = Snapshot(0, 0, members([0, 1, 2])), Snapshot(2, 1, members([0, 1, 2]))
     first, second = Entry(1, NOTHING), Entry(1, COMMAND, REPORT)
     log = SharedLog(
@@ -122,7 +122,7 @@ def test_what_one_snapshot_covers_is_settled_whoever_holds_it() -> None:
     assert ["not settled" in line for line in lines] == [False, False, True]
 
 
-def test_a_folder_without_a_log_is_a_sentence(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_folder_without_a_log_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["log", str(tmp_path)]) == 2
     assert "no run folder, world.yaml is missing" in capsys.readouterr().err
     (tmp_path / "world.yaml").write_text(WORLD)
@@ -135,7 +135,7 @@ def test_a_folder_without_a_log_is_a_sentence(tmp_path: Path, capsys: pytest.Cap
     assert "shared no log" in capsys.readouterr().err
 
 
-def test_a_disk_of_another_robot_is_a_sentence(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_disk_of_another_robot_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "world.yaml").write_text(WORLD)
     disk = open_disk(tmp_path / "facts", "b", members([0]))
     disk.save(Ready(Vote(1), None, False, 1, (), [], [], []))

@@ -47,7 +47,7 @@ def test_a_step_changes_one_voter_and_keeps_a_living_majority(
     assert set(after.voters) - set(config.voters) <= fit
 
 
-def test_the_silent_one_goes_before_another_comes_and_then_nothing_is_to_be_done() -> None:
+def test_silent_voter_is_removed_before_a_learner_is_promoted() -> None:
     config, steps = members([0, 1, 2, 3, 4], [5, 6]), []
     while after := next_config(config, own=0, heard={1, 2, 4, 5, 6}, fit={5, 6} - set(config.voters), wanted=5):
         config = after
@@ -68,7 +68,7 @@ def test_otherwise_voters_stay(heard: set[int], fit: set[int], why: str) -> None
     assert next_config(members([0, 1, 2, 3, 4], [5]), 0, heard, fit, 5) is None, why
 
 
-def test_who_was_silent_and_comes_back_in_between_does_not_leave_an_even_number() -> None:
+def test_returning_voter_does_not_leave_an_even_number() -> None:
     after = next_config(members([0, 1, 2, 5], [6]), own=5, heard={0, 1, 2, 6}, fit={6}, wanted=3)
     assert after == members([0, 1, 5], [2, 6])
 
@@ -109,7 +109,7 @@ def test_two_of_three_voters_may_die_one_after_the_other_if_others_take_their_pl
 
 
 @pytest.mark.parametrize("later", [5, 40, 75])
-def test_the_log_goes_on_if_who_was_to_take_a_place_dies_as_well(later: int) -> None:
+def test_log_survives_the_failure_of_the_replacement(later: int) -> None:
     found = swarm()
     die(found)
     found.step(later)
@@ -144,7 +144,7 @@ def test_a_leader_that_is_cut_off_changes_nothing() -> None:
     assert voters(found, leader) == (0, 1, 2)
 
 
-def test_who_comes_back_learns_and_does_not_disturb() -> None:
+def test_removed_voter_returns_as_a_learner() -> None:
     found = swarm()
     leader = die(found)
     (dead,) = found.off

@@ -85,7 +85,7 @@ def without_its_log(made: SquadCluster) -> None:
     made.step((TERM + 7) * BARRIER)
 
 
-def test_who_has_lost_its_squad_is_taken_in_by_another_and_votes_in_one_only() -> None:
+def test_robot_without_a_squad_joins_another_and_votes_in_only_one() -> None:
     made = cluster()
     without_its_log(made)
     left = [robot for robot in made.config.squads[0] if robot not in made.dead]
@@ -102,7 +102,7 @@ def test_who_has_lost_its_squad_is_taken_in_by_another_and_votes_in_one_only() -
     assert not made.found.broken
 
 
-def test_who_stands_among_others_joins_them_once_its_squad_lets_it_go() -> None:
+def test_separated_robot_joins_its_neighbours_squad() -> None:
     made = cluster(size=6)
     made.eager = 0.0
     made.spot = [robot // 6 for robot in range(18)]
@@ -154,7 +154,7 @@ def last_of(made: SquadCluster) -> list[int]:
     return [robot.log.ledger.changes for robot in made.robots]
 
 
-def test_what_all_asked_for_is_in_force_after_the_next_barrier_in_one_order() -> None:
+def test_global_changes_apply_after_the_next_barrier_in_one_order() -> None:
     made = cluster()
     made.step(BARRIER - made.tick % BARRIER + 25)
     for robot in (3, 5, 9, 10):
@@ -185,7 +185,7 @@ def test_a_squad_that_is_away_gets_no_change_until_it_is_back() -> None:
     assert not made.found.broken
 
 
-def test_what_hurries_is_known_in_all_squads_before_it_is_settled() -> None:
+def test_urgent_change_reaches_all_squads_before_it_commits() -> None:
     made = cluster()
     made.step(BARRIER - made.tick % BARRIER + 25)
     for change in (b"go", b"stay", HURRIED):  # it does not wait for all that was asked before
@@ -306,7 +306,7 @@ SCENES = {  # for each mutant: the scenario that exposes it, and the expected vi
 
 
 @pytest.mark.parametrize("bug", PLANTED)
-def test_without_a_rule_it_is_found(bug: str) -> None:
+def test_each_mutant_is_detected(bug: str) -> None:
     happens, said = SCENES[bug]
     with planted(bug) as kind:
         made = cluster(kind=kind)
@@ -316,7 +316,7 @@ def test_without_a_rule_it_is_found(bug: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
-def test_through_losses_cuts_and_crashes_it_holds_and_goes_on(seed: int) -> None:
+def test_safety_and_progress_under_packet_loss_partitions_and_crashes(seed: int) -> None:
     found = play(seed).found
     assert not found.broken
     assert found.turns > 10

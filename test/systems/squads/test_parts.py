@@ -36,7 +36,7 @@ CONFIG = squad_config(squads=3, size=4, docks=3, jobs=1)
 
 
 @given(seed=st.integers(0, 10_000), count=st.integers(4, 60), size=st.integers(4, 12))
-def test_everybody_is_in_one_squad_which_is_whole_wherever_all_are(seed: int, count: int, size: int) -> None:
+def test_squads_partition_the_robots_and_are_connected(seed: int, count: int, size: int) -> None:
     places = np.random.default_rng(seed).uniform(0.0, 1.0, (count, 2))
     away = np.sqrt(np.square(places[:, None] - places).sum(axis=2))
     links = (away < 2.5 / np.sqrt(count)) & ~np.eye(count, dtype=bool)
@@ -53,7 +53,7 @@ def test_groups_that_stand_apart_are_squads() -> None:
     assert form_squads(places, links, 5) == tuple(tuple(range(5 * group, 5 * group + 5)) for group in range(3))
 
 
-def test_the_log_of_all_has_times_as_long_as_its_way_is_beside_that_in_a_squad() -> None:
+def test_root_log_timeouts_scale_with_the_network_diameter() -> None:
     places = np.array([[float(robot), 0.0] for robot in range(16)])
     links = np.abs(places[:, 0, None] - places[:, 0]) == 1.0
     squads = form_squads(places, links, 4)
@@ -74,7 +74,7 @@ class Heard:
         return 2 if robot in self.robots else UNKNOWN
 
 
-def test_everybody_helps_a_squad_for_long_only_where_that_lets_a_silent_robot_be_heard() -> None:
+def test_all_robots_keep_relaying_only_if_that_reaches_a_silent_member() -> None:
     def helped(until: dict[int, set[int]]) -> int:
         """Return for how many ticks all robots relay, given which members are reachable from which tick."""
         reach, mesh, found = Reach(), Heard({1, 2}), 0
@@ -119,7 +119,7 @@ def test_a_late_report_changes_nothing_and_each_state_vouches_for_the_one_before
     assert at(other, 6, 0, 1, 2).root != second.root
 
 
-def test_what_an_absent_squad_owns_stays_its_own_for_a_term_and_then_goes_to_who_owns_least() -> None:
+def test_absent_squad_keeps_ownership_for_one_term() -> None:
     barriers = Barriers(CONFIG)  # squad 0 owns a dock and the job, the others a dock each
     at(barriers, 5, 0, 1, 2, tallies=(0, 0, 0, 70))
     for number in range(6, 6 + TERM):
@@ -142,7 +142,7 @@ def test_a_squad_that_was_at_no_barrier_keeps_what_it_owns() -> None:
     assert barriers.state.titles[0] == Title(0, 1, 0)
 
 
-def test_who_asks_for_another_squad_changes_unless_its_own_is_there() -> None:
+def test_robot_moves_unless_its_squad_is_present() -> None:
     barriers = Barriers(CONFIG)
     barriers.apply(1, pack(Plea(3, 1)))
     barriers.apply(1, pack(Plea(8, 1)))
@@ -151,7 +151,7 @@ def test_who_asks_for_another_squad_changes_unless_its_own_is_there() -> None:
     assert state.members(1) == (3, 4, 5, 6, 7)
 
 
-def test_who_stands_apart_changes_one_at_a_time_from_a_squad_that_can_spare_it() -> None:
+def test_separated_robots_move_one_at_a_time_if_their_squad_can_spare_them() -> None:
     barriers = Barriers(squad_config(squads=3, size=6))
     for robot in (3, 4, 8):
         barriers.apply(1, pack(Plea(robot, 2, apart=True)))
@@ -161,7 +161,7 @@ def test_who_stands_apart_changes_one_at_a_time_from_a_squad_that_can_spare_it()
 
 
 @given(st.binary(max_size=40))
-def test_bytes_that_say_nothing_change_nothing(data: bytes) -> None:
+def test_malformed_commands_change_nothing(data: bytes) -> None:
     barriers, ledger = Barriers(CONFIG), ledger_of(CONFIG, 0)[0]
     before = barriers.snapshot(), ledger.snapshot()
     if data[:1] not in (b"\x92", b"\x93"):
@@ -190,7 +190,7 @@ def test_a_squad_gives_no_permits_for_docks_of_others_and_does_none_of_their_job
     assert not triggers.jobs["job_0"].attempts
 
 
-def test_what_comes_to_a_squad_begins_empty_with_higher_tokens_and_goes_on_where_it_was() -> None:
+def test_acquired_dock_starts_empty_with_higher_tokens_and_a_job_resumes() -> None:
     ledger, semaphores, triggers = ledger_of(CONFIG, 1)
     state = ledger.state
     titles = (Title(1, 7, 9), *state.titles[1:3], Title(1, 8, 9))

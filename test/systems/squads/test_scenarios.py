@@ -68,7 +68,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("parts", "said"), WRONG)
-def test_what_can_not_work_is_a_sentence(parts: dict[str, Any], said: str) -> None:
+def test_invalid_world_is_reported(parts: dict[str, Any], said: str) -> None:
     problems = [problem for problem in check(scenario(**parts)) if "squads" in problem or "one log" in problem]
     assert len(problems) == 1
     assert said in problems[0]
