@@ -39,7 +39,7 @@ def checked_weights(weights: ArrayLike | Matrix) -> Matrix:
         apart = matrix - np.swapaxes(matrix, -1, -2)
     skew = float(np.abs(apart).max(initial=0.0))
     if skew > _ROUNDING:
-        raise ConsensusError(f"weights differ by {skew:.3g} from their transpose: only symmetric ones keep the average")
+        raise ConsensusError(f"weights differ by {skew:.3g} from their transpose: must be symmetric")
     sums = np.asarray(matrix.sum(axis=-1)).reshape(-1)
     worst = int(abs(sums - 1).argmax())
     if abs(sums[worst] - 1) > _ROUNDING:
@@ -63,7 +63,7 @@ def _check_connected(matrix: Matrix) -> None:
         parts, label = sparse.csgraph.connected_components(abs(each), directed=False)
         if parts > 1:
             other = int((label != label[0]).argmax())
-            raise ConsensusError(f"the network is split into {parts} parts: node 0 never hears of node {other}")
+            raise ConsensusError(f"the network is split into {parts} parts: no path from node 0 to node {other}")
 
 
 def product(matrix: Matrix, values: Array) -> Array:
@@ -89,7 +89,7 @@ def checked_values(values: ArrayLike, nodes: int) -> Array:
 def checked_rho(rho: float) -> float:
     """Return the convergence factor rho, which must be in [0, 1)."""
     if not 0 <= rho < 1:
-        raise ConsensusError(f"rho is {rho}, must be at least 0 and below 1: with such weights nothing converges")
+        raise ConsensusError(f"rho is {rho}, must be at least 0 and below 1: otherwise averaging does not converge")
     return rho
 
 

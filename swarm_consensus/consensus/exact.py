@@ -47,13 +47,13 @@ def schedule(adjacency: ArrayLike) -> Array:
     """
     matrix = laplacian(adjacency)
     if not is_connected(adjacency):
-        raise ConsensusError("the network is split: its parts never hear of each other")
+        raise ConsensusError("the network is split: it must be connected")
     values: Array = np.linalg.eigvalsh(matrix)[1:].astype(float)
     if not len(values):
         return values
     if values[0] < _SMALLEST * values[-1]:
         raise ConsensusError(
-            f"eigenvalues from {values[0]:.3g} to {values[-1]:.3g} are too far apart to divide by: a link is too faint"
+            f"eigenvalues from {values[0]:.3g} to {values[-1]:.3g} are too far apart to divide by: a link is too weak"
         )
     parts = np.split(values, np.flatnonzero(np.diff(values) > _SAME * values[-1]) + 1)
     return _leja(np.array([part.mean() for part in parts]))

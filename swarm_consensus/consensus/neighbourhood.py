@@ -59,7 +59,7 @@ def heard(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> NDArray[np.
     """
     if neighbours.shape[-1] != own.shape[-1] or neighbours.shape[-2] != mask.shape[-1]:
         raise ConsensusError(
-            f"own value {own.shape}, neighbours' {neighbours.shape} and mask {mask.shape} do not fit: "
+            f"own value {own.shape}, neighbours' {neighbours.shape} and mask {mask.shape} do not match: "
             "must be (..., d), (..., k, d) and (..., k)"
         )
     return np.asarray(mask & np.logical_and.reduce(np.isfinite(neighbours), axis=-1))

@@ -60,7 +60,7 @@ def step(own: Array, neighbours: Array, mask: NDArray[np.bool_], liars: int) -> 
     ConsensusError
         If F is negative or the shapes do not match.
     """
-    checked_count("the number of liars F", liars)
+    checked_count("the number of Byzantine neighbours F", liars)
     usable = heard(own, neighbours, mask)
     if np.logical_and.reduce(usable, axis=None):
         return _trimmed(own, neighbours, usable.shape[-1], liars)

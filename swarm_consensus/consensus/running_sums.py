@@ -220,6 +220,6 @@ class RunningSums:
         if counted.ndim != 1 or not (abs(counted) < most).all():
             raise ConsensusError(
                 f"value {value} must be a vector of numbers between {-most * self.resolution:.6g} and "
-                f"{most * self.resolution:.6g}; a coarser resolution than {self.resolution:.3g} widens that"
+                f"{most * self.resolution:.6g}; a coarser resolution than {self.resolution:.3g} allows larger values"
             )
         return [round(number) for number in counted.tolist()]

@@ -83,7 +83,7 @@ def random_geometric(count: int, radius: float, rng: np.random.Generator) -> Arr
         links = proximity(rng.random((count, 2)), radius)
         if is_connected(links):
             return links
-    raise GraphError(f"none of {_DRAWS} graphs drawn with {count} nodes and radius {radius:g} is connected")
+    raise GraphError(f"none of {_DRAWS} random graphs with {count} nodes and radius {radius:g} is connected")
 
 
 def _at_least(least: int, **sizes: int) -> None:

@@ -64,9 +64,9 @@ def checked(adjacency: ArrayLike) -> Array:
     if (matrix < 0).any():
         raise GraphError(f"adjacency has a negative weight, {matrix.min()}")
     if not np.array_equal(matrix, np.swapaxes(matrix, -1, -2)):
-        raise GraphError("adjacency is not symmetric: links work both ways")
+        raise GraphError("adjacency is not symmetric: links must be undirected")
     if np.diagonal(matrix, axis1=-2, axis2=-1).any():
-        raise GraphError("adjacency has a weight on its diagonal: nobody is its own neighbour")
+        raise GraphError("adjacency has a weight on its diagonal: self-loops are not allowed")
     return matrix
 
 

@@ -127,7 +127,7 @@ def unpack(data: bytes) -> Message:
     try:
         return _decoder.decode(data)
     except UNREADABLE:
-        raise BundleFault("bytes that are no message about a bundle") from None
+        raise BundleFault("not a valid bundle message") from None
 
 
 class Transfer:
@@ -335,7 +335,7 @@ class Transfer:
 
     def _report_forgery(self, peer: int, chunk: FileChunk) -> None:
         self.counters.false_chunks += 1
-        description = f"robot {peer} handed on chunk {chunk.index} of bundle '{self.manifest.name}' altered"
+        description = f"robot {peer} forwarded a forged chunk {chunk.index} of bundle '{self.manifest.name}'"
         self.counters.faults[peer] = description
         self.forget(peer)
 
@@ -349,7 +349,7 @@ class Transfer:
         chunks = split(data, self.manifest.chunk)
         tree = MerkleTree(chunks)
         if len(data) != self.manifest.size or tree.root() != self.manifest.root:
-            raise BundleFault(f"bundle '{self.manifest.name}': these are not the data that its manifest vouches for")
+            raise BundleFault(f"bundle '{self.manifest.name}': the data do not match its manifest")
         for index, piece in enumerate(chunks):
             self._nodes.verify(index, piece, tree.inclusion(index))
             self._chunks[index] = piece

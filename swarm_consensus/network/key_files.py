@@ -113,7 +113,7 @@ def next_epoch(folder: Path, name: str, now: int = 0) -> int:
     """
     path = folder / (_checked(name) + EPOCH)
     if not path.exists():
-        raise KeyFault(f"{path}: is missing; epochs of this key can't be told any more, so make a new key")
+        raise KeyFault(f"{path}: is missing; the last epoch of this key is unknown, so make a new key")
     stored = _integer(path, _read(path, "epoch", secret=False), "epoch")
     epoch = max(stored + 1, min(now, _LAST_DATED))
     if epoch > LARGEST_EPOCH:
@@ -240,11 +240,11 @@ def _read(path: Path, what: str, secret: bool) -> dict[str, str]:
 
 def _inspect(path: Path, status: os.stat_result, secret: bool) -> None:
     if not stat.S_ISREG(status.st_mode):
-        raise KeyFault(f"{path}: is no regular file")
+        raise KeyFault(f"{path}: is not a regular file")
     if status.st_size > LARGEST:
         raise KeyFault(f"{path}: has {status.st_size} bytes, must be at most {LARGEST}")
     if secret and status.st_uid != os.geteuid():
-        raise KeyFault(f"{path}: belongs to user {status.st_uid}, must belong to user {os.geteuid()}, who reads it")
+        raise KeyFault(f"{path}: belongs to user {status.st_uid}, must belong to user {os.geteuid()}, the current user")
     mode = stat.S_IMODE(status.st_mode)
     if secret and mode & 0o077:
         raise KeyFault(f"{path}: has permissions {mode:04o}, others may use it; must be 0600 ('chmod 600 {path}')")
@@ -255,11 +255,11 @@ def _fields(path: Path, data: bytes, what: str) -> dict[str, str]:
     body, mark, check = text.rpartition("check: ")
     first = f"swarm {what} 1\n"
     if not first.startswith(text[: len(first)]):
-        raise KeyFault(f"{path}: is no {what} of version 1")
+        raise KeyFault(f"{path}: is not a version 1 {what} file")
     if not mark or not check.endswith("\n"):
         raise KeyFault(f"{path}: is cut off after {len(data)} bytes")
     if check != _checksum(body) + "\n":
-        raise KeyFault(f"{path}: is damaged, its checksum does not fit")
+        raise KeyFault(f"{path}: is damaged, its checksum does not match")
     lines = (line.partition(": ") for line in body.removeprefix(first).splitlines())
     return {name: value for name, _, value in lines}
 

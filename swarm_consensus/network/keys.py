@@ -88,4 +88,4 @@ class PrivateKey:
         return f"PrivateKey(of {self.public.fingerprint})"
 
     def __reduce__(self) -> NoReturn:
-        raise TypeError("a private key is not pickled")
+        raise TypeError("a private key cannot be pickled")

@@ -126,7 +126,7 @@ class MerkleTree:
         if size is None:
             return len(self)
         if not 0 <= size <= len(self):
-            raise MerkleError(f"a tree of {size} entries is asked of one of {len(self)}")
+            raise MerkleError(f"size is {size}, must be from 0 to {len(self)}, the number of entries")
         return size
 
     def _at(self, level: int, position: int) -> bytes:

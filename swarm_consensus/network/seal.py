@@ -84,7 +84,7 @@ class Sealer:
 
     def __init__(self, sender: int, epoch: int, kind: Kind, prove: Callable[[bytes], bytes]) -> None:
         if not 0 <= epoch <= LARGEST_EPOCH:
-            raise KeyFault(f"epoch is {epoch}, must be from 0 to {LARGEST_EPOCH}: a new key is due")
+            raise KeyFault(f"epoch is {epoch}, must be from 0 to {LARGEST_EPOCH}: make a new key")
         if not 0 <= sender <= 255:
             raise KeyFault(f"sender is {sender}, must be from 0 to 255")
         self._sender, self._epoch, self._prove = sender, epoch, prove

@@ -51,7 +51,7 @@ from swarm_consensus.optimization.checks import OptimizationError, checked_above
 def checked_relaxation(relaxation: float) -> float:
     """Return alpha, which must be in (0, 1): at 1 the operator is not averaged and the iterates may cycle."""
     if not 0.0 < relaxation < 1.0:
-        raise OptimizationError(f"relaxation is {relaxation:g}, must be above 0 and below 1: only then it converges")
+        raise OptimizationError(f"relaxation is {relaxation:g}, must be above 0 and below 1 for convergence")
     return relaxation
 
 
@@ -127,12 +127,12 @@ def checked_both_ways(adjacency: ArrayLike, nodes: int) -> Array:
     skew = np.argwhere(links != links.T)
     if len(skew):
         i, j = skew[0].tolist()
-        raise OptimizationError(f"adjacency[{i}, {j}] is not adjacency[{j}, {i}]: offers must go both ways")
+        raise OptimizationError(f"adjacency[{i}, {j}] is not adjacency[{j}, {i}]: links must be undirected")
     alone = np.flatnonzero(links.sum(axis=1) == 0.0)
     if len(alone) and nodes > 1:
-        raise OptimizationError(f"node {alone[0]} has no neighbour, must have at least 1 to agree with anybody")
+        raise OptimizationError(f"node {alone[0]} has no neighbour, must have at least 1")
     if not is_connected(links):
-        raise OptimizationError("adjacency falls into parts, must be connected: each part would settle by itself")
+        raise OptimizationError("adjacency is disconnected, must be connected: each component would converge alone")
     return links
 
 

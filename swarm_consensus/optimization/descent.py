@@ -87,5 +87,5 @@ def limit(weights: ArrayLike, terms: Quadratic, size: float) -> Array:
         own = slice(node * dims, (node + 1) * dims)
         system[own, own] += size * terms.hessian[node]
     if np.linalg.cond(system) > 1e14:
-        raise OptimizationError("the sum of the terms is flat in some direction, must be curved in all of them")
+        raise OptimizationError("the sum of the terms is flat in some direction, must be strictly convex")
     return np.asarray(np.linalg.solve(system, -size * terms.linear.ravel()).reshape(count, dims))

@@ -99,8 +99,8 @@ class Exchange:
             if all(node.done for node in self.nodes.values()):
                 return self.rounds - first
         raise OptimizationError(
-            f"not settled after {most} rounds: {_worst(self.nodes)}. The problem may have no optimum (limits that "
-            "exclude each other, a cost without a floor), or need more rounds or another penalty"
+            f"not converged after {most} rounds: {_worst(self.nodes)}. The problem may have no optimum "
+            "(disjoint bounds or an unbounded cost), or need more rounds or another penalty"
         )
 
     def points(self) -> Array:

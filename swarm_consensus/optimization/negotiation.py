@@ -50,7 +50,7 @@ def own_best(term: Term, start: Array) -> Array:
         if np.abs(point - before).max() <= _STILL * (1.0 + np.abs(point).max()):
             return point
         weight = max(0.5 * weight, 1e-9)
-    raise OptimizationError(f"a cost still falls at {point.tolist()}, must have a least value: limit the policy")
+    raise OptimizationError(f"a cost still decreases at {point.tolist()}, must have a minimum: bound the policy")
 
 
 @dataclass(slots=True)

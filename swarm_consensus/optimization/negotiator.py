@@ -90,7 +90,7 @@ class NegotiatorSettings:
         if self.windows and self.relaxation != 0.5:
             raise OptimizationError(
                 f"relaxation is {self.relaxation:g}, must be 0.5 where the penalty changes, as windows is "
-                f"{self.windows}: with another one the residuals do not tell which way"
+                f"{self.windows}: otherwise the residuals do not show how to adapt it"
             )
         if not min(self.absolute, self.relative) >= 0.0 or self.absolute + self.relative == 0.0:
             raise OptimizationError(

@@ -65,6 +65,6 @@ def solve(statistics: ArrayLike) -> Array:
     if (values[..., 0] <= _FLAT * abs(values[..., -1])).any():
         raise OptimizationError(
             f"the averaged matrix has the eigenvalue {values[..., 0].min():.3g} beside {values[..., -1].max():.3g}, "
-            "must be well above 0: all measurements together leave a direction open; add a ridge"
+            "must be well above 0: the combined measurements are rank-deficient; add a ridge"
         )
     return np.asarray(np.linalg.solve(matrix, array[..., -size:, None])[..., 0])

@@ -158,7 +158,7 @@ def _boxed(hessian: Array, linear: Array, low: Array, high: Array) -> Array:
         np.ascontiguousarray(hessian), linear.copy(), rows, high.copy(), low.copy(), sense, primal_tol=1e-12
     )
     if flag != 1:  # a solution exists, so this is a numerical failure
-        raise OptimizationError(f"the step within limits was not found, DAQP says {flag}: scale the unknowns alike")
+        raise OptimizationError(f"the bounded proximal step failed with DAQP exit flag {flag}: rescale the unknowns")
     return np.asarray(np.minimum(np.maximum(np.asarray(point), low), high))
 
 

@@ -1,4 +1,4 @@
-"""Networks and weights for tests of the consensus room."""
+"""Networks and weights for the consensus tests."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def contraction(weights: np.ndarray) -> float:
 
 
 def random_network(rng: np.random.Generator, size: int | None = None) -> np.ndarray:
-    """Return a random tree with some links more: always connected."""
+    """Return a random tree with extra links, which is always connected."""
     size = size or int(rng.integers(2, 25))
     links = np.zeros((size, size))
     for node in range(1, size):

@@ -1,4 +1,4 @@
-"""Two registers, Chebyshev, the exact finite rule, and extremes."""
+"""Two-register and Chebyshev acceleration, finite-time consensus, and max-consensus."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ def test_chebyshev_keeps_its_bound_at_every_step_on_100_random_graphs() -> None:
         first = distance(registers.current)
         for k in range(400):
             bound = chebyshev.bound(rho, k)
-            if bound < 1e-10:  # 1e-4 of that is where rounding begins
+            if bound < 1e-10:  # rounding error starts at 1e-4 of this
                 break
             assert distance(registers.current) <= (1 + 1e-4) * bound * first + 1e-15
             registers = two_register.step(registers, weights @ registers.current, chebyshev.weight(rho, k))
 
 
 def test_chebyshev_reaches_its_bound_and_the_others_do_not_keep_it() -> None:
-    """On the mode of rho, all of 1/T_k is left; the plain rule and two registers are above it."""
+    """The mode of rho attains 1/T_k; plain and two-register averaging exceed it."""
     weights = metropolis(adjacency(nx.path_graph(10)))
     values, modes = np.linalg.eigh(weights - 0.1)
     slowest = modes[:, abs(values).argmax()]
@@ -64,7 +64,7 @@ def test_two_registers_shrink_at_the_theoretical_rate() -> None:
         for k in (0, 1, 2, 7, 40):
             after = distance(two_register.run(weights, values, k, rho))
             assert after <= two_register.bound(rho, k) * distance(values) * (1 + 1e-9) + 1e-13
-    # (1 + k s) q^k: what is left from one round to the next tends to q = rho / (1 + sqrt(1 - rho^2)), here 1/2
+    # (1 + k s) q^k: the ratio between rounds tends to q = rho / (1 + sqrt(1 - rho^2)), here 1/2
     assert two_register.bound(0.8, 901) / two_register.bound(0.8, 900) == pytest.approx(0.5, rel=2e-3)
 
 
@@ -94,7 +94,7 @@ def test_exact_after_one_round_for_each_distinct_eigenvalue(graph: nx.Graph, rou
 
 
 def test_the_order_of_the_eigenvalues_decides() -> None:
-    """The mutant: ascending order, the natural one, on a path of 50 leaves nothing of the average."""
+    """The mutant: with ascending order, rounding destroys the average on a path of 50 nodes."""
     links = adjacency(nx.path_graph(50))
     values = np.random.default_rng(0).normal(size=50)
     matrix = np.diag(links.sum(axis=1)) - links
@@ -105,12 +105,12 @@ def test_the_order_of_the_eigenvalues_decides() -> None:
     assert distance(exact.run(links, values)) < 1e-6
 
 
-def test_exact_refuses_a_split_network() -> None:
+def test_exact_rejects_a_disconnected_network() -> None:
     with pytest.raises(ConsensusError, match="split"):
         exact.schedule(np.zeros((2, 2)))
 
 
-def test_extremes_are_everywhere_after_as_many_rounds_as_the_network_is_wide() -> None:
+def test_extremes_spread_within_the_network_diameter() -> None:
     graph = nx.path_graph(9)
     near = neighbourhoods(adjacency(graph))
     first = np.random.default_rng(0).normal(size=(9, 2))
@@ -123,13 +123,13 @@ def test_extremes_are_everywhere_after_as_many_rounds_as_the_network_is_wide() -
     np.testing.assert_array_equal(low, np.broadcast_to(first.min(axis=0), (9, 2)))
 
 
-def test_extremes_pass_over_what_was_not_heard_or_is_no_number() -> None:
+def test_extremes_ignore_missing_and_non_finite_values() -> None:
     own, said = np.zeros(1), np.array([[np.nan], [np.inf], [5.0], [1.0]])
     assert extremes.maximum(own, said, np.array([True, True, False, True])) == 1.0
     assert extremes.minimum(own, said[:0], np.zeros(0, dtype=bool)) == 0.0
 
 
-def test_a_link_too_faint_to_divide_by_is_refused_instead_of_a_wrong_mean() -> None:
+def test_a_very_weak_link_raises_instead_of_giving_a_wrong_mean() -> None:
     links = np.diag([1.0, 1e-12, 1.0], 1)
-    with pytest.raises(ConsensusError, match="a link is too faint"):
+    with pytest.raises(ConsensusError, match="a link is too weak"):
         exact.run(links + links.T, [0.0, 0.0, 0.0, 8.0])

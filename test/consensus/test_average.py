@@ -1,4 +1,4 @@
-"""Plain averaging and the mix on board: rates, sparse and dense, bad input."""
+"""Plain averaging and the per-robot mixing step: rates, sparse and dense weights, invalid input."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from swarm_consensus.consensus import ConsensusError, average, chebyshev, exact,
 from swarm_consensus.consensus.neighbourhood import neighbourhoods
 
 
-def test_one_alone_keeps_its_value() -> None:
+def test_a_single_node_keeps_its_value() -> None:
     assert average.run([[1.0]], [3.0], 5) == [3.0]
     own = np.array([3.0])
     np.testing.assert_array_equal(average.mix(own, np.zeros((0, 1)), np.zeros(0), np.zeros(0, dtype=bool)), own)
@@ -40,7 +40,7 @@ def test_each_round_shrinks_the_distance_by_rho_and_keeps_the_mean(seed: int) ->
 
 
 @given(st.integers(0, 2**32))
-def test_a_robot_and_a_network_and_a_sparse_network_run_the_same_law(seed: int) -> None:
+def test_per_robot_dense_and_sparse_forms_agree(seed: int) -> None:
     rng = np.random.default_rng(seed)
     weights = metropolis(random_network(rng))
     values = rng.normal(size=(len(weights), 3))
@@ -52,7 +52,7 @@ def test_a_robot_and_a_network_and_a_sparse_network_run_the_same_law(seed: int) 
     np.testing.assert_allclose(average.run(sparse.csr_array(weights), values, 1), batch, atol=1e-14)
 
 
-def test_a_batch_of_networks_is_each_of_them() -> None:
+def test_a_batch_of_networks_matches_separate_runs() -> None:
     rng = np.random.default_rng(0)
     weights = np.stack([metropolis(random_network(rng, 6)) for _ in range(3)])
     values = rng.normal(size=(3, 6, 2))
@@ -60,12 +60,12 @@ def test_a_batch_of_networks_is_each_of_them() -> None:
     np.testing.assert_allclose(average.run(weights, values, 4), each, atol=1e-14)
 
 
-def test_a_neighbour_whose_value_is_no_number_does_not_pull() -> None:
+def test_a_non_finite_neighbour_value_is_ignored() -> None:
     mixed = average.mix(np.zeros(1), np.array([[np.nan], [1.0]]), np.array([0.3, 0.3]), np.ones(2, dtype=bool))
     np.testing.assert_allclose(mixed, [0.3])
 
 
-def test_one_lost_message_moves_the_plain_average_for_good() -> None:
+def test_one_lost_message_shifts_the_plain_average_permanently() -> None:
     """Why `running_sums` exists: 0 and 1 on one link of weight 1/2, and robot 0 misses one message."""
     values = np.array([[0.0], [1.0]])
     heard = np.array([[False], [True]])
@@ -83,13 +83,13 @@ HALF = np.full((2, 2), 0.5)
         ([[0.5, np.nan], [0.5, 0.5]], [0.0, 0.0], "not finite"),
         ([[0.5, 0.5, 0], [0.25, 0.5, 0.25], [0, 0.5, 0.5]], [0.0] * 3, "transpose"),
         ([[0.5, 0.4], [0.4, 0.6]], [0.0, 0.0], "row 0 of the weights sums to 0.9"),
-        (np.eye(2), [0.0, 0.0], "split into 2 parts: node 0 never hears of node 1"),
+        (np.eye(2), [0.0, 0.0], "split into 2 parts: no path from node 0 to node 1"),
         (HALF, [0.0, 0.0, 0.0], "3 values for 2 nodes"),
         (HALF, [0.0, np.nan], "not finite"),
     ],
 )
 @pytest.mark.parametrize("form", [np.asarray, sparse.csr_array])
-def test_bad_input_is_a_sentence(weights: object, values: list[float], says: str, form: type) -> None:
+def test_invalid_input_raises_clear_errors(weights: object, values: list[float], says: str, form: type) -> None:
     for run in (
         lambda: average.run(form(weights), values, 1),
         lambda: two_register.run(form(weights), values, 1, 0.5),
@@ -99,7 +99,7 @@ def test_bad_input_is_a_sentence(weights: object, values: list[float], says: str
             run()
 
 
-def test_numbers_out_of_range_are_sentences() -> None:
+def test_out_of_range_numbers_raise_clear_errors() -> None:
     with pytest.raises(ConsensusError, match="rounds is -1"):
         average.run(HALF, [0.0, 1.0], -1)
     for rho in (-0.1, 1.0, np.nan):
@@ -109,7 +109,7 @@ def test_numbers_out_of_range_are_sentences() -> None:
         for tolerance in (0.0, 2.0):
             with pytest.raises(ConsensusError, match="tolerance is"):
                 run(0.5, tolerance)
-    with pytest.raises(ConsensusError, match="do not fit"):
+    with pytest.raises(ConsensusError, match="do not match"):
         average.mix(np.zeros(2), np.zeros((3, 1)), np.zeros(3), np.ones(3, dtype=bool))
 
 

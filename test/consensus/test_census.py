@@ -1,4 +1,4 @@
-"""Everyone's newest input is passed on: the mean is exact whatever the radio does, wherever links are."""
+"""Anti-entropy averaging: the mean is exact for any loss, delay and topology."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MOST, SILENCE = 4, 200
 
 
 class Ring:
-    """Robots on a ring, on a radio by which one message in six arrives, late, and some of these twice."""
+    """Robots on a ring, where one message in six arrives, with delay and duplication."""
 
     def __init__(self, values: Sequence[float], seed: int) -> None:
         self.values = {i: np.array([value]) for i, value in enumerate(values)}
@@ -50,7 +50,7 @@ def test_the_mean_is_exact_and_stays_so_over_the_worst_radio(seed: int) -> None:
         assert ring.means() == [5.0] * 8
 
 
-def test_it_follows_inputs_that_change_as_fast_as_news_comes_round() -> None:
+def test_it_follows_changing_inputs_at_propagation_speed() -> None:
     ring = Ring([0.0] * 8, 1)
     ring.run(300)
     ring.values[3] = np.array([8.0])
@@ -58,14 +58,14 @@ def test_it_follows_inputs_that_change_as_fast_as_news_comes_round() -> None:
     assert ring.means() == [1.0] * 8
 
 
-def test_who_says_nothing_new_does_not_count_after_a_while_and_does_when_it_is_back() -> None:
+def test_a_silent_robot_expires_and_counts_again_when_it_returns() -> None:
     ring = Ring([1.0, 2.0, 3.0, 4.0, 5.0, 21.0], 2)
     ring.run(300)
     assert ring.means() == [6.0] * 6
     del ring.robots[5]
     ring.run(SILENCE + 150)
     assert ring.means() == [3.0] * 5
-    ring.robots[5] = Census(5, 1, 6)  # with nothing in memory
+    ring.robots[5] = Census(5, 1, 6)  # restarts without state
     ring.run(150)
     assert ring.means() == [6.0] * 6
 
@@ -79,7 +79,7 @@ def test_the_newest_wins_in_whatever_order_it_comes() -> None:
 
 
 @pytest.mark.parametrize("wrong", [Input(0, 0, (9.0,)), Input(3, 0, (9.0,)), Input(1, 0, ()), Input(1, 0, (9.0, 9.0))])
-def test_nobody_speaks_for_oneself_for_strangers_or_of_another_size(wrong: Input) -> None:
+def test_inputs_with_own_index_unknown_index_or_wrong_size_are_ignored(wrong: Input) -> None:
     robot = Census(0, 1, robots=3)
     robot.tick(1, np.array([1.0]), MOST, SILENCE)
     robot.step(5, [wrong])
@@ -87,8 +87,8 @@ def test_nobody_speaks_for_oneself_for_strangers_or_of_another_size(wrong: Input
     assert robot.mean() == [1.0]
 
 
-def test_a_neighbour_whose_clock_is_ahead_silences_nobody() -> None:
-    """Ages below 0 are no ages, and whoever hears one takes the whole message for damaged."""
+def test_a_neighbour_whose_clock_is_ahead_causes_no_invalid_message() -> None:
+    """A negative age would make receivers reject the whole message."""
     robot = Census(0, 1, 3)
     robot.step(11, (Input(1, 0, (3.0,)),))
     assert {said.robot: said.age for said in robot.tick(10, np.zeros(1), MOST, SILENCE)} == {0: 0, 1: 0}

@@ -1,4 +1,4 @@
-"""Integral action: what the proportional rule leaves, what the integral restores, and when the step is stable."""
+"""PI consensus: the steady-state error of proportional consensus, its removal by integral action, and stability."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ BIAS = np.array([[0.0]] * 9 + [[3.0]])
 
 
 def simulate(gains: Gains, matrix: np.ndarray, bias: np.ndarray, rounds: int, x: np.ndarray, **anchors: np.ndarray):
-    """Run the law on a network; with anchors, `grip` (n, 1) and `truth`: one more neighbour that never moves."""
+    """Run the protocol on a network.
+
+    `grip` (n, 1) and `truth` define an anchor: an extra neighbour with a fixed value.
+    """
     y, reference = np.zeros_like(x), x
     for _ in range(rounds):
         pulled = -matrix @ x
@@ -59,7 +62,7 @@ def test_the_integral_closes_the_spread_that_the_proportional_rule_leaves() -> N
     np.testing.assert_allclose(PI.integral * learnt, BIAS.mean() - BIAS, atol=1e-9)  # the bias is learnt
 
 
-def test_the_mean_drifts_at_the_mean_bias_and_nothing_among_the_robots_stops_it() -> None:
+def test_the_mean_drifts_at_the_mean_bias() -> None:
     x, _ = simulate(PI, L, BIAS, 3000, np.zeros((10, 1)))
     assert x.mean() == pytest.approx(3000 * PI.step * 3.0 / 10)
 
@@ -81,7 +84,7 @@ def test_one_anchor_brings_all_to_the_truth_whatever_the_biases() -> None:
 
 
 def matrices(gains: np.ndarray, matrix: np.ndarray) -> np.ndarray:
-    """Return the step of x and y, differences only, as (t, 2n, 2n), by running the law on unit vectors."""
+    """Return the transition matrix of x and y, differences only, as (t, 2n, 2n), by stepping unit vectors."""
     n = len(matrix)
     results = []
     for triple in gains:
@@ -94,7 +97,7 @@ def matrices(gains: np.ndarray, matrix: np.ndarray) -> np.ndarray:
 
 
 def grows(step: np.ndarray, modes: np.ndarray) -> np.ndarray:
-    """Tell whether the network's differences grow in 2^30 rounds: the step squared thirty times, scale kept apart."""
+    """Return whether the differences grow over 2^30 rounds, by squaring the step 30 times with a separate scale."""
     power = np.swapaxes(modes, 0, 1) @ step @ modes
     scale = np.zeros(len(step))
     for _ in range(30):
@@ -116,7 +119,7 @@ def test_verdicts_agree_with_simulation_on_1000_random_gains(leaky: bool) -> Non
     ki = rng.uniform(0.0, 2.0, 1000) * kp / step
     leak = rng.uniform(0.0, 2.5, 1000) / step if leaky else np.zeros(1000)
     gains = np.stack((kp, ki, step, leak), axis=1)
-    # without leak the mean stands still by itself, and its own mode is left out
+    # without a leak the mean is constant, so its mode is excluded
     kept = vectors if leaky else vectors[:, 1:]
     modes = np.kron(np.eye(2), kept)
     if leaky:  # the integrator's mean is never touched: e has no mean

@@ -1,4 +1,4 @@
-"""W-MSR: the honest interval is never left, honest robots meet, and where the network is not robust they freeze."""
+"""W-MSR: honest values stay in their interval, converge on robust networks, and stall on others."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ ADVERSARIES = {
     "silent": Silent(),
     "no number": NoNumber(),
 }
-# broadcast: everybody hears the same, as LeBlanc's condition for F in all assumes
+# broadcast: all neighbours receive the same value, as LeBlanc's F-total condition assumes
 BROADCAST = ["constant", "ramp", "oscillating", "silent"]
 
 
 def said(values: np.ndarray, near: Neighbourhoods, liars: dict[int, Adversary], k: int, rng: np.random.Generator):
-    """Return what everybody hears in round k and from whom; a liar's silence is known for one, as in lockstep."""
+    """Return the values and senders received in round k. As in lockstep, withheld values are detected."""
     heard = values[near.index]
     for node, liar in liars.items():
         for receiver, place in zip(*np.nonzero((near.index == node) & near.mask), strict=True):
@@ -69,35 +69,35 @@ def grown(size: int, f: int, seed: int) -> np.ndarray:
     return np.maximum(links, links.T)
 
 
-def test_alone_and_unheard_stays() -> None:
+def test_a_robot_without_messages_keeps_its_value() -> None:
     own = np.array([2.0])
     assert resilient.step(own, np.zeros((0, 1)), np.zeros(0, dtype=bool), 1) == own
     assert resilient.step(own, np.ones((3, 1)), np.zeros(3, dtype=bool), 1) == own
 
 
-def test_without_liars_to_fear_it_is_the_mean() -> None:
+def test_with_f_zero_it_is_the_mean() -> None:
     assert resilient.step(np.array([0.0]), np.array([[1.0], [5.0]]), np.ones(2, dtype=bool), 0) == 2.0
 
 
-def test_extremes_are_put_aside_on_each_side_of_the_own_value() -> None:
+def test_extremes_are_discarded_on_each_side_of_the_own_value() -> None:
     # own 3: above are 4, 9, below are 1, 2; F = 1 drops 9 and 1; mean of 2, 3, 4
     assert resilient.step(np.array([3.0]), np.array([[9.0], [1.0], [4.0], [2.0]]), np.ones(4, dtype=bool), 1) == 3.0
-    # nobody below: only the largest goes; mean of 3, 4, 5
+    # none below: only the largest is discarded; mean of 3, 4, 5
     assert resilient.step(np.array([3.0]), np.array([[9.0], [4.0], [5.0]]), np.ones(3, dtype=bool), 1) == 4.0
     # equals are never extremes: mean of 3, 3, 3
     assert resilient.step(np.array([3.0]), np.array([[3.0], [3.0], [9.0]]), np.ones(3, dtype=bool), 1) == 3.0
 
 
-def test_what_is_no_number_takes_a_place_at_both_ends() -> None:
+def test_a_non_finite_value_reduces_f_by_one() -> None:
     every = np.ones(3, dtype=bool)
-    # the liar is known, so nobody else is one: mean of 0, 1, 2
+    # the faulty robot is identified, so the rest are honest: mean of 0, 1, 2
     assert resilient.step(np.zeros(1), np.array([[np.nan], [1.0], [2.0]]), every, 1) == 1.0
     # more of them than F: hold
     assert resilient.step(np.zeros(1), np.array([[np.nan], [np.inf], [2.0]]), every, 1) == 0.0
 
 
 def naive(own: float, heard: list[float], f: int) -> float:
-    """W-MSR as the paper words it."""
+    """W-MSR transcribed literally from the paper."""
     above = sorted(v for v in heard if v > own)
     below = sorted(v for v in heard if v < own)
     kept = [v for v in heard if v == own] + above[: max(len(above) - f, 0)] + below[f:]
@@ -109,7 +109,7 @@ def naive(own: float, heard: list[float], f: int) -> float:
     st.lists(st.tuples(st.one_of(st.integers(-3, 3), st.just(float("nan"))), st.booleans()), max_size=9),
     st.integers(0, 4),
 )
-def test_it_is_the_law_of_the_paper(own: int, said: list[tuple[float, bool]], f: int) -> None:
+def test_it_matches_the_algorithm_in_the_paper(own: int, said: list[tuple[float, bool]], f: int) -> None:
     heard = [float(value) for value, audible in said if audible]
     known = sum(np.isnan(heard)) if heard else 0
     numbers = [value for value in heard if not np.isnan(value)]
@@ -122,7 +122,7 @@ def test_it_is_the_law_of_the_paper(own: int, said: list[tuple[float, bool]], f:
 @settings(max_examples=150, deadline=None)
 @given(st.integers(0, 2**32), st.integers(0, 3))
 def test_no_honest_value_leaves_the_honest_interval_on_any_network(seed: int, f: int) -> None:
-    """Whatever the network, whatever is lost: with at most F liars heard, not by one bit."""
+    """Holds exactly, for any network and any loss, with at most F Byzantine neighbours."""
     rng = np.random.default_rng(seed)
     own = rng.normal(size=2)
     honest = rng.normal(size=(rng.integers(0, 8), 2))
@@ -152,7 +152,7 @@ def test_honest_robots_meet_in_their_interval_on_robust_networks(name: str, f: i
 
 @pytest.mark.parametrize("name", BROADCAST)
 def test_honest_robots_meet_on_complete_networks_of_2f_plus_2(name: str) -> None:
-    """K_4 is (2, 2)-robust: F = 1 that tells everybody the same."""
+    """K_4 is (2, 2)-robust, so it tolerates F = 1 if the faulty robot sends the same value to all."""
     story = play(1 - np.eye(4), np.array([[0.0], [0.3], [1.0], [0.5]]), {3: ADVERSARIES[name]}, 1, 300)
     assert story.min() == 0.0
     assert story.max() == 1.0
@@ -170,8 +170,8 @@ def test_plain_averaging_is_dragged_away(name: str) -> None:
     assert furthest > 1.5
 
 
-def test_two_cliques_joined_by_a_matching_freeze_without_any_liar() -> None:
-    """Connectivity 4, robustness 1: the trap. With F = 1 nobody believes its one neighbour on the other side."""
+def test_two_cliques_joined_by_a_matching_stall_without_any_fault() -> None:
+    """Connectivity 4 but robustness 1: with F = 1 each robot discards its only neighbour in the other clique."""
     graph = nx.disjoint_union(nx.complete_graph(4), nx.complete_graph(4))
     graph.add_edges_from((i, i + 4) for i in range(4))
     assert nx.node_connectivity(graph) == 4
@@ -182,7 +182,7 @@ def test_two_cliques_joined_by_a_matching_freeze_without_any_liar() -> None:
 
 
 def test_vectors_stay_in_the_box_but_not_in_the_hull() -> None:
-    """Honest points on the line x + y = 1; a liar at the corner (1, 1) pulls them off it, and never out of the box."""
+    """Honest points lie on x + y = 1. A Byzantine robot at (1, 1) pulls them off that line, but not out of the box."""
     rng = np.random.default_rng(0)
     first = np.stack((t := rng.uniform(0, 1, 9), 1 - t), axis=1)
     story = play(1 - np.eye(9), first, {0: Constant(np.ones(2))}, 1, 100)
@@ -191,7 +191,7 @@ def test_vectors_stay_in_the_box_but_not_in_the_hull() -> None:
     assert abs(story[-1].sum(axis=1) - 1).max() > 1e-3
 
 
-def test_a_batch_is_each_of_its_robots() -> None:
+def test_a_batch_matches_separate_robots() -> None:
     rng = np.random.default_rng(0)
     own, heard = rng.normal(size=(50, 2)), rng.normal(size=(50, 6, 2))
     heard[rng.random((50, 6)) < 0.2] = np.nan
@@ -200,8 +200,8 @@ def test_a_batch_is_each_of_its_robots() -> None:
     np.testing.assert_array_equal(resilient.step(own, heard, mask, 2), each)
 
 
-def test_bad_input_is_a_sentence() -> None:
-    with pytest.raises(ConsensusError, match="number of liars F is -1"):
+def test_invalid_input_raises_clear_errors() -> None:
+    with pytest.raises(ConsensusError, match="number of Byzantine neighbours F is -1"):
         resilient.step(np.zeros(1), np.zeros((1, 1)), np.ones(1, dtype=bool), -1)
-    with pytest.raises(ConsensusError, match="do not fit"):
+    with pytest.raises(ConsensusError, match="do not match"):
         resilient.step(np.zeros(1), np.zeros((2, 1)), np.ones(1, dtype=bool), 1)

@@ -1,4 +1,4 @@
-"""Running sums: the exact average whatever the radio does, through crashes, restarts and inputs that change."""
+"""Running sums: the exact average despite loss, delay, crashes, restarts and changing inputs."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.consensus.running_sums import Given, RunningSums, Sums
 
 
 class Radio:
-    """A ring of which each link is there in a round with probability 1/2, on a radio that does all it can."""
+    """A ring whose links are each up with probability 1/2 per round, with loss, delay, reordering and duplication."""
 
     def __init__(self, seed: int, loss: float = 0.5, delay: int = 5, duplicate: float = 0.2) -> None:
         self.rng = np.random.default_rng(seed)
@@ -54,7 +54,7 @@ def worst(robots: dict[int, RunningSums], average: np.ndarray) -> float:
 
 
 def total(robots: dict[int, RunningSums]) -> list[int]:
-    """Masses held and on their way, in units: from the books of both ends, to the last one."""
+    """Total mass held and in transit, in exact integer units, from the counters at both ends of each link."""
     held = np.sum([np.array(robot._held, dtype=object) for robot in robots.values()], axis=0)
     for i, robot in robots.items():
         for j, link in robot._links.items():
@@ -65,13 +65,13 @@ def total(robots: dict[int, RunningSums]) -> list[int]:
     return list(held)
 
 
-def test_alone_it_is_ones_own_value() -> None:
+def test_a_single_robot_estimates_its_own_value() -> None:
     robot = RunningSums(0, np.array([2.5, -1.0]))
     assert robot.tick(0, []) == Sums(0, ())
     np.testing.assert_array_equal(robot.estimate, [2.5, -1.0])
 
 
-def test_two_that_hear_each_other_meet() -> None:
+def test_two_linked_robots_converge() -> None:
     robots = team(np.array([[0.0], [1.0]]))
     for tick in range(100):
         messages = [robots[i].tick(tick, [1 - i]) for i in (0, 1)]
@@ -91,8 +91,8 @@ def test_the_average_is_exact_over_the_worst_radio_on_a_graph_that_changes_every
         assert worst(robots, values.mean(axis=0)) < 1e-9
 
 
-def test_the_plain_rule_on_the_same_radio_ends_beside_the_average() -> None:
-    """The baseline: the same ring, x += 0.3 (last heard - x) for whoever is heard."""
+def test_plain_averaging_on_the_same_radio_is_biased() -> None:
+    """The baseline: the same ring with x += 0.3 (last received - x) for each neighbour."""
     rng = np.random.default_rng(0)
     values = first = rng.uniform(-10, 10, 8)
     for _ in range(1000):
@@ -112,8 +112,8 @@ def test_not_one_unit_is_lost_in_any_round() -> None:
         assert total(robots) == [units, 5 << 50]
 
 
-def test_sums_that_have_gone_round_are_as_good_as_any() -> None:
-    """The same run with books that begin just below 2^64: the masses are the same to the last unit."""
+def test_sums_are_correct_after_wrapping_around() -> None:
+    """The same run with counters that start just below 2^64 gives identical masses."""
     runs = []
     for offset in (0, (1 << 64) - 12345):
         robots, radio = team(np.array([[1.0], [2.0], [6.0]])), Radio(1)
@@ -127,7 +127,7 @@ def test_sums_that_have_gone_round_are_as_good_as_any() -> None:
     assert runs[0] == runs[1]
 
 
-def test_those_left_average_their_own_once_the_dead_is_forgotten() -> None:
+def test_survivors_reach_their_average_once_a_failed_robot_is_forgotten() -> None:
     values = np.random.default_rng(4).uniform(-10, 10, (6, 1))
     robots, radio = team(values), Radio(4)
     radio.run(robots, 40)
@@ -140,7 +140,7 @@ def test_those_left_average_their_own_once_the_dead_is_forgotten() -> None:
     assert worst(robots, values[[0, 1, 3, 4, 5]].mean(axis=0)) < 1e-9
 
 
-def test_who_restarts_with_nothing_in_memory_counts_once_and_who_joins_counts_too() -> None:
+def test_restarted_and_joining_robots_count_once() -> None:
     values = np.random.default_rng(5).uniform(-10, 10, (6, 1))
     robots, radio = team(values[:5]), Radio(5)
     radio.run(robots, 300)
@@ -150,7 +150,7 @@ def test_who_restarts_with_nothing_in_memory_counts_once_and_who_joins_counts_to
     assert worst(robots, values.mean(axis=0)) < 1e-9
 
 
-def test_who_was_forgotten_by_one_side_alone_and_returns_is_counted_right() -> None:
+def test_a_robot_forgotten_by_one_side_is_counted_correctly_on_return() -> None:
     values = np.random.default_rng(6).uniform(-10, 10, (4, 1))
     robots, radio = team(values), Radio(6)
     radio.run(robots, 100)
@@ -169,7 +169,7 @@ def test_the_average_follows_inputs_that_change() -> None:
     assert worst(robots, (values * 2 + np.arange(5)[:, None]).mean(axis=0)) < 1e-9
 
 
-def test_an_estimate_is_held_while_nearly_all_weight_is_on_its_way() -> None:
+def test_the_estimate_is_held_while_nearly_all_weight_is_in_transit() -> None:
     """Nothing arrives for 200 rounds: mass over weight would be 0 / 0, or the remainder of roundings."""
     robot = RunningSums(0, np.array([3.0]))
     for tick in range(200):
@@ -177,12 +177,12 @@ def test_an_estimate_is_held_while_nearly_all_weight_is_on_its_way() -> None:
         assert robot.estimate[0] == pytest.approx(3.0, abs=1e-9)
 
 
-def test_messages_survive_the_air_and_damaged_ones_change_nothing() -> None:
+def test_messages_round_trip_and_corrupt_ones_change_nothing() -> None:
     robot, other = RunningSums(0, np.array([1.0])), RunningSums(1, np.array([-3.0]))
     first = robot.tick(5, [1])
     held = list(robot._held)
     other.tick(4, [0])
-    other.step(0, first)  # who was heard is given a share from the next message on
+    other.step(0, first)  # a neighbour that has answered gets a share from the next message on
     sent = other.tick(5, [0])
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(sent), type=Sums) == sent
     for message in (
@@ -190,33 +190,33 @@ def test_messages_survive_the_air_and_damaged_ones_change_nothing() -> None:
         Sums(6, (Given(0, 5, (1,)),)),
         Sums(6, (Given(0, 5, (1, 2, 3)),)),
         Sums(6, (Given(0, 4, (7, 7)),)),  # of an older session
-        Sums(6, (Given(3, 5, (7, 7)),)),  # for another
-        Sums(6, (Given(0, 300, (7, 7)),)),  # of a session that nobody can have begun yet
+        Sums(6, (Given(3, 5, (7, 7)),)),  # for another robot
+        Sums(6, (Given(0, 300, (7, 7)),)),  # of a session that cannot have started yet
     ):
         robot.step(1, message)
-    robot.step(9, sent)  # of a stranger
+    robot.step(9, sent)  # from an unknown sender
     assert robot._held == held
     robot.step(1, sent)
     robot.step(1, sent)  # twice
     assert robot._held == [held[0] - (3 << 41), held[1] + (1 << 49)]  # half of -3, half a weight
 
 
-def test_one_that_never_answers_is_given_nothing_and_costs_the_average_nothing() -> None:
+def test_a_neighbour_that_never_answers_gets_no_share() -> None:
     swarm = [RunningSums(i, np.array([value])) for i, value in enumerate((1.0, 4.0))]
     for tick in range(200):
-        messages = [robot.tick(tick, [1 - i, 7]) for i, robot in enumerate(swarm)]  # 7 is heard, and hears nobody
+        messages = [robot.tick(tick, [1 - i, 7]) for i, robot in enumerate(swarm)]  # the link from 7 is one-way
         for i, message in enumerate(messages):
             swarm[1 - i].step(i, message)
     assert [robot.estimate[0] for robot in swarm] == pytest.approx([2.5, 2.5], abs=1e-11)
 
 
 @pytest.mark.parametrize("value", [[np.nan], [1e9], 3.0])
-def test_values_that_cannot_be_counted_are_refused(value: object) -> None:
+def test_values_out_of_range_are_rejected(value: object) -> None:
     with pytest.raises(ConsensusError, match="between -8192 and 8192"):
         RunningSums(0, np.asarray(value))
 
 
-def test_a_value_of_another_size_or_resolution_of_nothing_is_refused() -> None:
+def test_a_wrong_shape_or_zero_resolution_is_rejected() -> None:
     with pytest.raises(ConsensusError, match=r"shape \(2,\), was \(1,\)"):
         RunningSums(0, np.zeros(1)).update([1.0, 2.0])
     with pytest.raises(ConsensusError, match="resolution is 0"):

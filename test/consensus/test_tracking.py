@@ -1,4 +1,4 @@
-"""Tracking: exact for inputs that stand still, within a bound that is reached for those that change."""
+"""Dynamic average consensus: exact for constant inputs, and within a tight bound for changing ones."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def follow(inputs: np.ndarray, leak: float = 0.0, start: np.ndarray | None = Non
     return np.array(values)
 
 
-def test_inputs_that_stand_still_are_averaged_exactly() -> None:
+def test_constant_inputs_are_averaged_exactly() -> None:
     inputs = np.broadcast_to(np.random.default_rng(0).normal(size=8), (400, 8))
     np.testing.assert_allclose(follow(inputs)[-1], inputs[0].mean(), atol=1e-12)
 
@@ -45,7 +45,7 @@ def test_the_bound_is_reached_along_the_slowest_mode() -> None:
     assert distance(follow(inputs)[-1]) == pytest.approx(tracking.bound(RHO, 1.0), rel=1e-6)
 
 
-def test_a_wrong_start_stays_for_ever_without_a_leak_and_goes_with_one() -> None:
+def test_an_initial_error_persists_without_a_leak_and_decays_with_one() -> None:
     inputs = np.broadcast_to(np.random.default_rng(0).normal(size=8), (1000, 8))
     wrong = inputs[0] + 1.0
     assert follow(inputs, start=wrong)[-1].mean() == pytest.approx(inputs[0].mean() + 1.0)
@@ -55,7 +55,7 @@ def test_a_wrong_start_stays_for_ever_without_a_leak_and_goes_with_one() -> None
     assert 1e-3 < price <= tracking.bound(RHO, 0.0, distance(inputs[0]), 0.05)
 
 
-def test_bad_input_is_a_sentence() -> None:
+def test_invalid_input_raises_clear_errors() -> None:
     with pytest.raises(ConsensusError, match="leak is -1"):
         tracking.step(W[0], W[0], W[0], -1)
     with pytest.raises(ConsensusError, match="rho is 1"):

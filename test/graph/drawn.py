@@ -1,4 +1,4 @@
-"""Graphs that tests of averaging weights draw, and how fast weights are."""
+"""Random graphs and the convergence factor, for tests of averaging weights."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 
 def norm(weights: np.ndarray) -> float:
-    """Spectral norm of W - 11'/n: the factor of each round."""
+    """Spectral norm of W - 11'/n: the convergence factor per round."""
     return float(np.linalg.norm(weights - 1.0 / len(weights), 2))
 
 

@@ -1,4 +1,4 @@
-"""Known graphs: sizes that are hardly any, the right links, and the names of what is refused."""
+"""Standard graphs: tiny sizes, correct links, and error messages."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SIZED = (path, cycle, star, complete)
 
 
 @pytest.mark.parametrize("family", SIZED)
-def test_nobody_one_and_two(family: Callable[[int], np.ndarray]) -> None:
+def test_zero_one_and_two_nodes(family: Callable[[int], np.ndarray]) -> None:
     np.testing.assert_array_equal(family(0), np.zeros((0, 0)))
     np.testing.assert_array_equal(family(1), np.zeros((1, 1)))
     np.testing.assert_array_equal(family(2), [[0.0, 1.0], [1.0, 0.0]])
@@ -48,18 +48,18 @@ def test_a_grid_of_one_row_is_a_path_and_of_none_is_nothing() -> None:
         (twin_cliques(4), nx.cartesian_product(nx.complete_graph(4), nx.complete_graph(2))),
     ],
 )
-def test_they_are_what_they_are_called(links: np.ndarray, same: nx.Graph) -> None:
+def test_each_family_has_the_expected_links(links: np.ndarray, same: nx.Graph) -> None:
     np.testing.assert_array_equal(links, links.T)
     assert nx.is_isomorphic(nx.from_numpy_array(links), same)
 
 
-def test_a_random_graph_is_one_network_and_comes_from_its_seed() -> None:
+def test_a_random_graph_is_connected_and_reproducible() -> None:
     first, again = (random_geometric(30, 0.35, np.random.default_rng(4)) for _ in range(2))
     assert is_connected(first)
     np.testing.assert_array_equal(first, again)
 
 
-def test_a_graph_that_never_connects_is_given_up() -> None:
+def test_a_graph_that_never_connects_raises() -> None:
     with pytest.raises(GraphError, match="none of 200"):
         random_geometric(10, 0.0, np.random.default_rng(0))
 

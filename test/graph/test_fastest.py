@@ -1,4 +1,4 @@
-"""The fastest weights: truths in closed form, an SDP solver as oracle, and the bounds that both methods prove."""
+"""The fastest weights, checked against closed forms, an SDP solver and the bounds that both methods prove."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Method = Callable[[Links, np.ndarray], tuple[np.ndarray, np.ndarray]]
 
 
 def optimum(links: np.ndarray) -> float:
-    """The least norm that any symmetric weights on these links have, by Clarabel."""
+    """The optimal norm over all symmetric weights on these links, from Clarabel."""
     count = len(links)
     weights = cp.Variable((count, count), symmetric=True)
     absent = (links == 0) & ~np.eye(count, dtype=bool)
@@ -77,7 +77,7 @@ def begun(links: np.ndarray) -> tuple[Links, np.ndarray]:
 
 
 def proved(method: Method, links: np.ndarray) -> tuple[float, float]:
-    """Return the norm that a method reaches, and what it proves to be least."""
+    """Return the norm that a method reaches, and its proven lower bound."""
     edges, weight = begun(links)
     weight, multiplier = method(edges, weight)
     return norm(edges.averaging(weight)), Projection(edges).least_norm(multiplier)
@@ -113,7 +113,7 @@ def test_the_optimum_is_proved_on_graphs_of_many_links(name: str) -> None:
     assert reached - 6e-5 <= least <= reached + 1e-12
 
 
-def test_a_graph_of_many_links_is_split_and_one_of_few_is_not(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_dense_graphs_use_splitting_and_sparse_ones_do_not(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = []
     for method in METHODS:
         name = method.__name__
@@ -123,8 +123,8 @@ def test_a_graph_of_many_links_is_split_and_one_of_few_is_not(monkeypatch: pytes
     assert asked == ["interior_point", "split"]
 
 
-def test_extrapolation_saves_most_of_the_rounds(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Without it the same graph needs more than half as many looks again."""
+def test_anderson_acceleration_saves_most_iterations(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without it the same graph needs over 50 % more checks of the gap."""
     splitting = import_module("swarm_consensus.graph.weights.splitting")
     looks = []
     monkeypatch.setattr(splitting, "_norm", lambda matrix: looks.append(1) or float(np.linalg.norm(matrix, 2)))

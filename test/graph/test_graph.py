@@ -36,13 +36,13 @@ def networks(draw: st.DrawFn) -> np.ndarray:
 
 
 @pytest.mark.parametrize("size", [0, 1])
-def test_nobody_and_one_alone(size: int) -> None:
+def test_zero_and_one_node(size: int) -> None:
     empty = np.zeros((size, size))
     assert algebraic_connectivity(empty) == 0.0
     assert is_connected(empty)
 
 
-def test_two_apart_are_split() -> None:
+def test_two_distant_nodes_are_disconnected() -> None:
     assert algebraic_connectivity(np.zeros((2, 2))) == 0.0
     assert not is_connected(np.zeros((2, 2)))
     np.testing.assert_array_equal(components(np.zeros((2, 2))), [0, 1])
@@ -90,7 +90,7 @@ def test_names_of_nodes_do_not_matter(links: np.ndarray, random: object) -> None
 
 
 @given(networks())
-def test_parts_are_those_of_networkx(links: np.ndarray) -> None:
+def test_components_match_networkx(links: np.ndarray) -> None:
     labels = components(links)
     parts = [set(np.flatnonzero(labels == number).tolist()) for number in range(labels.max() + 1)]
     assert parts == sorted(nx.connected_components(nx.from_numpy_array(links)), key=min)
@@ -103,16 +103,16 @@ def test_connected_if_and_only_if_positive(links: np.ndarray) -> None:
 
 
 @given(networks(), st.integers(0, 2**32))
-def test_a_split_network_has_exactly_none(links: np.ndarray, seed: int) -> None:
+def test_a_disconnected_graph_has_exactly_zero_connectivity(links: np.ndarray, seed: int) -> None:
     """Eigenvalues alone give something like 1e-16 here, of either sign."""
     weights = np.triu(np.random.default_rng(seed).random(links.shape))
     both = np.kron(np.eye(2), links * (weights + weights.T))
     assert algebraic_connectivity(both) == 0.0
 
 
-def test_a_faint_link_still_connects() -> None:
+def test_a_very_weak_link_still_connects() -> None:
     """1e-20 is lost beside 1 in double precision, and with it the sign of the eigenvalue."""
-    for size in range(3, 12):  # a clique, and one node that hangs on it by the faint link
+    for size in range(3, 12):  # a clique, and one node attached by the weak link
         links = np.ones((size, size)) - np.eye(size)
         links[-1] = links[:, -1] = 0.0
         links[-1, 0] = links[0, -1] = 1e-20
@@ -137,13 +137,13 @@ def test_rows_of_the_laplacian_sum_to_zero(links: np.ndarray) -> None:
         np.eye(2),
     ],
 )
-def test_what_is_no_network_is_refused(matrix: np.ndarray) -> None:
+def test_an_invalid_adjacency_matrix_is_rejected(matrix: np.ndarray) -> None:
     with pytest.raises(GraphError):
         laplacian(matrix)
 
 
 @pytest.mark.parametrize("radius", [-1.0, math.nan])
-def test_a_radius_that_is_none_is_refused(radius: float) -> None:
+def test_an_invalid_radius_is_rejected(radius: float) -> None:
     with pytest.raises(GraphError, match="radius"):
         proximity([[0.0]], radius)
 
@@ -156,7 +156,7 @@ def test_examples_in_the_documentation(name: str) -> None:
     assert not result.failed
 
 
-def test_cut_nodes_are_those_without_which_the_rest_falls_apart() -> None:
+def test_removing_a_cut_node_disconnects_the_graph() -> None:
     import networkx
 
     assert cut_nodes(np.zeros((0, 0))) == []
@@ -169,7 +169,7 @@ def test_cut_nodes_are_those_without_which_the_rest_falls_apart() -> None:
             assert cut_nodes(networkx.to_numpy_array(graph)) == sorted(networkx.articulation_points(graph))
 
 
-def test_several_networks_are_not_taken_for_one() -> None:
+def test_a_batch_is_rejected_where_one_graph_is_expected() -> None:
     links = np.array([[[0.0, 1.0], [1.0, 0.0]]])
     for ask in (components, is_connected, algebraic_connectivity):
         with pytest.raises(GraphError, match=r"shape \(1, 2, 2\), must be \(n, n\)"):

@@ -1,4 +1,4 @@
-"""Robustness: the definition tried on all pairs of sets, truths of known graphs, and bounds that hold."""
+"""Robustness, checked against the definition on all pairs of sets and against known graphs; bounds for large ones."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from swarm_consensus.graph.robustness import EXACT_UP_TO
 
 
 def pairs(count: int) -> Iterator[tuple[set[int], set[int]]]:
-    """Every two disjoint sets that aren't empty."""
+    """All pairs of disjoint non-empty sets."""
     for sides in itertools.product((0, 1, 2), repeat=count):
         first, second = ({node for node in range(count) if sides[node] == side} for side in (1, 2))
         if first and second:
@@ -48,13 +48,13 @@ def networks(draw: st.DrawFn, least: int = 2, most: int = 6) -> np.ndarray:
     return upper + upper.T
 
 
-def test_nobody_and_one_alone() -> None:
+def test_zero_and_one_node() -> None:
     assert robustness(np.zeros((0, 0))).r == 0
     alone = robustness(np.zeros((1, 1)))
     assert (alone.r, alone.s, alone.liars) == (1, (1,), 0)
 
 
-def test_a_split_graph_bears_nothing_and_shows_its_parts() -> None:
+def test_a_disconnected_graph_is_0_robust_and_reports_its_components() -> None:
     report = robustness(np.kron(np.eye(2), complete(3)))
     assert (report.r, report.s, report.exact, report.weakest) == (0, (), True, ((0, 1, 2), (3, 4, 5)))
 
@@ -71,7 +71,7 @@ def test_exact_numbers_are_those_of_the_definition(links: np.ndarray) -> None:
 
 
 @pytest.mark.parametrize("count", range(2, 11))
-def test_a_complete_graph_is_as_robust_as_can_be(count: int) -> None:
+def test_a_complete_graph_is_maximally_robust(count: int) -> None:
     report = robustness(complete(count))
     assert report.r == -(-count // 2)
     assert set(report.s) == {count}
@@ -79,13 +79,13 @@ def test_a_complete_graph_is_as_robust_as_can_be(count: int) -> None:
 
 
 @pytest.mark.parametrize("links", [cycle(9), path(9), star(9), petersen()])
-def test_thin_graphs_bear_no_liar(links: np.ndarray) -> None:
+def test_sparse_graphs_tolerate_no_byzantine_node(links: np.ndarray) -> None:
     report = robustness(links)
     assert (report.r, report.liars, report.liars_per_neighbourhood) == (1, 0, 0)
 
 
 def filtered_round(links: np.ndarray, value: np.ndarray, liars: int) -> np.ndarray:
-    """One round of W-MSR without anybody lying: drop up to F values on either side, average the rest."""
+    """One round of W-MSR without faults: discard up to F values on each side and average the rest."""
     after = value.copy()
     for node in range(len(value)):
         heard = np.sort(value[links[node] > 0])
@@ -95,8 +95,8 @@ def filtered_round(links: np.ndarray, value: np.ndarray, liars: int) -> np.ndarr
     return after
 
 
-def test_two_cliques_are_the_trap() -> None:
-    """It takes four nodes to split them, and yet a filter against one liar freezes them apart though nobody lies."""
+def test_twin_cliques_are_well_connected_but_not_robust() -> None:
+    """Their vertex connectivity is 4, but W-MSR with F = 1 keeps them apart even without a fault."""
     links = twin_cliques(4)
     assert nx.node_connectivity(nx.from_numpy_array(links)) == 4
     report = robustness(links)
@@ -106,7 +106,7 @@ def test_two_cliques_are_the_trap() -> None:
     np.testing.assert_array_equal(filtered_round(links, apart, 1), apart)
 
 
-def test_the_same_filter_brings_a_graph_together_that_is_robust_enough() -> None:
+def test_the_same_filter_converges_on_a_robust_graph() -> None:
     links = complete(8)
     assert robustness(links).liars >= 1
     value = np.repeat([0.0, 1.0], 4)
@@ -144,7 +144,7 @@ def test_bounds_meet_where_they_can() -> None:
     assert (robustness(twin_cliques(20)).r, robustness(twin_cliques(20)).r_at_most) == (1, 1)
 
 
-def test_what_is_no_graph_is_refused() -> None:
+def test_an_invalid_adjacency_matrix_is_rejected() -> None:
     with pytest.raises(GraphError, match="symmetric"):
         robustness([[0, 1], [0, 0]])
     with pytest.raises(GraphError, match=r"\(n, n\)"):

@@ -1,4 +1,4 @@
-"""The spectral report: closed forms, rounds that simulation confirms, and the best link against trying them all."""
+"""The spectral report, checked against closed forms, simulated rounds and a brute-force search for the best link."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def best_by_trying(links: np.ndarray) -> float:
 
 
 def polynomial(kind: str, rho: float, rounds: int) -> float:
-    """The factor on an eigenvalue rho after so many rounds, by the recurrences that robots would run."""
+    """The gain on the mode with eigenvalue rho after some rounds, from the recurrences that robots run."""
     omega = 2.0 / (1.0 + math.sqrt(1.0 - rho * rho))
     before, now, grows, grown = 1.0, rho, 1.0, 1.0 / rho
     for _ in range(rounds - 1):
@@ -37,7 +37,7 @@ def polynomial(kind: str, rho: float, rounds: int) -> float:
     return now if rounds else 1.0
 
 
-def test_nobody_and_one_alone() -> None:
+def test_zero_and_one_node() -> None:
     for count in (0, 1):
         report = spectrum(np.zeros((count, count)))
         assert (report.nodes, report.links, report.connectivity, report.condition) == (count, 0, 0.0, 1.0)
@@ -65,7 +65,7 @@ def test_petersen_in_full() -> None:
     assert constant.plain == 9  # ln 1e-3 / ln(3/7) = 8.15
 
 
-def test_weights_that_never_average_are_said_to() -> None:
+def test_weights_that_never_converge_are_reported() -> None:
     assert convergence("max degree", max_degree(cycle(10)), 1e-3).plain is None
     assert convergence("none", np.eye(3), 1e-3).chebyshev is None
 
@@ -93,7 +93,7 @@ def test_a_simulated_swarm_is_done_in_the_rounds_predicted() -> None:
     assert np.linalg.norm(left) <= 1e-3 * np.linalg.norm(value - value.mean())
 
 
-def test_the_ends_of_a_path_are_what_to_link() -> None:
+def test_the_best_link_of_a_path_joins_its_ends() -> None:
     link = best_added_link(path(8))
     assert (link.first, link.second) == (0, 7)
     assert link.connectivity == pytest.approx(2 - 2 * math.cos(math.pi / 4))  # the ring of eight
@@ -105,7 +105,7 @@ def test_no_single_link_raises_a_double_eigenvalue(links: np.ndarray) -> None:
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_the_best_link_is_that_of_trying_them_all(seed: int) -> None:
+def test_the_best_link_matches_brute_force(seed: int) -> None:
     links = random_geometric(14, 0.45, np.random.default_rng(seed))
     link = best_added_link(links)
     assert link.connectivity == pytest.approx(best_by_trying(links), abs=1e-9)
@@ -114,17 +114,17 @@ def test_the_best_link_is_that_of_trying_them_all(seed: int) -> None:
 
 
 @pytest.mark.parametrize("tolerance", [0.0, 1.0, -1.0, math.nan])
-def test_a_tolerance_that_is_none_is_refused(tolerance: float) -> None:
+def test_an_invalid_tolerance_is_rejected(tolerance: float) -> None:
     with pytest.raises(GraphError, match="tolerance"):
         spectrum(path(3), tolerance)
 
 
-def test_a_split_graph_is_refused() -> None:
+def test_a_disconnected_graph_is_rejected() -> None:
     with pytest.raises(GraphError, match="2 parts"):
         spectrum(np.zeros((2, 2)))
 
 
-def test_a_connected_graph_is_never_told_to_have_no_connectivity() -> None:
+def test_a_connected_graph_never_reports_zero_connectivity() -> None:
     links = np.diag([1.0, 1e-17, 1.0], 1)
     report = spectrum(links + links.T)
     assert report.connectivity > 0.0

@@ -1,4 +1,4 @@
-"""Averaging weights: what holds of all rules, and truths in closed form."""
+"""Averaging weights: properties of all rules, and closed forms."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Rule = Callable[[np.ndarray], np.ndarray]
 
 
 @pytest.mark.parametrize("rule", RULES)
-def test_nobody_one_and_two(rule: Rule) -> None:
+def test_zero_one_and_two_nodes(rule: Rule) -> None:
     assert rule(np.zeros((0, 0))).shape == (0, 0)
     np.testing.assert_array_equal(rule(np.zeros((1, 1))), [[1.0]])
     assert rule(path(2)).sum() == pytest.approx(2.0)
@@ -52,11 +52,11 @@ def test_metropolis_averages_every_connected_graph(links: np.ndarray) -> None:
     assert (metropolis(links) >= 0.0).all()
 
 
-def test_without_a_weight_on_oneself_an_even_ring_swaps_for_ever() -> None:
-    """The two conventions differ: 1 / max(d) is not safe, 1 / (1 + max(d)) is."""
+def test_without_a_self_weight_an_even_ring_oscillates() -> None:
+    """The two conventions differ: 1 / max(d) may not converge, but 1 / (1 + max(d)) does."""
     for rule in (max_degree, local_degree):
         assert norm(rule(cycle(10))) == pytest.approx(1.0)
-    # eigenvalues 1/3 + 2/3 cos(2 pi k / 10): the largest in size but 1 is that of k = 1
+    # eigenvalues 1/3 + 2/3 cos(2 pi k / 10): the second largest in magnitude is at k = 1
     assert norm(metropolis(cycle(10))) == pytest.approx(1 / 3 + 2 / 3 * np.cos(np.pi / 5))
 
 
@@ -77,7 +77,7 @@ def test_the_best_constant_shrinks_by_the_condition_number(links: np.ndarray) ->
 
 @given(networks(), st.floats(0.01, 100.0))
 @settings(max_examples=20, deadline=None)
-def test_how_strong_a_link_is_does_not_matter(links: np.ndarray, strength: float) -> None:
+def test_link_weights_are_ignored(links: np.ndarray, strength: float) -> None:
     np.testing.assert_array_equal(metropolis(links), metropolis(links * strength))
 
 
@@ -93,7 +93,7 @@ def test_how_strong_a_link_is_does_not_matter(links: np.ndarray, strength: float
         (np.array([[0.0, np.nan], [np.nan, 0.0]]), "not finite"),
     ],
 )
-def test_what_can_not_be_averaged_is_refused(rule: Rule, links: np.ndarray, words: str) -> None:
+def test_graphs_that_cannot_average_are_rejected(rule: Rule, links: np.ndarray, words: str) -> None:
     with pytest.raises(GraphError, match=words):
         rule(links)
 

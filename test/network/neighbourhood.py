@@ -1,4 +1,4 @@
-"""Robots that only talk: who hears whom is given, and what is lost."""
+"""A test network of mesh nodes with a given topology and packet loss."""
 
 from __future__ import annotations
 
@@ -15,21 +15,14 @@ Links = dict[int, set[int]]
 
 
 def row(count: int) -> Links:
-    """Each hears the next."""
+    """Return a path graph."""
     return {i: {j for j in (i - 1, i + 1) if 0 <= j < count} for i in range(count)}
 
 
 class Air:
-    """Meshes, and the frames between them.
+    """Mesh nodes and the frames that they exchange.
 
-    Parameters
-    ----------
-    links
-        Who hears whom.
-    settings
-        Of all.
-    loses
-        Tells whether what a robot says in a tick is lost to another.
+    `links` is the topology, and `loses` decides whether a robot's frame in a tick is lost to a receiver.
     """
 
     def __init__(
@@ -42,8 +35,9 @@ class Air:
         self.links = links
         self.tick = 1000
         self.meshes = [kind(i, len(links), settings or MeshSettings(), RATE) for i in range(len(links))]
-        self.got: list[list[tuple[int, bytes]]] = [[] for _ in links]  # of each: origin and message, as they came
-        self.when: dict[tuple[int, bytes], int] = {}  # robot and message: tick
+        # per robot: (origin, message) in order of arrival
+        self.got: list[list[tuple[int, bytes]]] = [[] for _ in links]
+        self.when: dict[tuple[int, bytes], int] = {}  # (robot, message) -> tick of arrival
         self.said: list[bytes] = [b""] * len(links)  # in the last tick
         self.room = 1000
         self._loses = loses
@@ -51,7 +45,7 @@ class Air:
             mesh.begin(self.tick)
 
     def step(self, ticks: int = 1) -> None:
-        """Let ticks pass."""
+        """Advance the network by some ticks."""
         for _ in range(ticks):
             self.tick += 1
             before, self.said = self.said, [b""] * len(self.links)
@@ -65,17 +59,17 @@ class Air:
                 self.said[i] = b"".join(map(bytes, mesh.take(self.room)))
 
     def tell(self, robot: int, sender: int, said: bytes) -> None:
-        """Let a robot hear the message of a frame."""
+        """Deliver a frame's mesh message to a robot."""
         if said:
             for origin, payload in self.meshes[robot].unpack(sender, _decoder.decode(said)):
                 self.got[robot].append((origin, payload))
                 self.when.setdefault((robot, payload), self.tick)
 
     def send(self, origin: int, to: Iterable[int], payload: bytes) -> None:
-        """Let a robot send something; it is said in the tick that passes next."""
+        """Queue a message, which is transmitted in the next tick."""
         assert self.meshes[origin].send(to, payload) is not None
 
     @property
     def spent(self) -> int:
-        """Bytes that all said so far."""
+        """Total bytes sent."""
         return sum(mesh.sent for mesh in self.meshes)

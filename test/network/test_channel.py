@@ -1,4 +1,4 @@
-"""The radio channel: each effect by itself, the books that balance, and statistics with exact bounds."""
+"""The radio channel: each impairment alone, frame accounting, and statistics with exact bounds."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from swarm_consensus.network.channel import REORDER_PERIODS, Channel, ChannelMod
 
 PERIOD = 0.05
 PERFECT = ChannelModel(range=10.0, period=PERIOD)
-TOGETHER = np.zeros((3, 3))  # three robots on one spot: everybody hears everybody
-SURE = 1e-9  # chance at which a right channel would fail a statistical test, were its seed not fixed
+TOGETHER = np.zeros((3, 3))  # three robots at one point, all in range
+SURE = 1e-9  # false-alarm probability of a statistical test with a random seed
 
 
 class Air:
-    """A channel and its clock: one call is one tick, first hearing, then sending."""
+    """A channel with a clock: each call is one tick, which delivers and then sends."""
 
     def __init__(self, model: ChannelModel, position: np.ndarray = TOGETHER, seed: int = 1) -> None:
         self.channel = Channel(model, np.random.default_rng(seed))
@@ -28,7 +28,7 @@ class Air:
         self.tick = 0
 
     def step(self, *, send: bool = True) -> list[list[tuple[int, int]]]:
-        """Return what each robot hears, as pairs (sender, tick of sending)."""
+        """Return what each robot receives, as (sender, sending tick) pairs."""
         now = self.tick * PERIOD
         heard = self.channel.deliver(now, self.alive)
         frames = [bytes([i]) + self.tick.to_bytes(4, "big") if send else None for i in range(len(self.alive))]
@@ -53,13 +53,13 @@ def surely(count: int, trials: int, chance: float) -> bool:
 
 
 @pytest.mark.parametrize("count", [0, 1])
-def test_nobody_to_talk_to(count: int) -> None:
+def test_single_robot_receives_nothing(count: int) -> None:
     air = Air(PERFECT, np.zeros((count, 3)))
     assert total(air.run(5)) == 0
     assert not any(air.channel.counts.values())
 
 
-def test_silence_costs_nothing() -> None:
+def test_no_frames_are_counted_if_none_are_sent() -> None:
     air = Air(PERFECT)
     air.run(0, silence=5)
     assert not any(air.channel.counts.values())
@@ -95,7 +95,7 @@ def test_the_delay_is_exact_however_long_the_run(delay: float, ticks: int, start
 def test_range_is_the_true_distance_at_sending_and_includes_its_end() -> None:
     air = Air(PERFECT, np.array([[0.0, 0.0, 0.0], [6.0, 0.0, 8.0], [10.001, 0.0, 0.0]]))  # 6-8-10
     air.step()
-    air.position = np.zeros((3, 3))  # moving together afterwards brings no frame back
+    air.position = np.zeros((3, 3))  # moving into range later does not recover a frame
     heard = air.step(send=False)
     assert heard == [[(1, 0)], [(0, 0), (2, 0)], [(1, 0)]]
     assert air.channel.counts["out_of_range"] == 2
@@ -104,12 +104,12 @@ def test_range_is_the_true_distance_at_sending_and_includes_its_end() -> None:
 def test_a_wall_blocks_below_its_top_only() -> None:
     wall = (np.array([[1.0, -1.0], [2.0, -1.0], [2.0, 1.0], [1.0, 1.0]]), 2.0)
     air = Air(replace(PERFECT, walls=(wall,)), np.array([[0.0, 0.0, 0.5], [3.0, 0.0, 0.5], [1.5, 0.0, 5.0]]))
-    # 0 and 1 lie behind the wall from each other; 2 hovers above: its path to 0 is 3.5 m high at x = 1
+    # the wall separates 0 and 1; 2 hovers above it, and its path to 0 is 3.5 m high at x = 1
     assert air.run(1, silence=1)[1] == [[(2, 0)], [(2, 0)], [(0, 0), (1, 0)]]
     assert air.channel.counts["walls"] == 2
 
 
-def test_a_wall_blocks_the_one_that_talks_to_a_silent_one() -> None:
+def test_a_wall_blocks_when_only_one_robot_sends() -> None:
     wall = (np.array([[1.0, -1.0], [2.0, -1.0], [2.0, 1.0], [1.0, 1.0]]), 2.0)
     position = np.array([[0.0, 0.0, 0.5], [3.0, 0.0, 0.5]])
     for frames in ([b"from 0", None], [None, b"from 1"]):
@@ -118,7 +118,7 @@ def test_a_wall_blocks_the_one_that_talks_to_a_silent_one() -> None:
         assert channel.counts["walls"] == 1
 
 
-def test_nothing_is_heard_at_the_time_of_its_sending_even_if_asked() -> None:
+def test_nothing_is_delivered_at_its_sending_time() -> None:
     channel = Channel(PERFECT, np.random.default_rng(0))
     everybody = np.ones(3, dtype=bool)
     channel.send(1.0, [b"0", b"1", b"2"], TOGETHER, everybody)
@@ -130,22 +130,22 @@ def test_a_partition_begins_and_ends_on_time() -> None:
     outage = Outage(start=2 * PERIOD, end=4 * PERIOD, group=np.array([0, 0, 1]))
     heard = Air(replace(PERFECT, partitions=(outage,))).run(6, silence=1)
     assert [len(everybody[2]) for everybody in heard] == [0, 2, 2, 0, 0, 2, 2]  # sent in ticks 2 and 3: none
-    assert [len(everybody[0]) for everybody in heard] == [0, 2, 2, 1, 1, 2, 2]  # of its own group: always
+    assert [len(everybody[0]) for everybody in heard] == [0, 2, 2, 1, 1, 2, 2]  # frames within its group always arrive
 
 
-def test_partitions_at_one_time_cut_both() -> None:
+def test_simultaneous_partitions_both_apply() -> None:
     outages = tuple(Outage(start=0.0, end=1.0, group=np.array(group)) for group in ([0, 0, 1], [0, 1, 1]))
     assert total(Air(replace(PERFECT, partitions=outages)).run(5)) == 0
 
 
-def test_the_dead_neither_send_nor_hear() -> None:
+def test_failed_robots_neither_send_nor_receive() -> None:
     air = Air(PERFECT)
     air.alive[1] = False
     assert air.run(1, silence=1)[1] == [[(2, 0)], [], [(0, 0)]]
     assert (air.channel.counts["sent"], air.channel.counts["dead"]) == (4, 2)
 
 
-def test_what_reaches_a_robot_that_died_meanwhile_is_gone() -> None:
+def test_frames_in_flight_to_a_failed_robot_are_dropped() -> None:
     air = Air(replace(PERFECT, delay=0.1))
     air.step()
     air.alive[1] = False
@@ -166,14 +166,14 @@ def test_jitter_orders_by_arrival() -> None:
     assert {(1, 2), (2, 1)} <= orders
 
 
-def test_a_held_back_frame_is_overtaken_and_comes_within_its_bound() -> None:
+def test_a_reordered_frame_is_overtaken_and_arrives_within_its_bound() -> None:
     air = Air(replace(PERFECT, reorder=0.3), seed=5)
     heard = air.run(400, silence=5)
     ages = [k - sent for k, everybody in enumerate(heard) for mine in everybody for _, sent in mine]
     assert len(ages) == 400 * 6
     assert max(ages) == REORDER_PERIODS
     assert surely(air.channel.counts["reordered"], 400 * 6, 0.3)
-    # a third of those held back still arrive at the next tick
+    # a third of the reordered frames still arrive at the next tick
     assert surely(sum(age > 1 for age in ages), 400 * 6, 0.3 * 2 / 3)
     sequence = [sent for everybody in heard for sender, sent in everybody[0] if sender == 1]
     assert sequence != sorted(sequence)
@@ -189,14 +189,14 @@ def test_without_reordering_or_jitter_nothing_overtakes() -> None:
 
 
 @pytest.mark.parametrize("chance", [0.01, 0.1, 0.5, 0.99])
-def test_loss_strikes_its_share(chance: float) -> None:
+def test_loss_rate_matches_the_model(chance: float) -> None:
     air = Air(replace(PERFECT, loss=chance), seed=11)
     delivered = total(air.run(1000, silence=1))
     assert surely(delivered, 6000, 1.0 - chance)
     assert air.channel.counts["lost"] == 6000 - delivered
 
 
-def test_a_frame_that_survives_the_loss_is_late_as_any_other() -> None:
+def test_loss_and_delay_are_independent() -> None:
     heard = Air(replace(PERFECT, loss=0.5, jitter=2 * PERIOD), seed=14).run(1000, silence=3)
     ages = [k - sent for k, everybody in enumerate(heard) for mine in everybody for _, sent in mine]
     assert surely(ages.count(1), len(ages), 0.5)
@@ -236,7 +236,7 @@ models = st.builds(
 
 @given(models, st.integers(0, 2**32), st.integers(1, 12))
 @settings(deadline=None, max_examples=60)
-def test_no_frame_goes_missing_from_the_books(model: ChannelModel, seed: int, ticks: int) -> None:
+def test_frame_counts_balance(model: ChannelModel, seed: int, ticks: int) -> None:
     chance = np.random.default_rng(seed)
     air = Air(model, chance.uniform(-4, 4, (5, 3)), seed)
     delivered = 0
@@ -258,7 +258,7 @@ def test_one_seed_gives_one_run(model: ChannelModel, seed: int) -> None:
 
 @given(models, st.integers(0, 2**32))
 @settings(deadline=None, max_examples=30)
-def test_no_frame_is_heard_in_the_tick_of_its_sending(model: ChannelModel, seed: int) -> None:
+def test_no_frame_is_delivered_in_its_sending_tick(model: ChannelModel, seed: int) -> None:
     for k, everybody in enumerate(Air(model, np.zeros((5, 3)), seed).run(10, silence=5)):
         assert all(sent < k for mine in everybody for _, sent in mine)
 
@@ -273,8 +273,8 @@ def test_what_happens_to_one_pair_does_not_depend_on_where_the_others_are() -> N
 
 
 @pytest.mark.parametrize("bits", [np.random.PCG64, np.random.MT19937])
-def test_a_chance_is_the_same_whatever_else_the_radio_does(bits: type) -> None:
-    """What nothing depends on is passed over; the losses of a seed stay those that they would be with it."""
+def test_losses_do_not_depend_on_other_impairments(bits: type) -> None:
+    """Unused random values are skipped, so a seed gives the same losses with and without other impairments."""
 
     def heard(**also: float) -> list[int]:
         channel = Channel(replace(PERFECT, loss=0.4, **also), np.random.Generator(bits(21)))
@@ -290,7 +290,7 @@ def test_a_chance_is_the_same_whatever_else_the_radio_does(bits: type) -> None:
 
 
 def test_drawing_only_for_pairs_in_range_would_couple_the_pairs() -> None:
-    """The baseline that the test above guards against: one number for each frame that flies."""
+    """The baseline that the test above guards against: one random number per transmitted frame."""
 
     def losses(others: int) -> list[bool]:
         rng = np.random.default_rng(21)

@@ -1,4 +1,4 @@
-"""The frame codec: what it carries, what it refuses, and that nothing a neighbour sends can raise anything else."""
+"""The frame codec: round trips, rejected input, and that no input raises anything but `FrameError`."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def on_the_wire(payload: bytes, *, magic: bytes = MAGIC, version: int = VERSION)
 
 
 def altered(**fields: object) -> bytes:
-    """A well-formed frame with other values, which `encode` lets through: the sender may be anybody."""
+    """A well-formed frame with arbitrary values, which `encode` does not validate."""
     return on_the_wire(msgspec.msgpack.encode(msgspec.structs.replace(PLAIN, **fields)))
 
 
@@ -115,14 +115,14 @@ def frames(draw: st.DrawFn) -> Frame:
         (on_the_wire(b"\x90"), "value"),  # an array without fields
     ],
 )
-def test_what_is_no_frame_is_refused_with_its_reason(data: bytes, reason: str) -> None:
+def test_invalid_bytes_are_rejected_with_a_reason(data: bytes, reason: str) -> None:
     assert reason_of(data) == reason
 
 
 @pytest.mark.parametrize("wrong", [math.nan, math.inf, -math.inf, 1.01 * FARTHEST, -1.01 * FARTHEST])
 @pytest.mark.parametrize("axis", [0, 1, 2])
 @pytest.mark.parametrize("field", ["position", "velocity"])
-def test_a_place_or_velocity_that_is_none_is_refused(field: str, axis: int, wrong: float) -> None:
+def test_an_invalid_position_or_velocity_is_rejected(field: str, axis: int, wrong: float) -> None:
     vector = [0.0, 0.0, 0.0]
     vector[axis] = wrong
     assert reason_of(altered(**{field: tuple(vector)})) == "value"
@@ -162,7 +162,7 @@ def test_a_value_out_of_its_range_is_refused(fields: dict[str, object]) -> None:
         b"\x98" + msgspec.msgpack.encode(PLAIN)[1:-1] + b"\x91" * 1000 + b"\xc0",  # nested inside a message
     ],
 )
-def test_claims_of_great_size_or_depth_cost_nothing(payload: bytes) -> None:
+def test_huge_declared_sizes_and_deep_nesting_are_cheap(payload: bytes) -> None:
     assert reason_of(on_the_wire(payload)) in {"garbage", "value"}
 
 
@@ -218,29 +218,29 @@ def test_every_inner_truncation_is_refused() -> None:
 # --- compatibility
 
 
-def test_a_message_of_an_unknown_kind_is_passed_over() -> None:
+def test_an_unknown_message_kind_is_skipped() -> None:
     newer = msgspec.Raw(msgspec.msgpack.encode(["gossip", {"depth": [1, 2]}]))
     frame = decode(encode(msgspec.structs.replace(PLAIN, messages=(newer, packed(NEWS)))))
     assert messages_of(frame) == (NEWS,)
 
 
-def test_a_damaged_message_is_passed_over() -> None:
+def test_a_corrupt_message_is_skipped() -> None:
     bad = Sightings((Sighting(robot=4, tick=1, x=math.nan, y=0.0, z=0.0),))
     frame = decode(encode(msgspec.structs.replace(PLAIN, messages=(packed(bad), packed(NEWS)))))
     assert messages_of(frame) == (NEWS,)
 
 
-def test_fields_that_a_newer_version_appends_are_passed_over() -> None:
+def test_fields_appended_by_a_newer_version_are_skipped() -> None:
     fields = [*msgspec.msgpack.decode(encode(FULL)[5:]), "appended", {"by": 2}]
     frame = decode(on_the_wire(msgspec.msgpack.encode(fields)))
     assert (frame.sender, messages_of(frame)) == (3, (NEWS,))
 
 
-# --- as hearers use it
+# --- reading frames with their messages
 
 
 @pytest.mark.parametrize("strange", [(), (msgspec.Raw(msgspec.msgpack.encode(["gossip", 1])),)])
-def test_hearers_get_the_frame_with_those_messages_that_can_be_read(strange: tuple[msgspec.Raw, ...]) -> None:
+def test_read_returns_only_decodable_messages(strange: tuple[msgspec.Raw, ...]) -> None:
     note = Note("dock", msgspec.Raw(b"\x01"))
     frame = msgspec.structs.replace(FULL, messages=(packed(note), *strange, packed(NEWS)))
     heard = read(encode(frame))
@@ -254,7 +254,7 @@ def test_the_same_bytes_are_read_once() -> None:
     assert read_once(encode(FULL)) is not read_once(encode(PLAIN))
 
 
-def test_what_is_no_frame_is_refused_each_time() -> None:
+def test_invalid_bytes_are_rejected_each_time() -> None:
     for _ in range(2):
         with pytest.raises(FrameError, match="truncated"):
             read_once(encode(FULL)[:-1])
@@ -296,7 +296,7 @@ def test_the_largest_frame_that_fits_comes_through() -> None:
 # --- bitmaps
 
 
-def test_nobody_is_an_empty_bitmap() -> None:
+def test_empty_set_is_an_empty_bitmap() -> None:
     assert pack_ids([]) == b""
     assert unpack_ids(b"") == frozenset()
 
@@ -307,7 +307,7 @@ def test_the_least_bit_is_the_first_robot() -> None:
 
 
 @given(st.frozensets(indexes))
-def test_bitmaps_come_back(ids: frozenset[int]) -> None:
+def test_bitmaps_round_trip(ids: frozenset[int]) -> None:
     assert len(pack_ids(ids)) <= 32
     assert unpack_ids(pack_ids(ids)) == ids
 

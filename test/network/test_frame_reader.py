@@ -1,4 +1,4 @@
-"""The fast reader of ordinary frames: what it reads is what `frame` reads, whatever the bytes are."""
+"""The fast frame parser agrees with the general decoder on any input."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def frames(draw: st.DrawFn) -> bytes:
 
 
 def told(said: DecodedFrame) -> list[object]:
-    """Spell out all that a frame says."""
+    """Return all fields of a decoded frame."""
     seen = [
         (one.robot, one.tick, one.x, one.y, one.z, *((one.u, one.v, one.w, one.room, one.adrift) if one.trails else ()))
         for one in said.sighted
@@ -97,7 +97,7 @@ def test_it_reads_every_ordinary_frame(data: bytes) -> None:
     frames(), st.lists(st.tuples(st.integers(0, 2000), st.integers(0, 255)), min_size=1, max_size=4), st.integers(0, 3)
 )
 @example(b"SC\x01\x00\x00", [(0, 83)], 0)
-def test_what_it_takes_of_damaged_bytes_is_a_frame(data: bytes, damage: list[tuple[int, int]], cut: int) -> None:
+def test_accepted_corrupt_bytes_are_a_valid_frame(data: bytes, damage: list[tuple[int, int]], cut: int) -> None:
     spoilt = bytearray(data[: len(data) - cut])
     for place, value in damage:
         spoilt[5 + place % max(len(spoilt) - 5, 1) if len(spoilt) > 5 else 0] = value

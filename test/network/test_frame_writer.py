@@ -1,4 +1,4 @@
-"""What is written without the types of `frame` is what these write."""
+"""The fast frame encoder produces the same bytes as the msgspec types in `frame`."""
 
 from __future__ import annotations
 

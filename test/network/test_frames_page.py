@@ -1,4 +1,4 @@
-"""docs/frames.md shows a real frame, byte for byte, and names every drop cause."""
+"""docs/frames.md lists real frames byte for byte, and names every cause of dropping."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ FRAME = Frame(
 
 
 def annotated(frame: Frame) -> list[tuple[bytes, str]]:
-    """Split a frame into its fields, each with a label."""
+    """Split a frame into its fields, each with its meaning."""
     data = encode(frame)
     news = NEWS.entries[0]
     pack = msgspec.msgpack.encode
@@ -78,7 +78,7 @@ def triple(name: str, vector: tuple[float, float, float], unit: str) -> list[tup
 
 
 def numbered(parts: list[tuple[bytes, str]]) -> str:
-    """Format a listing as the page shows it."""
+    """Format a listing as it appears on the page."""
     lines, offset = [], 0
     for part, meaning in parts:
         lines.append(f"{offset:4d}  {part.hex(' '):<36}{meaning}".rstrip())

@@ -1,4 +1,4 @@
-"""What fuzzing kept, and valid inputs: each is answered with a value or the reader's own error. See `bench/fuzz.py`."""
+"""Replays the fuzzing corpus and seeds: each parser returns a value or raises its own error. See `bench/fuzz.py`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import pytest
 
 
 @pytest.mark.parametrize("name", fuzz_targets.TARGETS)
-def test_nothing_that_was_kept_breaks_a_reader(name: str) -> None:
+def test_no_corpus_entry_crashes_a_parser(name: str) -> None:
     kept = sorted((fuzz_targets.CORPUS / name).iterdir())
     assert len(kept) > 5
     for path in kept:

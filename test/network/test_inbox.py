@@ -1,4 +1,4 @@
-"""The inbox: every cause of dropping, and that what is dropped leaves no trace."""
+"""The inbox: every cause of dropping, and that a dropped frame changes no state."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def inbox() -> Inbox:
 def accepted(
     box: Inbox, heard: Sequence[bytes], tick: int, senders: Sequence[int] | None = None
 ) -> list[tuple[int, int, int]]:
-    """Return sender, sequence and tick of each frame that is believed."""
+    """Return the sender, sequence and tick of each accepted frame."""
     taken = (box.take(data, tick, None if senders is None else senders[i]) for i, data in enumerate(heard))
     return [(said.sender, said.sequence, said.tick) for said in taken if said is not None]
 
@@ -49,13 +49,13 @@ BAD = {
 }
 
 
-def test_silence_is_nothing() -> None:
+def test_no_input_gives_no_frames() -> None:
     box = inbox()
     assert accepted(box, [], NOW) == []
     assert box.dropped == 0
 
 
-def test_a_good_frame_is_believed() -> None:
+def test_a_valid_frame_is_accepted() -> None:
     box = inbox()
     assert accepted(box, [GOOD], NOW) == [(1, NOW, NOW)]
     assert box.dropped == 0
@@ -70,7 +70,7 @@ def test_a_bad_frame_is_counted_by_its_cause_and_dropped(cause: str, data: bytes
 
 
 @pytest.mark.parametrize("data", BAD.values())
-def test_a_bad_frame_does_not_silence_its_sender(data: bytes) -> None:
+def test_a_bad_frame_does_not_block_its_sender(data: bytes) -> None:
     assert len(accepted(inbox(), [data, GOOD], NOW)) == 1
 
 
@@ -78,7 +78,7 @@ def test_every_cause_has_its_counter() -> None:
     assert set(inbox().counts) == {*BAD, "replayed", "forged"} == set(CAUSES)
 
 
-def test_a_frame_that_names_another_than_its_proof_is_refused_and_silences_nobody() -> None:
+def test_a_frame_with_a_false_sender_is_rejected_and_blocks_nobody() -> None:
     box = inbox()
     assert accepted(box, [GOOD], NOW, [decode(GOOD).sender + 1]) == []
     assert box.counts["forged"] == 1
@@ -92,7 +92,7 @@ def test_the_window_of_ticks_includes_its_ends(tick: int, heard: int) -> None:
     assert len(accepted(inbox(), [frame_bytes(tick=tick)], NOW)) == heard
 
 
-def test_a_frame_heard_twice_counts_once() -> None:
+def test_a_duplicate_frame_counts_once() -> None:
     box = inbox()
     assert len(accepted(box, [GOOD, GOOD], NOW)) == 1
     assert accepted(box, [GOOD], NOW + 1) == []
@@ -106,12 +106,12 @@ def test_an_overtaken_frame_is_dropped() -> None:
     ]
 
 
-def test_senders_are_numbered_apart() -> None:
+def test_each_sender_has_its_own_sequence() -> None:
     assert len(accepted(inbox(), [frame_bytes(sender=1), frame_bytes(sender=2)], NOW)) == 2
 
 
-def test_a_restarted_sender_is_heard_at_once() -> None:
-    """It forgot its sequence, but begins at the tick of its restart, which is above every number used before."""
+def test_a_restarted_sender_is_accepted_at_once() -> None:
+    """Its sequence restarts at the current tick, which exceeds every number used before."""
     box = inbox()
     before = [frame_bytes(sequence=10 + k, tick=10 + k) for k in range(1, 31)]  # on from tick 10 to 39
     accepted(box, before, 40)
@@ -120,7 +120,7 @@ def test_a_restarted_sender_is_heard_at_once() -> None:
 
 
 def test_one_absurd_sequence_cannot_lock_out_its_sender() -> None:
-    # the frame that would: sequence 2^53 is above its tick, so it is no frame; the true next one is believed
+    # sequence 2^53 exceeds its tick, so the frame is invalid and the next real one is accepted
     payload = msgspec.msgpack.encode(msgspec.structs.replace(decode(GOOD), sequence=2**53))
     forged = GOOD[:3] + len(payload).to_bytes(2, "big") + payload
     box = inbox()
@@ -132,7 +132,7 @@ def test_one_absurd_sequence_cannot_lock_out_its_sender() -> None:
     st.lists(st.tuples(st.integers(0, 5), st.integers(NOW - 150, NOW + 5)), max_size=30),
     st.randoms(use_true_random=False),
 )
-def test_whatever_the_order_the_newest_news_of_each_sender_is_believed(
+def test_the_newest_frame_of_each_sender_is_accepted_in_any_order(
     heard: list[tuple[int, int]], order: random.Random
 ) -> None:
     data = [frame_bytes(sender=sender, tick=tick) for sender, tick in heard]
@@ -149,12 +149,12 @@ def test_whatever_the_order_the_newest_news_of_each_sender_is_believed(
 
 
 @given(st.lists(st.one_of(st.binary(max_size=64), st.sampled_from([GOOD, *BAD.values()])), max_size=20))
-def test_everything_heard_is_believed_or_counted(heard: list[bytes]) -> None:
+def test_every_frame_is_accepted_or_counted(heard: list[bytes]) -> None:
     box = inbox()
     believed = accepted(box, heard, NOW)
     assert len(believed) + box.dropped == len(heard)
     assert box.dropped == sum(box.counts.values())
 
 
-def test_an_inbox_that_only_decodes_believes_a_replay() -> None:
+def test_an_inbox_that_only_decodes_accepts_a_replay() -> None:
     assert len([decode(data) for data in (GOOD, GOOD)]) == 2

@@ -1,4 +1,4 @@
-"""Keys and their files: what a signature is worth, and which files are refused."""
+"""Keys and key files: signature properties, and which files are rejected."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from swarm_consensus.network.keys import KEY, SEED, KeyFault, PrivateKey, Public
 # RFC 8032, section 7.1, test 1: seed and public key
 RFC_SEED = bytes.fromhex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")
 RFC_PUBLIC = bytes.fromhex("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")
-ORDER = 2**252 + 27742317777372353535851937790883648493  # of the group
+ORDER = 2**252 + 27742317777372353535851937790883648493  # order of the group
 
 
 def test_the_public_key_is_that_of_the_standard() -> None:
@@ -40,12 +40,12 @@ def test_a_signature_is_for_one_purpose_and_one_text(data: bytes, one: bytes, ot
     assert key.public.verify(one, data, signature)
     assert key.public.verify(other, data, signature) == (one == other)
     assert not key.public.verify(one, data + more, signature)
-    # a purpose that ends where the other's text begins
+    # moving bytes between purpose and data
     assert not key.public.verify(one + more, data, key.sign(one, more + data))
 
 
 @given(st.binary(max_size=80))
-def test_any_bytes_are_a_signature_or_not(signature: bytes) -> None:
+def test_verification_never_raises(signature: bytes) -> None:
     assert PublicKey(RFC_PUBLIC).verify(b"x", b"data", signature) is False
 
 
@@ -56,8 +56,8 @@ def test_no_bit_of_a_signature_may_change() -> None:
     assert not any(key.public.verify(b"x", b"data", each) for each in flipped)
 
 
-def test_a_signature_can_not_be_turned_into_another_one() -> None:
-    """S + L is the same number modulo the order of the group; who accepts it accepts a second signature."""
+def test_signatures_are_not_malleable() -> None:
+    """S + L equals S modulo the group order; accepting it would give a second valid signature."""
     key = PrivateKey(RFC_SEED)
     signature = key.sign(b"x", b"data")
     second = signature[:32] + (int.from_bytes(signature[32:], "little") + ORDER).to_bytes(32, "little")
@@ -74,7 +74,7 @@ def test_a_private_key_is_neither_shown_nor_pickled() -> None:
     key = PrivateKey(RFC_SEED)
     assert RFC_SEED.hex() not in f"{key!r}{key}{key.public!r}"
     for lose in (pickle.dumps, copy.deepcopy):
-        with pytest.raises(TypeError, match="not pickled"):
+        with pytest.raises(TypeError, match="cannot be pickled"):
             lose(key)
 
 
@@ -93,7 +93,7 @@ def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def test_half_of_an_old_key_is_in_the_way_of_a_new_one(tmp_path: Path) -> None:
+def test_a_leftover_key_file_blocks_a_new_key(tmp_path: Path) -> None:
     key_files.new_key(tmp_path, "scout")
     (tmp_path / "scout.key").unlink()
     (tmp_path / "scout.epoch").unlink()
@@ -118,7 +118,7 @@ def test_a_new_key_can_be_read_by_its_owner_only(tmp_path: Path) -> None:
     }
 
 
-def test_both_halves_come_back(folder: Path) -> None:
+def test_key_pair_round_trips(folder: Path) -> None:
     key, known = key_files.private_key(folder, "scout"), key_files.identity(folder, "scout")
     assert known.key.verify(b"x", b"data", key.sign(b"x", b"data"))
     assert known.expires == 0
@@ -133,7 +133,7 @@ def test_no_two_keys_are_alike(folder: Path) -> None:
     assert key_files.group_secret(folder, "a") != key_files.group_secret(folder, "b")
 
 
-def test_a_key_is_never_written_over(folder: Path) -> None:
+def test_a_key_is_never_overwritten(folder: Path) -> None:
     before = (folder / "scout.key").read_bytes()
     with pytest.raises(KeyFault, match=r"scout\.key: exists"):
         key_files.new_key(folder, "scout")
@@ -162,7 +162,7 @@ def test_a_private_key_of_another_owner_is_refused(folder: Path) -> None:
         key_files.private_key(folder, "scout")
 
 
-def test_who_reads_must_be_the_owner(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_reader_must_own_the_private_key(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 54321)
     with pytest.raises(KeyFault, match="must belong to user 54321"):
         key_files.private_key(folder, "scout")
@@ -172,7 +172,11 @@ def test_a_link_a_folder_and_a_pipe_are_no_private_key(folder: Path) -> None:
     (folder / "linked.key").symlink_to(folder / "scout.key")
     (folder / "folder.key").mkdir()
     os.mkfifo(folder / "pipe.key", 0o600)
-    for name, words in (("linked", "is a link"), ("folder", "no regular file|can't be read"), ("pipe", "no regular")):
+    for name, words in (
+        ("linked", "is a link"),
+        ("folder", "not a regular file|can't be read"),
+        ("pipe", "not a regular"),
+    ):
         with pytest.raises(KeyFault, match=words):
             key_files.private_key(folder, name)
 
@@ -201,7 +205,7 @@ def test_no_byte_of_a_file_may_change(folder: Path, ending: str) -> None:
 
 def test_one_kind_of_file_is_not_taken_for_another(folder: Path) -> None:
     (folder / "scout.pub").write_bytes((folder / "scout.key").read_bytes())
-    with pytest.raises(KeyFault, match="is no public key of version 1"):
+    with pytest.raises(KeyFault, match="is not a version 1 public key file"):
         key_files.identity(folder, "scout")
 
 
@@ -216,7 +220,7 @@ def test_a_missing_key_says_what_to_do(tmp_path: Path) -> None:
         key_files.private_key(tmp_path, "scout")
 
 
-def test_epochs_grow_and_a_lost_one_is_not_begun_again(folder: Path) -> None:
+def test_epochs_increase_and_a_missing_file_is_not_recreated(folder: Path) -> None:
     assert [key_files.next_epoch(folder, "scout") for _ in range(3)] == [1, 2, 3]
     (folder / "scout.epoch").unlink()
     with pytest.raises(KeyFault, match="make a new key"):
@@ -235,7 +239,7 @@ def test_an_epoch_that_can_not_be_stored_is_not_used(folder: Path, monkeypatch: 
 
 
 @given(st.dictionaries(st.binary(min_size=1, max_size=32), st.tuples(st.integers(0, 2**32), st.integers(0, 2**65))))
-def test_marks_come_back(tmp_path_factory: pytest.TempPathFactory, marks: dict[bytes, tuple[int, int]]) -> None:
+def test_marks_round_trip(tmp_path_factory: pytest.TempPathFactory, marks: dict[bytes, tuple[int, int]]) -> None:
     file = key_files.MarkFile(tmp_path_factory.mktemp("marks") / "scout.marks")
     assert file.load() == {}
     file.save(marks)

@@ -1,4 +1,4 @@
-"""Merkle trees: the vectors of Certificate Transparency, the RFC's own recursion, and proofs that lie."""
+"""Merkle trees: the Certificate Transparency test vectors, the RFC's recursive definition, and forged proofs."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def entries(count: int) -> list[bytes]:
 
 
 def textbook_root(leaves: list[bytes]) -> bytes:
-    """MTH of RFC 9162, section 2.1.1, word by word."""
+    """MTH of RFC 9162, section 2.1.1, transcribed literally."""
     if not leaves:
         return sha256(b"").digest()
     if len(leaves) == 1:
@@ -70,7 +70,7 @@ def test_the_vectors_of_certificate_transparency() -> None:
         tree.append(leaf)
         assert tree.root().hex() == root
     assert [tree.root(size).hex() for size in range(1, 9)] == ROOTS
-    # the proof of RFC 6962's reference for entry 5 of 8, which stands there as entry 6 of 8
+    # the reference proof for index 5 of 8, which RFC 6962's implementation numbers 6
     assert [part.hex()[:8] for part in tree.inclusion(5)] == ["bc1a0643", "ca854ea1", "d37ee418"]
 
 
@@ -111,7 +111,7 @@ def test_a_proof_with_anything_changed_is_refused(data: st.DataObject) -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(st.integers(1, 60), st.integers(1, 60), st.integers(0, 59))
-def test_an_older_tree_with_one_entry_changed_does_not_begin_a_newer(older: int, more: int, changed: int) -> None:
+def test_an_altered_older_tree_is_not_a_prefix(older: int, more: int, changed: int) -> None:
     old = entries(older)
     old[changed % older] = b"altered"
     tree = MerkleTree(entries(older + more))
@@ -143,18 +143,18 @@ def test_an_endless_proof_costs_nothing() -> None:
     assert not verify_consistency(1, 2**62, EMPTY, EMPTY, [EMPTY] * 1_000_000)
 
 
-def test_the_empty_tree_begins_every_tree_but_only_by_its_own_root() -> None:
+def test_the_empty_tree_is_a_prefix_of_every_tree_only_with_its_own_root() -> None:
     tree = MerkleTree(entries(3))
     assert verify_consistency(0, 3, EMPTY, tree.root(), [])
     assert not verify_consistency(0, 3, tree.root(), tree.root(), [])
     assert not verify_consistency(0, 0, EMPTY, tree.root(), [])
 
 
-def test_what_is_not_there_is_a_sentence() -> None:
+def test_out_of_range_arguments_raise_clear_errors() -> None:
     tree = MerkleTree(entries(3))
     with pytest.raises(MerkleError, match="entry 3 is not in a tree of 3, must be from 0 to 2"):
         tree.inclusion(3)
-    with pytest.raises(MerkleError, match="a tree of 4 entries is asked of one of 3"):
+    with pytest.raises(MerkleError, match="size is 4, must be from 0 to 3, the number of entries"):
         tree.root(4)
     with pytest.raises(MerkleError, match="size1 is 3, must be from 0 to 2"):
         tree.consistency(3, 2)

@@ -1,4 +1,4 @@
-"""The mesh: everything arrives once, by neighbours only, within room, budget and memory, whatever others say."""
+"""The mesh: exactly-once multi-hop delivery, within the frame size, byte budget and memory bounds for any input."""
 
 from __future__ import annotations
 
@@ -63,22 +63,22 @@ def connected(draw: st.DrawFn) -> Links:
     return links
 
 
-def test_alone_it_sends_nothing_and_says_so() -> None:
+def test_a_single_robot_refuses_to_send() -> None:
     mesh = awake(count=1)
     assert mesh.send([0], b"x") is None
     assert mesh.take(1000) == ()
     assert mesh.counts["refused"] == 1
 
 
-def test_a_message_needs_a_tick_a_hop() -> None:
+def test_a_message_takes_one_tick_per_hop() -> None:
     air = Air(row(5))
     air.send(0, range(5), b"hello")
     air.step(8)
-    # said in the first tick; the first neighbour hears it in the second
+    # sent in the first tick, received by the first neighbour in the second
     assert [air.when[i, b"hello"] - air.tick + 8 for i in range(1, 5)] == [2, 3, 4, 5]
 
 
-def test_who_is_no_neighbour_gets_it_only_through_others() -> None:
+def test_distant_robots_receive_only_through_relays() -> None:
     links = row(4)
     links[1].discard(2)
     links[2].discard(1)
@@ -123,8 +123,8 @@ def test_with_losses_nothing_comes_twice_or_altered(links: Links, seed: int) -> 
         assert set(got) <= {each for each in sent if each[0] != robot}
 
 
-def test_losses_are_made_good_by_saying_it_again() -> None:
-    lost = {(0, 1), (1, 2)}  # the first two times that anything is said here
+def test_retransmission_recovers_losses() -> None:
+    lost = {(0, 1), (1, 2)}  # the first two transmissions on this link
     times: dict[tuple[int, int], int] = {}
 
     def loses(sender: int, to: int, tick: int) -> bool:
@@ -139,23 +139,23 @@ def test_losses_are_made_good_by_saying_it_again() -> None:
     assert air.got[2] == [(0, b"hello")]
 
 
-def test_the_hop_limit_ends_the_way() -> None:
+def test_the_hop_limit_stops_forwarding() -> None:
     air = Air(row(5), MeshSettings(hops=2))
     air.send(0, range(5), b"hello")
     air.step(30)
-    assert [len(got) for got in air.got] == [0, 1, 1, 1, 0]  # passed on by robots 1 and 2
+    assert [len(got) for got in air.got] == [0, 1, 1, 1, 0]  # forwarded by robots 1 and 2
 
 
 class Blind(Mesh):
-    """Knows no distances."""
+    """A mesh that knows no hop distances."""
 
     def distance(self, robot: int) -> int:
-        """Return that it is not known."""
+        """Return `UNKNOWN`."""
         return UNKNOWN
 
 
-def test_to_one_it_goes_by_the_shortest_ways_only() -> None:
-    # a row of 3, and a tail of 3 behind the origin, which has nothing to do with it
+def test_unicast_follows_only_shortest_paths() -> None:
+    # a path of 3 to the destination, and 3 uninvolved robots behind the origin
     def spent(kind: type[Mesh]) -> tuple[int, list[int]]:
         air = Air(row(6), kind=kind)
         air.send(5, range(5), b"so all know how far robot 5 is")
@@ -171,17 +171,17 @@ def test_to_one_it_goes_by_the_shortest_ways_only() -> None:
     assert spent(Blind)[0] > 2 * spent(Mesh)[0]
 
 
-def test_where_all_is_heard_nobody_says_it_again() -> None:
+def test_without_loss_nothing_is_retransmitted() -> None:
     air = Air(row(2))
     air.send(0, [1], b"hello")
     air.step(20)
     (parcel,) = split(0, 1000 * PER_TICK, b"\2", b"hello", 1)
     around = len(packed(Parcels(()))) + len(write(parcel))
     assert air.meshes[0].sent == around  # once
-    assert air.meshes[1].sent == around - len(b"hello")  # it says that it is here
+    assert air.meshes[1].sent == around - len(b"hello")  # the acknowledgement
 
 
-def test_a_long_message_is_cut_to_the_room_there_is() -> None:
+def test_a_long_message_is_fragmented_to_fit_the_frame() -> None:
     air = Air(row(3))
     air.room = 230
     payload = bytes(range(250)) * 4 + bytes(LARGEST - 1000)
@@ -192,7 +192,7 @@ def test_a_long_message_is_cut_to_the_room_there_is() -> None:
     assert air.got[2] == [(0, payload)]
 
 
-def test_a_parcel_is_never_wider_than_the_room_that_is_kept_for_it() -> None:
+def test_a_parcel_never_exceeds_its_reserved_size() -> None:
     widest = Parcel(255, 2**53, bytes([255]) * 32, 255, UNKNOWN, PARTS - 1, PARTS, b"1234", bytes(FRAGMENT))
     assert len(write(widest)) <= FRAGMENT + WIDEST
 
@@ -204,12 +204,12 @@ def test_it_stays_within_its_budget() -> None:
         for robot in range(3):
             air.send(robot, range(3), bytes([k % 250]) * 100)
         air.step()
-    # 200 ticks are 10 s, and at first a frame may have been saved up
+    # 200 ticks are 10 s, plus an initial burst of one frame
     assert all(mesh.sent <= 10 * 1000 + MTU for mesh in air.meshes)
     assert all(mesh.sent > 9 * 1000 for mesh in air.meshes)
 
 
-def test_who_has_much_to_say_leaves_the_others_their_turn() -> None:
+def test_a_busy_origin_does_not_starve_the_others() -> None:
     mesh = awake(bytes_s=2000)
     for place in range(60):
         hears(mesh, *parcels(bytes([place]) * 100, origin=1, place=place, to=b"\4"))
@@ -234,8 +234,8 @@ def test_many_short_messages_of_one_do_not_silence_the_others() -> None:
 
 
 @pytest.mark.parametrize("leader", [0, 7])
-def test_who_leads_is_heard_by_each_follower_though_others_say_long_things(leader: int) -> None:
-    """Followers that are not equally far get different words; robot 0 leads, or passes on what the leader says."""
+def test_leader_messages_reach_every_follower_despite_long_messages(leader: int) -> None:
+    """Followers at different log positions get different messages; robot 0 is the leader or relays for it."""
     mesh, late = awake(count=8), []
     for tick in range(1001, 1101):
         mesh.begin(tick)
@@ -258,7 +258,7 @@ def test_who_leads_is_heard_by_each_follower_though_others_say_long_things(leade
 @given(st.lists(st.binary(max_size=60)))
 def test_garbage_is_counted_and_does_nothing(rubbish: list[bytes]) -> None:
     mesh = awake()
-    good = [bytes(msgspec.msgpack.encode(each)) for each in rubbish]  # whole MessagePack, or no frame would come of it
+    good = [bytes(msgspec.msgpack.encode(each)) for each in rubbish]  # valid MessagePack, or the frame would not decode
     assert hears(mesh, *good) == []
     assert mesh.counts["garbage"] == len(rubbish)
     assert mesh.take(1000) == ()
@@ -276,7 +276,7 @@ def test_garbage_is_counted_and_does_nothing(rubbish: list[bytes]) -> None:
         ({"part": 1}, "garbage"),
     ],
 )
-def test_what_can_not_be_is_refused_by_cause(change: dict[str, object], cause: str) -> None:
+def test_invalid_parcels_are_dropped_by_cause(change: dict[str, object], cause: str) -> None:
     mesh = awake()
     (sound,) = parcels(b"hello")
     assert hears(mesh, msgspec.structs.replace(sound, **change)) == []
@@ -299,7 +299,7 @@ def test_parts_of_two_messages_of_one_number_do_not_mix() -> None:
     assert mesh.held <= 2 * FRAGMENT
 
 
-def test_an_address_can_not_be_changed_on_the_way() -> None:
+def test_destinations_cannot_be_changed_in_transit() -> None:
     mesh = awake()
     (sound,) = parcels(b"hello", to=b"\4")
     assert hears(mesh, msgspec.structs.replace(sound, to=b"\5")) == []
@@ -325,7 +325,7 @@ def parcels_of(raw: Raw) -> tuple[Raw, ...]:
 
 
 @pytest.mark.parametrize("size", [1, 140, LARGEST])
-def test_a_signed_message_is_its_authors_whoever_passes_it_on(size: int) -> None:
+def test_a_signed_message_keeps_its_origin_through_any_relay(size: int) -> None:
     author, relay, goal = signing(1), signing(2), signing(0)
     heard = []
     assert author.send([0, 3], bytes(size)) is not None
@@ -337,8 +337,8 @@ def test_a_signed_message_is_its_authors_whoever_passes_it_on(size: int) -> None
     assert heard == [(1, bytes(size))]
 
 
-def test_nobody_speaks_for_another() -> None:
-    """Robot 2 is captured: it has its own key, and all that robot 1 ever said."""
+def test_no_robot_can_impersonate_another() -> None:
+    """Robot 2 is compromised: it has its own key and every message that robot 1 has sent."""
     author, goal = signing(1), signing(0)
     author.send([3], b"my vote")
     (vote,) = passed_on(author)
@@ -364,7 +364,7 @@ def test_unfinished_messages_are_bounded_and_counted() -> None:
     assert parts.unfinished == count * (2000 - UNFINISHED)
 
 
-def test_what_is_remembered_and_passed_on_is_bounded() -> None:
+def test_tracked_and_forwarded_parcels_are_bounded() -> None:
     mesh = awake(count=3)
     for place in range(1000):
         hears(mesh, *parcels(bytes(FRAGMENT), place=place % PER_TICK, tick=1000 - place // PER_TICK, to=b"\4"))
@@ -372,7 +372,7 @@ def test_what_is_remembered_and_passed_on_is_bounded() -> None:
     assert mesh.held == TRACKS * FRAGMENT
 
 
-def test_what_is_too_old_is_forgotten_and_never_taken_in_again() -> None:
+def test_expired_parcels_are_forgotten_and_rejected() -> None:
     mesh = awake(count=3)
     (parcel,) = parcels(b"hello")
     assert hears(mesh, parcel) == [(1, b"hello")]
@@ -387,7 +387,7 @@ def test_after_a_restart_its_messages_are_new() -> None:
     air.send(0, [1], b"before")
     air.step(3)
     air.meshes[0] = Mesh(0, 2, MeshSettings(), 20)
-    air.step()  # a tick is over before it is back
+    air.step()  # a restart takes at least one tick
     air.send(0, [1], b"after")
     air.step(5)
     assert [payload for _, payload in air.got[1]] == [b"before", b"after"]
@@ -399,12 +399,12 @@ def test_a_message_of_no_size_is_refused(size: int) -> None:
     assert mesh.send([1], bytes(size)) is None
 
 
-def test_no_more_messages_than_a_tick_has_numbers() -> None:
+def test_messages_per_tick_are_limited() -> None:
     mesh = awake()
     assert [mesh.send([1], b"x") is None for _ in range(PER_TICK + 1)] == [False] * PER_TICK + [True]
 
 
-def test_settings_that_can_not_be_are_named() -> None:
+def test_invalid_settings_are_named() -> None:
     with pytest.raises(InputError) as error:
         Mesh(0, 2, MeshSettings(bytes_s=10, tells=0), 20)
     assert error.value.problems == ("bytes_s is 10, must be from 500 to 1000000", "tells is 0, must be from 1 to 16")

@@ -1,4 +1,4 @@
-"""Sealed frames: what is accepted, and everything that is not."""
+"""Frame authentication: what is accepted, and every reason for rejection."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from swarm_consensus.network.replay import Mark, Marks
 from swarm_consensus.network.seal import ROOM, Identity, Kind, Opener, Sealer, SealError
 
 KEYS = [PrivateKey(bytes((number,)) * 32) for number in range(4)]
-ROSTER = {number: Identity(key.public) for number, key in enumerate(KEYS[:3])}  # 3 is a stranger
+ROSTER = {number: Identity(key.public) for number, key in enumerate(KEYS[:3])}  # 3 is not in the roster
 SECRET = b"sixteen or more!"
 KINDS: tuple[Kind, ...] = ("identity", "group")
 
 
 class MemoryShelf:
-    """A disk for marks; may refuse."""
+    """A store for replay marks that can be made to fail."""
 
     def __init__(self) -> None:
         self.marks: dict[bytes, Mark] = {}
@@ -102,19 +102,19 @@ def test_any_bytes_are_refused_with_a_reason(kind: Kind, data: bytes) -> None:
     assert sum(receiver.counts.values()) == 3
 
 
-def test_nobody_speaks_for_another() -> None:
+def test_no_robot_can_impersonate_another() -> None:
     assert refusal(opener(), sealer(1, claimed=2).seal(b"")) == "forged"
     assert refusal(opener(), sealer(3, claimed=2).seal(b"")) == "forged"
 
 
 def test_a_group_key_proves_membership_only() -> None:
-    """Why `group` is the weaker one, and a verdict says so."""
+    """This is why `group` is the weaker mode, and why the verdict warns about it."""
     assert opener("group").open(sealer(1, "group", claimed=2).seal(b""), 0).sender == 2
     assert seal.WEAKNESS["identity"] == ""
     assert "any of them can speak for any other" in seal.WEAKNESS["group"]
 
 
-def test_a_stranger_is_refused() -> None:
+def test_an_unknown_sender_is_rejected() -> None:
     assert refusal(opener(), sealer(3).seal(b"")) == "stranger"
 
 
@@ -124,7 +124,7 @@ def test_an_echo_or_a_reflection_is_refused(kind: Kind) -> None:
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_another_swarm_with_the_same_keys_is_another_world(kind: Kind) -> None:
+def test_frames_of_another_swarm_with_the_same_keys_are_rejected(kind: Kind) -> None:
     assert refusal(opener(kind, swarm=b"a"), sealer(1, kind, swarm=b"b").seal(b"")) == "forged"
 
 
@@ -154,7 +154,7 @@ def test_a_frame_names_the_sender_that_the_seal_proves() -> None:
         receiver.frame(sender.seal(b"no frame"), 0)
 
 
-def test_a_frame_without_a_seal_and_a_seal_without_opening_are_nothing() -> None:
+def test_plain_and_authenticated_frames_are_not_interchangeable() -> None:
     bare = encode(Frame(1, 5, 5, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), b"", False))
     assert refusal(opener(), bare) == "garbage"
     with pytest.raises(FrameError, match="garbage"):
@@ -162,7 +162,7 @@ def test_a_frame_without_a_seal_and_a_seal_without_opening_are_nothing() -> None
 
 
 def test_macs_are_compared_in_constant_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A mutant with == would not go through here."""
+    """A mutant that compares with == fails this test."""
     asked: list[tuple[int, int]] = []
 
     def watched(one: bytes, other: bytes) -> bool:
@@ -182,7 +182,7 @@ def test_a_group_key_of_a_wrong_length_is_refused(secret: bytes) -> None:
 
 @pytest.mark.parametrize("epoch", [-1, 2**32])
 def test_an_epoch_out_of_range_is_refused(epoch: int) -> None:
-    with pytest.raises(KeyFault, match="a new key is due"):
+    with pytest.raises(KeyFault, match="make a new key"):
         sealer(1, epoch=epoch)
 
 
@@ -195,7 +195,7 @@ def test_a_sender_out_of_range_is_refused(sender: int) -> None:
 # replays
 
 
-def test_a_restarted_sender_is_above_everything_it_ever_said(tmp_path: Path) -> None:
+def test_a_restarted_sender_is_above_all_its_earlier_counters(tmp_path: Path) -> None:
     key_files.new_key(tmp_path, "scout")
     receiver, said = opener(), []
     for _ in range(3):
@@ -206,7 +206,7 @@ def test_a_restarted_sender_is_above_everything_it_ever_said(tmp_path: Path) -> 
     assert {refusal(receiver, old) for old in said} == {"replayed"}
 
 
-def test_who_lost_its_epoch_begins_anew_under_a_new_key_of_the_group() -> None:
+def test_a_new_group_key_readmits_a_robot_that_lost_its_epoch() -> None:
     shelf = MemoryShelf()
     for secret, epoch in ((SECRET, 40), (bytes(32), 1)):
         prove, check = seal.by_group(secret, b"a"), seal.checks_group(secret, b"a")
@@ -225,7 +225,7 @@ def test_a_receiver_that_could_not_store_accepts_nothing() -> None:
 
 
 class Forgetful(Marks):
-    """A mutant: stores what it accepted and not a mark ahead, and that only now and then."""
+    """A mutant that occasionally stores the last accepted mark, instead of a mark ahead of it."""
 
     def take(self, who: bytes, mark: Mark) -> None:
         self._last[who] = mark
@@ -234,7 +234,7 @@ class Forgetful(Marks):
 
 
 def accepted_twice(kind: type[Marks], acts: list[tuple[str, int, int]], reserve: int) -> tuple[bool, int]:
-    """Play sends, replays and restarts; tell whether anything was accepted twice, and the longest deafness."""
+    """Run sends, replays and restarts; return whether any was accepted twice, and the longest run of rejections."""
     shelf, seen, said = MemoryShelf(), set(), []
     counters = {1: [1, 0], 2: [1, 0]}
     marks = kind(shelf, reserve)
@@ -289,7 +289,7 @@ def test_marks_that_lag_behind_let_a_replay_in() -> None:
 
 
 @pytest.mark.parametrize("reserve", [1, 5, 20])
-def test_a_restarted_receiver_is_deaf_for_at_most_the_reserve_and_writes_once_per_reserve(reserve: int) -> None:
+def test_a_restarted_receiver_rejects_at_most_the_reserve_and_writes_once_per_reserve(reserve: int) -> None:
     acts = [("send", 1, 0)] * (7 * (reserve + 1) + 1) + [("receiver restarts", 1, 0)] + [("send", 1, 0)] * (2 * reserve)
     assert accepted_twice(Marks, acts, reserve) == (False, reserve)
     shelf = MemoryShelf()
@@ -297,4 +297,4 @@ def test_a_restarted_receiver_is_deaf_for_at_most_the_reserve_and_writes_once_pe
     for _ in range(10 * reserve):
         for sender in senders:
             receiver.open(sender.seal(b""), 0)
-    assert shelf.writes <= 10 + 3  # one for all senders together, and one as each is heard for the first time
+    assert shelf.writes <= 10 + 3  # one write for all senders together, and one for each sender's first frame

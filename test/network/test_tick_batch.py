@@ -1,4 +1,4 @@
-"""Bundles: what one simulated robot hears in one tick."""
+"""Tick batches: the frames that one simulated robot receives in one tick."""
 
 from __future__ import annotations
 

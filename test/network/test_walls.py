@@ -1,4 +1,4 @@
-"""Line of sight against prisms, by hand."""
+"""Line of sight against prisms, with cases worked out by hand."""
 
 from __future__ import annotations
 
@@ -84,13 +84,13 @@ points = st.tuples(st.floats(-1, 4), st.floats(-3, 3), st.floats(0, 4))
 
 
 @given(points, points)
-def test_agrees_with_walking_along_the_segment(start: tuple[float, ...], end: tuple[float, ...]) -> None:
+def test_agrees_with_sampling_the_segment(start: tuple[float, ...], end: tuple[float, ...]) -> None:
     first, second = np.array(start), np.array(end)
     if math.dist(start[:2], end[:2]) < 0.1:
         return
     if sampled(first, second):
         assert cut(start, end, BLOCK)
-    elif cut(start, end, BLOCK):  # then it grazes: a block larger by a centimetre is walked into
+    elif cut(start, end, BLOCK):  # a grazing contact: the samples hit a block that is 1 cm larger
         x, y = (BLOCK[0] - [1.5, 0.0]).T
         share = np.linspace(0.0, 1.0, 8001)[:, None]
         px, py, pz = (first + share * (second - first)).T

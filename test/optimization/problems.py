@@ -1,4 +1,4 @@
-"""Problems, networks and their central solutions for tests of the optimization room."""
+"""Problems, networks and centralised solutions for the optimisation tests."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from swarm_consensus.optimization.terms import Quadratic, least_squares
 
 
 def network(rng: np.random.Generator, size: int) -> np.ndarray:
-    """Return a random tree with some links more: always connected."""
+    """Return a random tree with extra links, which is always connected."""
     links = np.zeros((size, size))
     for node in range(1, size):
         links[node, rng.integers(node)] = 1.0
@@ -23,7 +23,7 @@ def ring(size: int) -> np.ndarray:
 
 
 def squares(rng: np.random.Generator, nodes: int, dims: int, rows: int = 3) -> Quadratic:
-    """Return least squares with noise, a batch of n: no node knows enough alone where rows < dims."""
+    """Return a batch of n noisy least-squares terms. With rows < dims, each is underdetermined on its own."""
     inputs = rng.normal(size=(nodes, rows, dims))
     return least_squares(inputs, inputs @ rng.normal(size=dims) + 0.1 * rng.normal(size=(nodes, rows)))
 

@@ -1,4 +1,4 @@
-"""Consensus ADMM as laws on whole networks, its bound, and what is refused before the first message."""
+"""Consensus ADMM on whole networks: convergence, the rate bound, and input validation."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from swarm_consensus.optimization.terms import Quadratic
 
 def test_one_node_alone_takes_its_own_step() -> None:
     term = Quadratic([[[2.0]]], [[-6.0]])
-    # without neighbours nothing holds it: weight 0
+    # no neighbours, so the proximal weight is 0
     assert admm.run([[0.0]], term.prox, [[0.0]], 1, 1.0).tolist() == [[3.0]]
 
 
@@ -23,7 +23,7 @@ def test_identical_terms_are_solved_as_one() -> None:
     np.testing.assert_allclose(admm.run(ring(4), terms.prox, np.zeros((4, 1)), 200, 1.0), 2.0, atol=1e-12)
 
 
-def test_flat_terms_stay_with_an_agreement() -> None:
+def test_constant_terms_converge_to_consensus() -> None:
     terms = Quadratic(np.zeros((5, 2, 2)), np.zeros((5, 2)))
     start = np.random.default_rng(0).normal(size=(5, 2))
     points = admm.run(ring(5), terms.prox, start, 300, 1.0)
@@ -32,7 +32,7 @@ def test_flat_terms_stay_with_an_agreement() -> None:
 
 
 def test_fifty_nodes_reach_1e_9_within_256_rounds() -> None:
-    # issue 7 asks 256 rounds of 50 nodes, 200 edges, 5 unknowns
+    # the target: 256 rounds for 50 nodes, 200 edges and 5 unknowns
     links = nx.to_numpy_array(nx.gnm_random_graph(50, 200, seed=0))
     terms = squares(np.random.default_rng(0), 50, 5)
     penalty = 0.3 * np.linalg.eigvalsh(terms.hessian.mean(axis=0))[-1]
@@ -60,7 +60,7 @@ def test_the_error_falls_no_slower_than_the_bound(seed: int) -> None:
     assert (errors[1] / errors[0]) ** 0.01 <= bound
 
 
-def test_a_larger_penalty_keeps_the_slopes() -> None:
+def test_a_larger_penalty_preserves_the_subgradients() -> None:
     rng = np.random.default_rng(0)
     edges, point = rng.normal(size=(3, 2)), rng.normal(size=2)
     np.testing.assert_allclose(4.0 * (admm.reweigh(edges, point, 4.0) - point), edges - point)
@@ -72,7 +72,7 @@ def test_a_larger_penalty_keeps_the_slopes() -> None:
         (ring(3), 0.0, 0.5, "penalty is 0, must be above 0"),
         (ring(3), 1.0, 1.0, "relaxation is 1, must be above 0 and below 1"),
         (ring(4), 1.0, 0.5, r"adjacency has shape \(4, 4\), must be \(3, 3\): a row for each term"),
-        ([[0, 1, 0], [0, 0, 1], [1, 0, 0]], 1.0, 0.5, "offers must go both ways"),
+        ([[0, 1, 0], [0, 0, 1], [1, 0, 0]], 1.0, 0.5, "links must be undirected"),
         ([[0, 1, 0], [1, 0, 0], [0, 0, 0]], 1.0, 0.5, "node 2 has no neighbour"),
     ],
 )
@@ -82,9 +82,9 @@ def test_bad_settings_are_a_sentence(links, penalty: float, relaxation: float, s
         admm.run(links, terms.prox, np.zeros((3, 1)), 1, penalty, relaxation)
 
 
-def test_a_network_in_parts_is_refused() -> None:
-    """Each part would settle by itself, and the mean be told as what all agreed on."""
+def test_a_disconnected_network_is_rejected() -> None:
+    """Each component would converge separately, and their mean would be reported as an agreement."""
     parts = np.kron(np.eye(2), [[0, 1], [1, 0]])
     terms = Quadratic(np.ones((4, 1, 1)), np.zeros((4, 1)))
-    with pytest.raises(OptimizationError, match="falls into parts"):
+    with pytest.raises(OptimizationError, match="is disconnected"):
         admm.run(parts, terms.prox, np.zeros((4, 1)), 1, 1.0, 0.5)

@@ -1,4 +1,4 @@
-"""What a metre costs, and what power is worth: proximal steps beside scipy, limits, and what is refused."""
+"""Cruise and charging terms: proximal steps checked against SciPy, bounds, and input validation."""
 
 from __future__ import annotations
 
@@ -27,7 +27,9 @@ def lowest(term: Term, centre: float, weight: float, low: float, high: float) ->
 
 @settings(max_examples=60, deadline=None)
 @given(POSITIVE, POSITIVE, st.floats(-5.0, 5.0), POSITIVE)
-def test_a_step_of_a_cruise_is_the_least_of_its_sum(hurry: float, energy: float, centre: float, weight: float) -> None:
+def test_the_cruise_proximal_step_minimises_its_objective(
+    hurry: float, energy: float, centre: float, weight: float
+) -> None:
     term = Cruise(hurry, energy, 0.1, 2.0)
     found = term.prox(np.array([centre]), weight)[0]
     assert found == pytest.approx(lowest(term, centre, weight, 0.1, 2.0), abs=1e-5)
@@ -50,7 +52,7 @@ def test_alone_each_has_its_own_speed() -> None:
         ((float("nan"), 1.0, 0.1, 0.5), "hurry is nan"),
     ],
 )
-def test_a_cruise_that_is_none_is_refused(numbers: tuple[float, ...], sentence: str) -> None:
+def test_invalid_cruise_parameters_are_rejected(numbers: tuple[float, ...], sentence: str) -> None:
     with pytest.raises(OptimizationError, match=sentence):
         Cruise(*numbers)
 
@@ -59,7 +61,7 @@ def test_a_cruise_that_is_none_is_refused(numbers: tuple[float, ...], sentence: 
 @given(
     st.floats(0.0, 5.0), st.floats(0.01, 3.0), st.floats(0.0, 9.0), st.floats(0.0, 9.0), st.floats(-4.0, 6.0), POSITIVE
 )
-def test_a_step_of_charging_is_the_least_of_its_sum(
+def test_the_charging_proximal_step_minimises_its_objective(
     worth: float, saturation: float, most: float, share: float, centre: float, weight: float
 ) -> None:
     term = Charging(worth, saturation, most, share)
@@ -72,7 +74,7 @@ def test_a_step_of_charging_is_the_least_of_its_sum(
     assert cost[0] <= cost[1] + 1e-7 * (1.0 + abs(cost[1]))
 
 
-def test_power_that_nobody_wants_is_spilt_and_costs_nothing() -> None:
+def test_surplus_power_is_discarded_at_price_zero() -> None:
     terms = [Charging(1.0, 0.1, 2.0, 5.0), Charging(0.0, 0.1, 2.0, 5.0)]  # 4 W wanted at most of 10
     nodes = {
         i: Negotiator(i, term, np.zeros(1), NegotiatorSettings(penalty=3.0, robots=2)) for i, term in enumerate(terms)
@@ -94,7 +96,7 @@ def test_scarce_power_has_the_central_price() -> None:
 
 
 @pytest.mark.parametrize("wrong", [{"worth": -1.0}, {"saturation": 0.0}, {"most": np.inf}, {"share": -0.1}])
-def test_charging_that_is_none_is_refused(wrong: dict[str, float]) -> None:
+def test_invalid_charging_parameters_are_rejected(wrong: dict[str, float]) -> None:
     numbers = {"worth": 1.0, "saturation": 0.1, "most": 5.0, "share": 1.0} | wrong
     with pytest.raises(DispatchError, match=f"{next(iter(wrong))} is"):
         Charging(**numbers)

@@ -1,4 +1,4 @@
-"""Economic dispatch: one unit, ties, limits, then any problem beside the solver of an oracle."""
+"""Economic dispatch: one unit, ties, limits, and random problems checked against a reference solver."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_a_cheap_unit_is_held_back_by_its_limit() -> None:
     assert result.at_maximum.tolist() == [True, False, False]
 
 
-def test_a_dear_unit_is_held_up_by_its_limit() -> None:
+def test_an_expensive_unit_stays_at_its_minimum() -> None:
     # the second gives the other 10, at a price at which the first would give nothing
     result = dispatch([0.5, 0.5], [20.0, 0.0], [20.0, 0.0], [50.0, 50.0], 30.0)
     assert (result.price, result.output.tolist()) == (10.0, [20.0, 10.0])
@@ -54,7 +54,7 @@ def test_units_of_linear_cost_at_the_price_share_by_range() -> None:
 
 
 @pytest.mark.parametrize(("demand", "output"), [(3.0, [1.0, 2.0]), (11.0, [5.0, 6.0])])
-def test_a_demand_at_the_end_of_what_is_possible(demand: float, output: list[float]) -> None:
+def test_a_demand_at_the_feasibility_limit(demand: float, output: list[float]) -> None:
     np.testing.assert_allclose(dispatch([1.0, 2.0], [0.0, 1.0], [1.0, 2.0], [5.0, 6.0], demand).output, output)
 
 

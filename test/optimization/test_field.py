@@ -1,4 +1,4 @@
-"""Learning a field from measurements that stay on the robots, and least squares by averaged statistics."""
+"""Distributed field estimation, and least squares by averaging statistics."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def plume(points: np.ndarray) -> np.ndarray:
 
 @pytest.mark.slow
 def test_averaged_statistics_reach_1e_9_within_41_rounds() -> None:
-    # 41 are asked for; rho is 0.58, of which Chebyshev makes 0.31 a round
+    # the target is 41; rho is 0.58, which Chebyshev improves to 0.31 per round
     terms = squares(np.random.default_rng(0), 50, 5, rows=10)
     weights = fastest(nx.to_numpy_array(nx.gnm_random_graph(50, 200, seed=0)))
     rho = float(abs(np.linalg.eigvalsh(weights - 1.0 / 50)).max())
@@ -34,7 +34,7 @@ def test_averaged_statistics_reach_1e_9_within_41_rounds() -> None:
     assert relative_error(statistics.solve(averaged), best(terms)) < 1e-9
 
 
-def test_the_same_statistics_ride_on_running_sums_over_a_bad_radio() -> None:
+def test_running_sums_average_the_statistics_over_a_lossy_radio() -> None:
     rng = np.random.default_rng(0)
     terms = squares(rng, 6, 2, rows=5)
     nodes = {i: RunningSums(i, each) for i, each in enumerate(statistics.pack_term(terms))}
@@ -43,19 +43,19 @@ def test_the_same_statistics_ride_on_running_sums_over_a_bad_radio() -> None:
         assert relative_error(statistics.solve(node.estimate), best(terms)) < 1e-9
 
 
-def test_statistics_that_leave_a_direction_open_are_a_sentence() -> None:
-    with pytest.raises(OptimizationError, match="leave a direction open; add a ridge"):
+def test_rank_deficient_statistics_raise_a_clear_error() -> None:
+    with pytest.raises(OptimizationError, match="are rank-deficient; add a ridge"):
         statistics.solve(statistics.pack([[1.0, 1.0], [2.0, 2.0]], [1.0, 2.0]))
     with pytest.raises(OptimizationError, match=r"statistics have shape \(3,\), must be d \(d \+ 3\) / 2"):
         statistics.solve(np.ones(3))
 
 
-def test_a_bump_is_learned_exactly_by_its_own_basis() -> None:
+def test_one_rbf_is_learned_exactly_by_its_own_basis() -> None:
     basis = grid([[0.0, 0.0], [2.0, 2.0]], 1.0)
     wanted = np.arange(9.0)
     places = np.random.default_rng(0).uniform(0.0, 2.0, (60, 2))
     survey = Survey(basis, 1e-12)
-    for part in np.array_split(places, 7):  # in what portions does not matter
+    for part in np.array_split(places, 7):  # batching does not matter
         survey.add(part, basis.value(wanted, part))
     found = statistics.solve(statistics.pack_term(survey.term()))
     np.testing.assert_allclose(found, wanted, atol=1e-6)
@@ -72,7 +72,7 @@ def test_slope_and_peak_belong_to_the_field() -> None:
 
 
 def test_moving_robots_end_with_one_map_and_find_the_source() -> None:
-    """Each measures only in its own strip, while it moves; nobody alone could say where the source is."""
+    """Each robot measures only its own strip while moving, so none could locate the source alone."""
     rng = np.random.default_rng(0)
     basis = grid([[-3.0, -3.0], [3.0, 3.0]], 1.5)
     surveys = [Survey(basis, 0.1) for _ in range(6)]
@@ -104,7 +104,7 @@ def test_old_measurements_fade() -> None:
     assert statistics.solve(statistics.pack_term(survey.term()))[0] == pytest.approx(1.0)
 
 
-def test_what_is_no_measurement_is_left_out() -> None:
+def test_non_finite_measurements_are_skipped() -> None:
     survey = Survey(Basis(np.zeros((1, 2)), 1.0))
     survey.add([[0.0, 0.0], [np.nan, 0.0], [0.0, 0.0]], [5.0, 1.0, np.inf])
     assert survey.count == 1

@@ -1,4 +1,4 @@
-"""Gradient methods on whole networks: exactness, the bias and its prediction, the bounds on the step."""
+"""Gradient methods on whole networks: exactness, the predicted bias, and the step size bounds."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_descent_alone_stalls_where_it_is_predicted_to() -> None:
         points = descent.run(weights, terms, np.zeros((10, 2)), 3000, size)
         np.testing.assert_allclose(points, descent.limit(weights, terms, size), atol=1e-9)
         biases.append(relative_error(points, best(terms)))
-    assert 1e-3 < biases[1] < biases[0]  # the others come to 1e-9: it does not
+    assert 1e-3 < biases[1] < biases[0]  # the unbiased methods reach 1e-9
     assert biases[0] / biases[1] == pytest.approx(2.0, rel=0.5)  # of the order of the step
 
 
@@ -92,7 +92,7 @@ def test_the_proven_rate_of_tracking_is_kept() -> None:
     assert (errors[1] / errors[0]) ** (1 / 200) <= bound
 
 
-def test_weights_that_do_not_average_are_a_sentence() -> None:
+def test_invalid_weights_raise_a_clear_error() -> None:
     for weights, sentence in (
         ([[1.0, 0.5], [0.5, 1.0]], "rows that sum to 1"),
         ([[0.0, 1.0], [1.0, 0.0]], "eigenvalue -1, must be above -1"),
@@ -102,6 +102,6 @@ def test_weights_that_do_not_average_are_a_sentence() -> None:
             descent.largest_step(weights, 1.0)
 
 
-def test_a_flat_sum_has_no_single_limit() -> None:
+def test_a_singular_sum_has_no_unique_fixed_point() -> None:
     with pytest.raises(OptimizationError, match="flat in some direction"):
         descent.limit(metropolis(ring(3)), Quadratic(np.zeros((3, 1, 1)), np.ones((3, 1))), 0.1)

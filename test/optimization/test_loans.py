@@ -1,4 +1,4 @@
-"""Loans of a limit: safe at every tick under any radio, live when it works; mutants that break a rule are caught."""
+"""Capacity loans: safety at every tick under any network fault, liveness, and mutants that break a rule."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NEED = {0: 9.0, 1: 0.0, 2: 0.5, 3: 4.0}  # of robots that own 3 each: 13.5 wante
 
 
 class Station:
-    """Robots that lend to each other over a radio that loses, delays, repeats, and dies with its robots."""
+    """Robots that lend to each other under packet loss, delay, duplication and crashes."""
 
     def __init__(self, seed: int, loss: float, delay: int, make: Callable[..., Purse] = Purse, hops: bool = False):
         self.rng = np.random.default_rng(seed)
@@ -30,7 +30,7 @@ class Station:
         self.tick = 0
 
     def step(self, wanted: dict[int, float]) -> float:
-        """Let a tick pass; return the sum of what is used."""
+        """Advance one tick and return the total use."""
         now, later = [], []
         for each in self.due:
             (now if each[0] <= self.tick else later).append(each)
@@ -68,7 +68,7 @@ def wishes(rng: np.random.Generator) -> dict[int, float]:
 
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.floats(0.0, 1.0), st.integers(0, 30), st.booleans())
-def test_no_more_is_ever_used_than_there_is(seed: int, loss: float, delay: int, hops: bool) -> None:
+def test_total_use_never_exceeds_the_limit(seed: int, loss: float, delay: int, hops: bool) -> None:
     station = Station(seed, loss, delay, hops=hops)
     rng = np.random.default_rng(seed + 1)
     wanted, dead = wishes(rng), dict.fromkeys(NEED, False)
@@ -85,8 +85,8 @@ def test_no_more_is_ever_used_than_there_is(seed: int, loss: float, delay: int, 
         assert station.step(wanted) <= 12.0 * (1.0 + 1e-12)
 
 
-def test_who_lent_on_what_it_had_borrowed_and_restarts_uses_nothing_of_it() -> None:
-    """On a line 0 lends to 1, and 1 to 2; then 1 forgets that it did, and hears again what 0 lends it."""
+def test_a_restarted_robot_does_not_use_capacity_that_it_lent_on() -> None:
+    """On a path, 0 lends to 1 and 1 to 2. Then 1 restarts and receives 0's promise again."""
     for seed in range(5):
         station = Station(seed, 0.2, 2, hops=True)
         for tick in range(90):
@@ -101,7 +101,7 @@ def test_a_use_changes_no_faster_than_its_ramp_also_when_loans_end() -> None:
     before = dict.fromkeys(NEED, 0.0)
     for tick in range(300):
         if tick == 150:
-            station.loss = 1.0  # from now on nobody hears: all loans end
+            station.loss = 1.0  # total packet loss from here on: all loans expire
         station.step(NEED if tick < 150 else wishes(rng))
         for i, purse in station.purses.items():
             assert abs(purse.used - before[i]) <= 0.7 + 1e-9
@@ -111,15 +111,15 @@ def test_a_use_changes_no_faster_than_its_ramp_also_when_loans_end() -> None:
 
 @pytest.mark.parametrize("hops", [False, True])
 @pytest.mark.parametrize("seed", range(3))
-def test_what_all_want_is_used_where_it_is_there(seed: int, hops: bool) -> None:
-    wanted = {0: 8.0, 1: 0.0, 2: 0.0, 3: 4.0}  # 12 in all, on a line the first is reached over two others
+def test_demand_is_met_when_capacity_suffices(seed: int, hops: bool) -> None:
+    wanted = {0: 8.0, 1: 0.0, 2: 0.0, 3: 4.0}  # 12 in total; the first robot is reached over two relays
     station = Station(seed, 0.3, 2, hops=hops)
     for _ in range(200):
         used = station.step(wanted)
     assert used == pytest.approx(12.0, abs=0.1)
 
 
-def test_what_the_dead_borrowed_comes_back_and_what_they_own_does_not() -> None:
+def test_a_failed_robots_loans_return_but_its_share_does_not() -> None:
     station = Station(0, 0.0, 0)
     wanted = {0: 8.0, 1: 0.0, 2: 0.0, 3: 4.0}
     for _ in range(100):
@@ -131,7 +131,7 @@ def test_what_the_dead_borrowed_comes_back_and_what_they_own_does_not() -> None:
     assert used == pytest.approx(9.0, abs=0.1)
 
 
-def test_who_restarts_counts_on_nothing_until_its_promises_have_ended() -> None:
+def test_a_restarted_robot_uses_nothing_until_its_promises_expire() -> None:
     purse = Purse(0, 3.0, SPAN, since=50)
     assert purse.use(50, 2.0) == 0.0
     assert purse.use(50 + SPAN + GUARD, 2.0) == 0.0
@@ -139,14 +139,14 @@ def test_who_restarts_counts_on_nothing_until_its_promises_have_ended() -> None:
 
 
 class Believer(Purse):
-    """Uses what it wants."""
+    """A mutant that ignores the available capacity."""
 
     def room(self, tick: int) -> float:
         return np.inf
 
 
 class Forgetful(Purse):
-    """Takes back what it lent as soon as it changes its mind."""
+    """A mutant that takes back loans before they expire."""
 
     def lend(self, tick, wishes, kept):  # type: ignore[no-untyped-def]
         self._lent.drop(10**9)
@@ -154,7 +154,7 @@ class Forgetful(Purse):
 
 
 class Hasty(Purse):
-    """After a restart goes on at once."""
+    """A mutant that does not wait after a restart."""
 
     def __post_init__(self) -> None:
         self.since = 0
@@ -179,8 +179,8 @@ def test_without_a_mutant_the_same_is_safe() -> None:
     assert max(station.step({0: 12.0, 1: 12.0, 2: 12.0, 3: 0.0}) for _ in range(SPAN)) <= 12.0
 
 
-def test_a_liar_who_promises_what_it_has_not_can_overload_the_source() -> None:
-    # the limit that docs/optimization.md names: promises are not checked against what their maker owns
+def test_a_byzantine_lender_can_overload_the_source() -> None:
+    # documented in docs/optimization.md: promises are not checked against the lender's share
     purse = Purse(0, 3.0, SPAN)
     lie = Loans((0,), np.array([50.0], dtype="<f4").tobytes(), ((1.0, 10),))
     purse.hear(1, 0, lie)
@@ -197,14 +197,14 @@ def test_a_liar_who_promises_what_it_has_not_can_overload_the_source() -> None:
         Loans((0,), np.array([5.0], dtype="<f4").tobytes(), ((float("nan"), 10), (2.0, 10), (1.0, 10**9))),
     ],
 )
-def test_what_is_no_promise_is_none(said: Loans) -> None:
+def test_malformed_promises_are_ignored(said: Loans) -> None:
     purse = Purse(0, 3.0, SPAN)
     purse.hear(1, 0, said)
     assert purse.use(0, 100.0) == 3.0
 
 
 @pytest.mark.parametrize("wrong", [{"share": -1.0}, {"span": 3}, {"ramp": 0.0}, {"share": float("nan")}])
-def test_wrong_settings_are_told(wrong: dict[str, float]) -> None:
+def test_invalid_settings_are_rejected(wrong: dict[str, float]) -> None:
     with pytest.raises(OptimizationError, match="must be"):
         Purse(**({"own": 0, "share": 3.0, "span": SPAN} | wrong))  # type: ignore[arg-type]
 
@@ -222,7 +222,7 @@ def test_the_largest_part_is_the_one_a_search_finds(seed: int, rows: int, robots
     assert part == 1.0 or (np.maximum(lent, further * more).sum(axis=1) > caps).any()
 
 
-def test_a_potential_has_the_flow_that_is_wanted() -> None:
+def test_the_potential_gives_the_required_flow() -> None:
     spare = np.array([3.0, 0.0, 0.0, -3.0])  # on a line: all must pass on 3
     psi = np.zeros(4)
     for _ in range(4000):

@@ -1,4 +1,4 @@
-"""Settling one policy: weighted and max-min, beside the oracle, and what each one's agreement costs."""
+"""Policy negotiation: weighted and max-min fairness checked against a reference solver, and each robot's regret."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ def wish(place: float, weight: float = 1.0, **limits: list[float]) -> Quadratic:
     return Quadratic([[2.0 * weight]], [-2.0 * weight * place], **limits)
 
 
-def test_one_robot_gets_its_will_for_nothing() -> None:
+def test_a_single_robot_gets_its_optimum() -> None:
     for fairness in ("weighted", "max-min"):
         settled = negotiate([[0]], [wish(3.0)], fairness=fairness)  # type: ignore[arg-type]
         np.testing.assert_allclose(settled.policy, 3.0, atol=1e-5)
         np.testing.assert_allclose(settled.cost, 0.0, atol=1e-9)
 
 
-def test_the_crowd_wins_by_weight_and_the_outlier_by_fairness() -> None:
+def test_weighted_favours_the_majority_and_max_min_the_outlier() -> None:
     costs = [wish(0.0), wish(0.0), wish(0.0), wish(4.0)]
     weighted, fair = (negotiate(ring(4), costs, fairness=each) for each in ("weighted", "max-min"))  # type: ignore[arg-type]
     np.testing.assert_allclose(weighted.policy, 1.0, atol=1e-6)
@@ -35,7 +35,7 @@ def test_the_crowd_wins_by_weight_and_the_outlier_by_fairness() -> None:
     np.testing.assert_allclose(fair.cost, 4.0, atol=1e-5)
 
 
-def test_a_limit_of_one_is_a_limit_of_all() -> None:
+def test_one_robots_bound_constrains_the_policy() -> None:
     settled = negotiate(ring(3), [wish(2.0, high=[2.5]), wish(6.0), wish(7.0)])
     np.testing.assert_allclose(settled.policy, 2.5, atol=1e-6)
     np.testing.assert_allclose(settled.own_best[:, 0], [2.0, 6.0, 7.0], atol=1e-6)
@@ -62,8 +62,8 @@ def test_any_costs_settle_as_the_oracle_does(seed: int, count: int, fairness: st
     assert (settled.cost >= -1e-7).all()
 
 
-def test_a_cost_without_a_floor_has_no_best() -> None:
-    with pytest.raises(OptimizationError, match="must have a least value"):
+def test_an_unbounded_cost_has_no_optimum() -> None:
+    with pytest.raises(OptimizationError, match="must have a minimum"):
         own_best(Quadratic([[0.0]], [1.0]), np.zeros(1))
 
 
@@ -82,7 +82,7 @@ def test_what_can_not_be_settled_is_a_sentence(costs: list, extra: dict, sentenc
         negotiate(ring(2), costs, **extra)
 
 
-def test_limits_that_exclude_each_other_are_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_disjoint_bounds_raise_a_clear_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.optimization.negotiation.ROUNDS", 300)
-    with pytest.raises(OptimizationError, match="limits that exclude each other"):
+    with pytest.raises(OptimizationError, match="disjoint bounds"):
         negotiate(ring(2), [wish(1.0, high=[1.0]), wish(3.0, low=[2.0])])

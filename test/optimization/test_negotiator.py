@@ -1,4 +1,4 @@
-"""A robot's part in consensus ADMM: over radios that lose, delay and reorder, while robots and wishes come and go."""
+"""The consensus ADMM node under loss, delay and reordering, and with changing robots and terms."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_one_robot_goes_to_its_own_best_and_is_done() -> None:
     assert nodes[0].point[0] == pytest.approx(3.0, abs=1e-7)
 
 
-def test_two_robots_meet_in_the_middle_of_equal_wishes() -> None:
+def test_two_robots_with_equal_curvature_meet_in_the_middle() -> None:
     nodes = negotiators([Quadratic([[1.0]], [-1.0]), Quadratic([[1.0]], [-3.0])], NegotiatorSettings(robots=2))
     Exchange(nodes, ring(2)).settle(200)
     np.testing.assert_allclose([nodes[i].point[0] for i in (0, 1)], 2.0, atol=1e-7)
@@ -37,7 +37,7 @@ def test_two_robots_meet_in_the_middle_of_equal_wishes() -> None:
 
 @settings(max_examples=10, deadline=None)
 @given(st.integers(0, 2**32), st.integers(2, 8))
-def test_nodes_do_what_the_law_does_where_nothing_is_lost(seed: int, count: int) -> None:
+def test_nodes_match_the_network_form_without_loss(seed: int, count: int) -> None:
     rng = np.random.default_rng(seed)
     links, terms = network(rng, count), squares(rng, count, 2)
     exchange = Exchange(negotiators(each(terms), NegotiatorSettings(penalty=0.7, relaxation=0.6, windows=0)), links)
@@ -58,7 +58,7 @@ def test_loss_and_delay_cost_time_and_nothing_else(seed: int, count: int, loss: 
 
 
 def test_plain_dual_ascent_is_broken_by_the_same_loss() -> None:
-    """The usual ADMM by broadcast, which adds x_i - x_j to one multiplier, drifts for good: hence the link form."""
+    """Broadcast ADMM, which adds x_i - x_j to one multiplier, is biased by loss. This is why the edge form is used."""
     rng = np.random.default_rng(0)
     links, terms = ring(6), squares(rng, 6, 1, rows=4)
     points, duals, heard = np.zeros((6, 1)), np.zeros((6, 1)), np.zeros((6, 6, 1))
@@ -108,7 +108,7 @@ def test_terms_of_different_kinds_agree_with_the_oracle() -> None:
 
 
 @pytest.mark.slow
-def test_being_done_means_being_right() -> None:
+def test_termination_implies_the_optimum() -> None:
     rng = np.random.default_rng(2)
     links, terms = network(rng, 9), squares(rng, 9, 3, rows=5)
     nodes = negotiators(each(terms), NegotiatorSettings(robots=9, absolute=1e-9, relative=1e-9))
@@ -119,11 +119,11 @@ def test_being_done_means_being_right() -> None:
         if first is None and any(node.done for node in nodes.values()):
             first = relative_error(exchange.points(), best(terms))
     assert first is not None
-    assert first < 1e-6  # by then all were content, also those far from the first that knew
+    assert first < 1e-6  # by then all have converged, including those far from the first to detect it
 
 
-def test_silence_is_not_taken_for_agreement() -> None:
-    """With Boyd's residual, the difference of two rounds, a robot cut off from all would soon be content."""
+def test_total_packet_loss_is_not_taken_for_convergence() -> None:
+    """With Boyd's residual, the difference between rounds, an isolated robot would soon appear converged."""
     nodes = negotiators(
         [Quadratic([[1.0]], [-1.0]), Quadratic([[1.0]], [-9.0])], NegotiatorSettings(robots=2, windows=0)
     )
@@ -136,17 +136,17 @@ def test_silence_is_not_taken_for_agreement() -> None:
 
 
 @pytest.mark.parametrize("problem", ["limits that exclude each other", "no floor"])
-def test_what_has_no_optimum_is_never_done(problem: str) -> None:
+def test_a_problem_without_an_optimum_never_terminates(problem: str) -> None:
     terms = [box([0.0], [1.0]), box([2.0], [3.0])] if problem != "no floor" else [Quadratic([[0.0]], [1.0])] * 2
     nodes = negotiators(terms, NegotiatorSettings(robots=2, windows=0))
-    with pytest.raises(OptimizationError, match=r"not settled after 400 rounds: node . has the primal residual"):
+    with pytest.raises(OptimizationError, match=r"not converged after 400 rounds: node . has the primal residual"):
         Exchange(nodes, ring(2)).settle(400)
     assert not any(node.done for node in nodes.values())
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("penalty", [0.01, 100.0])
-def test_the_penalty_finds_its_size(penalty: float) -> None:
+def test_the_penalty_adapts_to_the_problem(penalty: float) -> None:
     rng = np.random.default_rng(0)
     terms, links = squares(rng, 12, 3), network(rng, 12)
     rounds = {}
@@ -181,7 +181,7 @@ def test_a_warm_start_takes_fewer_rounds() -> None:
     nudged = [Quadratic(term.hessian, term.linear + 1e-6) for term in terms]
     for i, term in enumerate(nudged):
         exchange.nodes[i].replace(term)
-    exchange.run(2)  # so that nobody still is done from before
+    exchange.run(2)  # clear `done` from the previous solution
     assert exchange.settle(3000) < 0.6 * cold
     assert (
         relative_error(
@@ -192,7 +192,7 @@ def test_a_warm_start_takes_fewer_rounds() -> None:
 
 
 @pytest.mark.slow
-def test_who_crashes_is_forgotten_and_who_joins_is_heard() -> None:
+def test_crashed_robots_are_forgotten_and_joining_ones_count() -> None:
     rng = np.random.default_rng(0)
     terms = squares(rng, 7, 2, rows=5)
     everyone, links = each(terms), np.ones((7, 7)) - np.eye(7)
@@ -205,7 +205,7 @@ def test_who_crashes_is_forgotten_and_who_joins_is_heard() -> None:
     assert relative_error(exchange.points(), wanted([0, 1, 2, 3, 4, 5])) < 1e-6
     del exchange.nodes[2]
     exchange.run(300)
-    assert relative_error(exchange.points(), wanted([0, 1, 3, 4, 5])) > 1e-3  # its last word still pulls
+    assert relative_error(exchange.points(), wanted([0, 1, 3, 4, 5])) > 1e-3  # its last offer still has an effect
     for node in exchange.nodes.values():
         node.forget(2)
     exchange.run(300)
@@ -215,7 +215,7 @@ def test_who_crashes_is_forgotten_and_who_joins_is_heard() -> None:
     assert relative_error(exchange.points(), wanted([0, 1, 3, 4, 5, 6])) < 1e-6
 
 
-def test_who_is_silent_for_too_long_is_forgotten() -> None:
+def test_a_silent_neighbour_expires() -> None:
     nodes = negotiators([Quadratic([[1.0]], [-value]) for value in (1.0, 3.0, 8.0)], FIXED)
     exchange = Exchange(nodes, ring(3))
     exchange.run(100)
@@ -239,16 +239,16 @@ def test_links_that_come_and_go_only_cost_time() -> None:
     assert relative_error(exchange.points(), best(terms)) < 1e-6
 
 
-def test_a_liar_draws_all_to_itself_which_is_a_documented_limit() -> None:
+def test_a_byzantine_robot_can_dictate_the_result_as_documented() -> None:
     nodes = negotiators([Quadratic([[1.0]], [-value]) for value in (1.0, 2.0, 3.0, 4.0)], FIXED)
-    nodes[3] = Negotiator(3, box([90.0], [90.0]), np.array([90.0]), FIXED)  # claims that nothing but 90 will do
+    nodes[3] = Negotiator(3, box([90.0], [90.0]), np.array([90.0]), FIXED)  # claims that only 90 is feasible
     exchange = Exchange(nodes, ring(4))
     exchange.run(400)
     np.testing.assert_allclose(exchange.points()[:3], 90.0, atol=1e-3)
 
 
 @pytest.mark.parametrize(("changed", "power"), [(2**50, 1), (0, 40), (1, -40)])
-def test_nobody_is_told_a_penalty_that_no_honest_robot_can_have(changed: int, power: int) -> None:
+def test_an_impossible_penalty_is_not_adopted(changed: int, power: int) -> None:
     nodes = negotiators([Quadratic([[1.0]], [-1.0]), Quadratic([[1.0]], [-3.0])], NegotiatorSettings())
     exchange = Exchange(nodes, ring(2))
     exchange.run(5)
@@ -257,8 +257,8 @@ def test_nobody_is_told_a_penalty_that_no_honest_robot_can_have(changed: int, po
     assert nodes[0].power == before
 
 
-def test_the_penalty_may_move_again_once_somebody_is_gone() -> None:
-    """A liar may have spoilt it within what is believed."""
+def test_the_penalty_adapts_again_after_a_robot_is_removed() -> None:
+    """A Byzantine robot may have distorted it within the accepted range."""
     terms = [Quadratic([[1.0]], [-value]) for value in (1.0, 3.0, 5.0)]
     nodes = negotiators(terms, NegotiatorSettings(windows=8))
     exchange = Exchange(nodes, ring(3))
@@ -290,7 +290,7 @@ def test_a_damaged_message_changes_nothing(damage: str) -> None:
     assert twin[0].tick(5, [1]) == before
 
 
-def test_an_offer_goes_through_the_air_unchanged() -> None:
+def test_an_offer_round_trips() -> None:
     nodes = negotiators([Quadratic([[1.0]], [-1.0])] * 2, FIXED)
     offer = nodes[0].tick(0, [1])
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(offer), type=Offer) == offer

@@ -1,4 +1,4 @@
-"""The examples of docs/optimization.md run in order and print the output that the page shows."""
+"""The code blocks of docs/optimization.md run in order and print what the page shows."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PRINTED = [
     "[2.5] [3.]\n",
     "1.5 [-2.5 -0.5  3. ]\n",
     "[3.] [1. 1. 1. 9.]\n[4.] [4. 4. 4. 4.]\n",
-    None,  # peak positions, checked below
+    None,  # positions, checked below
     "[[ 1. -2.]\n [ 1. -2.]\n [ 1. -2.]\n [ 1. -2.]]\n",
     "[0.794, 0.292, 0.347, 0.5] [0.509] [0.2   0.101 0.075 0.   ]\n",
     "[8.0, 0.0, 1.0]\n",

@@ -1,4 +1,4 @@
-"""Dispatch by an agreed price: beside the central solution, with ramps, over a bad radio, and with a liar."""
+"""Distributed dispatch, checked against the centralised solution, with ramps, packet loss and a Byzantine robot."""
 
 from __future__ import annotations
 
@@ -67,7 +67,8 @@ def test_any_units_settle_on_the_central_optimum(seed: int, count: int, some_lin
     assert result.price == pytest.approx(wanted.price, abs=1e-6)
     assert result.output.sum() == pytest.approx(sum(unit.demand for unit in units), abs=1e-6)
     np.testing.assert_allclose(result.output, wanted.output, atol=1e-6)
-    clear = abs(2 * a * wanted.output + b - wanted.price) > 1e-5  # a unit just at its limit may be called either way
+    # a unit exactly at its limit may be flagged either way
+    clear = abs(2 * a * wanted.output + b - wanted.price) > 1e-5
     np.testing.assert_array_equal(result.at_minimum[clear], wanted.at_minimum[clear])
     np.testing.assert_array_equal(result.at_maximum[clear], wanted.at_maximum[clear])
 
@@ -99,7 +100,7 @@ def test_a_unit_may_go_on_from_dispatch_to_dispatch() -> None:
     assert unit.after(50.0).after(60.0) == unit.after(60.0)
 
 
-def test_who_needs_little_takes_little_though_there_is_more() -> None:
+def test_a_small_consumer_takes_only_what_it_needs() -> None:
     units = [Charging(worth, 0.1, 20.0, 5.0) for worth in (0.2, 0.1, 0.0)]
     nodes = {i: Negotiator(i, unit, np.zeros(1), NegotiatorSettings(robots=3)) for i, unit in enumerate(units)}
     Exchange(nodes, np.ones((3, 3)) - np.eye(3)).run(500)
@@ -127,15 +128,15 @@ def test_a_unit_that_fails_is_made_up_for_by_the_others() -> None:
 
 
 class Liar(Negotiator):
-    """Says that it wants another price, whatever it hears."""
+    """A Byzantine node that always offers another price."""
 
     def _proximal_step(self) -> None:
         super()._proximal_step()
         self.point = np.array([50.0])
 
 
-def test_a_liars_price_moves_the_price_and_no_unit_beyond_its_limits() -> None:
-    """The documented limit: nothing trims it. What holds is each one's own limits."""
+def test_a_byzantine_robot_moves_the_price_but_no_unit_beyond_its_limits() -> None:
+    """The documented limitation: offers are not filtered, and only each unit's own limits are guaranteed."""
     nodes = nodes_of(WOOD)
     nodes[2] = Liar(2, WOOD[2], np.zeros(1), settings_for(WOOD))
     exchange = Exchange(nodes, LINE)

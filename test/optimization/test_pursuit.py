@@ -1,4 +1,4 @@
-"""Tracking the sum's slope over directed and lossy links, and through crashes."""
+"""Push-pull gradient tracking over directed and lossy links, and through crashes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def directed_ring(nodes: int) -> np.ndarray:
 
 
 def tame(rng: np.random.Generator, nodes: int) -> Quadratic:
-    """Terms that differ, each curved between 1 and 2."""
+    """Distinct terms, each with curvature between 1 and 2."""
     turns = np.linalg.qr(rng.normal(size=(nodes, 2, 2)))[0]
     matrices = turns @ (rng.uniform(1.0, 2.0, (nodes, 2, 1)) * np.swapaxes(turns, 1, 2))
     return Quadratic(matrices, 5.0 * rng.normal(size=(nodes, 2)))
@@ -39,7 +39,7 @@ def test_one_robot_is_plain_gradient_descent() -> None:
     assert nodes[0].point[0] == pytest.approx(3.0, abs=1e-9)
 
 
-def test_who_was_alone_at_first_has_given_nothing_away() -> None:
+def test_an_initially_isolated_robot_loses_no_shares() -> None:
     nodes = pursuers(Quadratic(np.ones((3, 1, 1)), [[0.0], [-3.0], [-6.0]]), 0.5)
     exchange = Exchange(nodes, np.zeros((3, 3)))
     exchange.run(3)
@@ -73,8 +73,8 @@ def test_directed_links_that_lose_and_delay(loss: float, delay: int) -> None:
     assert relative_error(exchange.points(), best(terms)) < 1e-8
 
 
-def test_shares_that_are_not_summed_up_are_lost_with_the_message() -> None:
-    """Without running sums the same loss leaves a bias for good: what they are for."""
+def test_without_running_sums_lost_shares_bias_the_result() -> None:
+    """The baseline that shows why running sums are needed."""
 
     class Forgetful(Pursuer):
         def step(self, sender: int, message: Course) -> None:
@@ -97,7 +97,7 @@ def test_shares_that_are_not_summed_up_are_lost_with_the_message() -> None:
     assert not relative_error(exchange.points(), best(terms)) < 1e-2
 
 
-def test_what_is_held_and_on_its_way_sums_to_the_slopes() -> None:
+def test_shares_held_and_in_transit_sum_to_the_gradients() -> None:
     rng = np.random.default_rng(1)
     terms = tame(rng, 6)
     nodes = pursuers(terms, 0.3)
@@ -112,7 +112,7 @@ def test_what_is_held_and_on_its_way_sums_to_the_slopes() -> None:
         np.testing.assert_allclose(held + underway, slopes, atol=1e-9)
 
 
-def test_who_crashes_is_left_out_of_the_sum_and_who_joins_is_in_it() -> None:
+def test_crashed_robots_leave_the_sum_and_joining_ones_enter_it() -> None:
     rng = np.random.default_rng(0)
     terms = tame(rng, 6)
     nodes = pursuers(terms, 0.3)
@@ -145,11 +145,11 @@ def test_damaged_and_old_messages_change_nothing() -> None:
     np.testing.assert_array_equal(nodes[0].slope, before)
 
 
-def test_a_course_goes_through_the_air_unchanged() -> None:
+def test_a_course_round_trips() -> None:
     course = pursuers(tame(np.random.default_rng(0), 2))[0].tick(0, [1])
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(course), type=Course) == course
 
 
-def test_a_step_beyond_the_bound_is_a_sentence() -> None:
+def test_a_step_beyond_the_bound_raises_a_clear_error() -> None:
     with pytest.raises(OptimizationError, match="step is 1, must be above 0 and below 1 = 2 / largest curvature"):
         Pursuer(0, Quadratic([[2.0]], [0.0]), np.zeros(1), 1.0)

@@ -1,4 +1,4 @@
-"""Local terms: each proximal step beside the oracle's, and what is refused."""
+"""Local terms: each proximal step checked against a reference solver, and input validation."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_soft_thresholding_is_the_oracles(seed: int) -> None:
 
 @settings(max_examples=20, deadline=None)
 @given(seeds, st.sampled_from([0.0, 0.5]), st.sampled_from([1e-3, 1.0, 100.0]))
-def test_a_logistic_step_leaves_no_slope(seed: int, ridge: float, weight: float) -> None:
+def test_the_logistic_step_has_zero_gradient(seed: int, ridge: float, weight: float) -> None:
     rng = np.random.default_rng(seed)
     term = Logistic(3.0 * rng.normal(size=(12, 3)), rng.choice([-1.0, 1.0], 12), ridge)
     centre = 5.0 * rng.normal(size=3)
@@ -92,13 +92,13 @@ def test_a_users_function_steps_as_the_closed_form_does() -> None:
     np.testing.assert_allclose(term.prox(centre, 0.7), closed.prox(centre, 0.7), atol=1e-7)
 
 
-def test_a_function_is_tried_within_its_limits_wherever_these_are() -> None:
+def test_a_user_function_is_tested_only_within_its_bounds() -> None:
     Smooth(lambda x: -float(np.log(x[0] - 15.0)), lambda x: -1.0 / (x - 15.0), 1, [20.0], [120.0])
     with pytest.raises(OptimizationError, match="not convex"):
         Smooth(lambda x: -float(x @ x), lambda x: -2.0 * x, 1, [20.0], [120.0])
 
 
-def test_a_scaled_term_steps_as_if_it_were_there_so_often() -> None:
+def test_a_scaled_term_steps_like_repeated_copies() -> None:
     twice = Scaled(least_squares([[1.0]], [4.0]), 2.0)
     assert twice.prox(np.zeros(1), 1.0).tolist() == pytest.approx([8.0 / 3.0])  # 2 (x - 4) + x = 0
     assert twice.value(np.array([1.0])) == pytest.approx(2.0 * (0.5 - 4.0))

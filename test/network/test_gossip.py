@@ -1,4 +1,4 @@
-"""Bundles: manifests, paths, lying and silent relays, crashes, and any bytes at all. About 10 s."""
+"""Bundle distribution: manifests, Merkle proofs, forging and silent relays, crashes and arbitrary input. About 10 s."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ OTHER = PrivateKey(bytes(32))
 # manifests
 
 
-def test_a_commanders_manifest_is_in_order() -> None:
+def test_an_operators_manifest_is_accepted() -> None:
     manifest = sign("map", 3, DATA, KEY)
     check(manifest, [OTHER.public, KEY.public])
     assert manifest.chunks == 18
@@ -59,7 +59,7 @@ def test_a_commanders_manifest_is_in_order() -> None:
         ({"commander": OTHER.public.raw}, "a key that is no commander's"),
     ],
 )
-def test_anything_else_is_a_sentence(change: dict[str, object], words: str) -> None:
+def test_an_invalid_manifest_is_rejected_with_a_reason(change: dict[str, object], words: str) -> None:
     manifest = msgspec.structs.replace(sign("map", 3, DATA, KEY), **change)
     with pytest.raises(BundleFault, match=words):
         check(manifest, [KEY.public])
@@ -72,11 +72,11 @@ def test_an_empty_bundle_and_a_huge_one_are_not_signed() -> None:
         sign("map", 1, bytes(LARGEST + 1), KEY)
 
 
-# paths
+# Merkle proofs
 
 
 @given(st.integers(1, 70), st.data())
-def test_the_way_to_the_root_is_that_of_the_standard(size: int, data: st.DataObject) -> None:
+def test_the_path_to_the_root_matches_the_rfc(size: int, data: st.DataObject) -> None:
     """An independent oracle: `merkle.MerkleTree.inclusion` follows RFC 9162."""
     index = data.draw(st.integers(0, size - 1))
     tree = MerkleTree(bytes((number,)) for number in range(size))
@@ -89,7 +89,7 @@ def test_the_way_to_the_root_is_that_of_the_standard(size: int, data: st.DataObj
 
 @settings(deadline=None)
 @given(st.integers(1, 70), st.randoms(use_true_random=False))
-def test_in_any_order_only_what_is_needed_of_a_path_comes_along(size: int, random: object) -> None:
+def test_only_the_needed_proof_hashes_are_sent_in_any_order(size: int, random: object) -> None:
     tree = MerkleTree(bytes((number,)) for number in range(size))
     nodes, order, hashes = Nodes(size, tree.root()), list(range(size)), 0
     random.shuffle(order)  # type: ignore[attr-defined]
@@ -123,7 +123,7 @@ def test_no_altered_byte_is_accepted(index: int, bit: int, whole: bool) -> None:
     assert nodes.verify(index, pieces[index], path), "and nothing of it was believed"
 
 
-# spreading
+# distribution
 
 
 def small(**more: object) -> Mesh:
@@ -138,7 +138,7 @@ def test_a_bundle_reaches_everybody_whole(loss: float) -> None:
 
 
 class Blind(Transfer):
-    """A mutant: says only what it has without a gap, and waits for each piece that was lost."""
+    """A mutant that offers only its contiguous prefix, and waits for each lost chunk."""
 
     def _beyond(self) -> bytes:
         return b""
@@ -149,7 +149,7 @@ class Blind(Transfer):
 
 
 def crossing(kind: type[Transfer], loss: float, hops: int, seed: int) -> int:
-    """Return in how many ticks a bundle of 100 chunks is at the end of a row."""
+    """Return the ticks that a bundle of 100 chunks needs to reach the end of a path graph."""
     rng = np.random.default_rng(seed)
     data = rng.bytes(100 * 64)
     manifest = sign("map", 1, data, KEY, 64)
@@ -168,18 +168,18 @@ def crossing(kind: type[Transfer], loss: float, hops: int, seed: int) -> int:
 @pytest.mark.parametrize("hops", [2, 4])
 @pytest.mark.parametrize("loss", [0.2, 0.35])
 def test_a_bundle_crosses_a_bad_radio_without_waiting_for_lost_pieces(loss: float, hops: int) -> None:
-    """A chunk a tick, with as much time for gaps, and for each hop an offer and a window; all 1 / (1 - loss) times."""
+    """The bound: a tick per chunk, as much again for gaps, an offer and a window per hop, all times 1 / (1 - loss)."""
     most = (2 * 100 + hops * (20 + 16)) / (1 - loss)
     assert max(crossing(Transfer, loss, hops, seed) for seed in range(4)) <= most
 
 
-def test_who_says_only_what_it_has_without_a_gap_takes_longer() -> None:
+def test_offering_only_the_contiguous_prefix_takes_longer() -> None:
     slow, fast = ([crossing(kind, 0.2, 4, seed) for seed in range(2)] for kind in (Blind, Transfer))
     assert min(slow) > max(fast)
 
 
 def test_each_chunk_is_sent_less_often_than_once_per_link_of_a_tree() -> None:
-    """Since all neighbours hear it; at 10 % loss. With the overhead of chunks of 512 bytes."""
+    """Broadcast reaches all neighbours at once. Measured at 10 % loss, with the overhead of 512-byte chunks."""
     data = np.random.default_rng(1).bytes(60_000)
     mesh = Mesh(data).run(20_000)
     assert mesh.is_done()
@@ -187,27 +187,27 @@ def test_each_chunk_is_sent_less_often_than_once_per_link_of_a_tree() -> None:
 
 
 @pytest.mark.parametrize("liars", [(1,), (1, 5), (1, 2, 3), (4, 8)])
-def test_a_corrupting_relay_is_named_and_routed_round(liars: tuple[int, ...]) -> None:
+def test_a_corrupting_relay_is_reported_and_bypassed(liars: tuple[int, ...]) -> None:
     mesh = small(corrupting=liars).run(20_000)
     assert mesh.is_done()
     assert all(mesh.robots[robot].data() == DATA for robot in mesh.honest())
-    assert set(mesh.named()) <= set(liars), "no honest one is named"
+    assert set(mesh.named()) <= set(liars), "no honest robot is reported"
     assert 1 not in liars or 1 in mesh.named()
     words = [words for robot in mesh.honest() for words in mesh.robots[robot].counters.faults.values()]
-    assert all("of bundle 'map' altered" in each for each in words)
+    assert all("forwarded a forged chunk" in each and each.endswith("of bundle 'map'") for each in words)
     assert all(
         len(mesh.robots[robot].counters.faults) == mesh.robots[robot].counters.false_chunks for robot in mesh.honest()
     )
 
 
-def test_a_relay_that_offers_and_never_serves_is_routed_round_but_not_named() -> None:
+def test_a_relay_that_never_serves_is_bypassed_but_not_reported() -> None:
     mesh = small(silent=[1, 6]).run(20_000)
     assert mesh.is_done()
     assert mesh.named() == {}
 
 
 class Gullible(Transfer):
-    """A mutant: takes every chunk for true."""
+    """A mutant that accepts every chunk without verification."""
 
     def __init__(self, *arguments: object, **more: object) -> None:
         super().__init__(*arguments, **more)  # type: ignore[arg-type]
@@ -227,7 +227,7 @@ def receiver(manifest: Manifest, **more: object) -> Transfer:
     return Transfer(9, manifest, **more)  # type: ignore[arg-type]
 
 
-def test_half_a_bundle_is_no_bundle() -> None:
+def test_an_incomplete_bundle_is_not_returned() -> None:
     source, transfer = Mesh(DATA, chunk=SMALL).robots[0], receiver(sign("map", 1, DATA, KEY, SMALL))
     with pytest.raises(BundleFault, match="has 0 of 141 chunks"):
         transfer.data()
@@ -243,16 +243,16 @@ def chunk_of(source: Transfer, asker: Transfer, index: int) -> FileChunk:
     return chunk
 
 
-def test_the_source_must_have_what_it_vouches_for() -> None:
-    with pytest.raises(BundleFault, match="not the data"):
+def test_the_source_data_must_match_the_manifest() -> None:
+    with pytest.raises(BundleFault, match="do not match its manifest"):
         Transfer(0, sign("map", 1, DATA, KEY), data=DATA[:-1])
 
 
-def test_who_was_named_is_not_heard_any_more() -> None:
+def test_a_reported_forger_is_ignored() -> None:
     source, transfer = small().robots[0], receiver(sign("map", 1, DATA, KEY, SMALL))
     good = chunk_of(source, transfer, 0)
     transfer.step(0, msgspec.structs.replace(good, data=bytes(SMALL)))
-    assert transfer.counters.faults == {0: "robot 0 handed on chunk 0 of bundle 'map' altered"}
+    assert transfer.counters.faults == {0: "robot 0 forwarded a forged chunk 0 of bundle 'map'"}
     transfer.step(0, good)
     assert transfer.upto == 0
     transfer.step(1, good)
@@ -262,14 +262,14 @@ def test_who_was_named_is_not_heard_any_more() -> None:
 @pytest.mark.parametrize(
     "change", [{"data": bytes(SMALL - 1)}, {"index": 141}, {"index": 1}, {"path": (bytes(32),) * 8}]
 )
-def test_a_chunk_of_another_length_place_or_path_convicts(change: dict[str, object]) -> None:
+def test_a_wrong_length_index_or_proof_is_reported_as_forgery(change: dict[str, object]) -> None:
     source, transfer = small().robots[0], receiver(sign("map", 1, DATA, KEY, SMALL))
     transfer.step(1, msgspec.structs.replace(chunk_of(source, transfer, 0), **change))
     assert list(transfer.counters.faults) == [1]
     assert transfer.upto == 0
 
 
-def test_what_was_meant_for_somebody_who_knew_more_convicts_nobody() -> None:
+def test_a_proof_that_is_too_short_is_not_a_forgery() -> None:
     source, transfer = small().robots[0], receiver(sign("map", 1, DATA, KEY, SMALL))
     good = chunk_of(source, transfer, 0)
     transfer.step(1, msgspec.structs.replace(good, path=good.path[:3]))
@@ -278,7 +278,7 @@ def test_what_was_meant_for_somebody_who_knew_more_convicts_nobody() -> None:
 
 
 def test_a_chunk_fits_into_a_sealed_frame_beside_a_beacon() -> None:
-    """The largest: 10 MB are 19,532 chunks, and a path of 15 hashes. All numbers of the beacon at full width."""
+    """The worst case: 10 MB is 19,532 chunks with proofs of 15 hashes, and all beacon fields are at full width."""
     size = len(pack(FileChunk(bytes(8), 2**20, bytes(512), (bytes(32),) * 15)))
     place = (1.5, 1.5, 1.5)
     beacon = encode(Frame(99, 2**40, 2**40, place, place, bytes(32), False, (), (123_456_789,) * 3))  # type: ignore[arg-type]
@@ -297,7 +297,7 @@ def half_done(folder: Path) -> tuple[Mesh, BundleFile]:
     return mesh, shelf
 
 
-def test_a_transfer_goes_on_where_it_was_after_a_crash(tmp_path: Path) -> None:
+def test_a_transfer_resumes_after_a_crash(tmp_path: Path) -> None:
     mesh, shelf = half_done(tmp_path)
     before = mesh.robots[1].upto
     mesh.robots[1] = Transfer(1, mesh.manifest, shelf=shelf)
@@ -319,7 +319,7 @@ def test_a_file_cut_off_anywhere_loses_its_tail_only(tmp_path: Path) -> None:
         had = transfer.upto
 
 
-def test_what_was_altered_on_the_disk_is_fetched_anew(tmp_path: Path) -> None:
+def test_chunks_corrupted_on_disk_are_fetched_again(tmp_path: Path) -> None:
     mesh, shelf = half_done(tmp_path)
     path = tmp_path / "map.part"
     whole = bytearray(path.read_bytes())
@@ -353,7 +353,7 @@ MESSAGES = [
 
 @settings(max_examples=300)
 @given(st.sampled_from(MESSAGES), st.lists(st.integers(0, 10_000), min_size=1, max_size=4))
-def test_a_damaged_message_never_does_more_than_convict(message: FileOffer | Want | FileChunk, bits: list[int]) -> None:
+def test_a_corrupt_message_at_most_reports_its_sender(message: FileOffer | Want | FileChunk, bits: list[int]) -> None:
     data = bytearray(pack(message))
     for bit in bits:
         data[bit // 8 % len(data)] ^= 1 << bit % 8
@@ -366,7 +366,7 @@ def test_a_damaged_message_never_does_more_than_convict(message: FileOffer | Wan
     assert transfer.upto == 0
 
 
-def test_a_flood_of_wants_is_bounded() -> None:
+def test_a_flood_of_requests_is_bounded() -> None:
     source = small(pace=Pace(window=4)).robots[0]
     for first in range(0, 128, 32):
         source.step(3, Want(identifier(MANIFEST), 0, tuple((first + i, 100) for i in range(32))))
