@@ -44,7 +44,7 @@ class PlainSafety(safety.Safety):
             across = max(math.hypot(x, y, z), 1e-9)
             x, y, z, slower = x / across, y / across, z / across, gain * distance / across  # in the plane only a part
             into.add(-x, -y, -z, 0.0, slower * max(distance - neighbours.apart[robot], 0.0), self._near[robot])
-            if self.links and neighbours.holds[robot]:
+            if self.links and neighbours.links.holds[robot]:
                 into.add(x, y, z, 0.0, slower * max(neighbours.reach[robot] - distance, 0.0), self._link[robot])
         self._space.keep_clear(into, RobotPlace(own.x, own.y, own.z), self.clearance, self._horizon, gain)
         if self._dims == 3:
@@ -79,7 +79,7 @@ class Tense(Trusting):
     def _wish(self, context: TickContext) -> PreferredVelocity:
         """Add the tension -sum (2 R - D) / (R - D)^2 w to what the behaviour wishes."""
         wish, pull, neighbours = super()._wish(context), np.zeros(3), context.neighbours
-        for robot in neighbours.held:
+        for robot in neighbours.links.held:
             distance, reach = neighbours.places.distance[robot], neighbours.reach[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2
             pull += share * (context.reference - neighbours.positions([robot])[0])

@@ -31,7 +31,7 @@ from swarm_consensus.robot.deadlock import DeadlockResolver
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.robot.following import VehiclePose, lead
-from swarm_consensus.robot.frame_builder import build, note
+from swarm_consensus.robot.frame_builder import StateRelay, build, note
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.link_security import LinkSecurity, refusals
@@ -151,6 +151,7 @@ class Agent:
         self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts, requests)
         disk = disk or MemoryDisk()
         self._sortie = SortieControl(config, self._mandate, self._geofence, planner, disk)
+        self._relay = StateRelay()
         self._airspace = Airspace(config)
         robot = RobotContext(
             config=config,
@@ -350,7 +351,7 @@ class Agent:
         if not self._started and pose is not None:
             fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
             if not fault and self._misplaced is not None:
-                self.neighbours.wait_to_be_heard(tick)
+                self.neighbours.liveness.wait_to_be_heard(tick)
             self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
             self._began = None if self.config.start is None else self._reference
         return self.neighbours
@@ -372,7 +373,7 @@ class Agent:
         if vehicle.horizontal or vehicle.vertical or not self._started or neighbours.bounds.reports:
             neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started)
         if body.adrift != adrift:
-            neighbours.let_go(body.adrift)
+            neighbours.links.suspend(body.adrift)
         if body.room != room:
             neighbours.widen(body.room)
         self._safety.widen(body.berth, vehicle.horizontal)
@@ -564,7 +565,7 @@ class Agent:
             _NOWHERE if self._reference is None else self._reference.array,
             decision.desired,
             np.array(decision.velocity),
-            neighbours.held_names,
+            neighbours.links.names,
             neighbours.lost_names,
             tuple([limit.words(self.names) for limit in decision.active]),
             sum([count for _, count in refused]),
@@ -592,14 +593,14 @@ class Agent:
         beacon = DecodedFrame()
         beacon.sender, beacon.sequence, beacon.tick = self._own, self._sequence, tick + 1
         beacon.position, beacon.velocity = self._reference.numbers, self._velocity
-        beacon.held, beacon.anchor, beacon.pushing = neighbours.beacon, neighbours.anchor, decision.pushing
+        beacon.held, beacon.anchor, beacon.pushing = neighbours.links.bitmap, neighbours.links.anchor, decision.pushing
         beacon.stays = self._deadlock.announcement(tick, self._velocity)
         here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
         own = (*self._body.told(beacon), *here, *come)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)
-        return self._link_security.seal(build(beacon, own, behaviour, neighbours, self._parts, self._room))
+        return self._link_security.seal(build(beacon, own, behaviour, neighbours, self._relay, self._parts, self._room))
 
 
 def _holding(cause: Hold) -> TickDecision:

@@ -20,6 +20,7 @@ from swarm_consensus.robot.part import Priority
 from swarm_consensus.robot.parts import Components
 
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
+RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
 _ALWAYS: Final = Priority.ALWAYS
 _TURNS: Final = Priority.TURNS
 _OFFERED: Final = Priority.OFFERED
@@ -72,11 +73,50 @@ class FrameBuilder:
         return whole
 
 
+class StateRelay:
+    """Relays other robots' states, a few in each frame."""
+
+    def __init__(self) -> None:
+        self._next = 0
+
+    def messages(self, neighbours: Neighbours) -> tuple[Raw, ...]:
+        """Return the next few states to relay as messages of a frame, cycling through the table.
+
+        Lost robots are included: a robot that has just started must learn where they are.
+        """
+        placed, places = neighbours.heard, neighbours.places
+        if not placed:
+            return ()
+        count = min(RELAYED, len(placed))
+        chosen = [placed[(self._next + i) % len(placed)] for i in range(count)]
+        self._next = (self._next + count) % len(placed)
+        trailing = [robot for robot in chosen if places.trails[robot]]
+        messages = []
+        if len(trailing) < count:
+            message = FrameWriter()
+            message.begin(b"sightings", count - len(trailing))
+            for robot in chosen:
+                if not places.trails[robot]:
+                    message.sighting(robot, places.ticks[robot], places.x[robot], places.y[robot], places.z[robot])
+            messages.append(Raw(message.written()))
+        if trailing:
+            message = FrameWriter()
+            message.begin(b"trails", len(trailing))
+            for robot in trailing:
+                here = (places.x[robot], places.y[robot], places.z[robot])
+                tail = (places.u[robot], places.v[robot], places.w[robot])
+                error = neighbours.extra_errors[robot]
+                message.trail(robot, places.ticks[robot], here, tail, error, robot in neighbours.adrift)
+            messages.append(Raw(message.written()))
+        return (*messages, *neighbours.bounds.note(chosen)) if neighbours.bounds.reports else tuple(messages)
+
+
 def build(
     beacon: DecodedFrame,
     own: tuple[Raw, ...],
     behaviour: tuple[Raw, ...],
     neighbours: Neighbours,
+    relay: StateRelay,
     parts: Components,
     room: int,
 ) -> bytes:
@@ -93,7 +133,7 @@ def build(
         frame.offer(messages)
     for messages in parts.say(_OFFERED, frame.left, later_first=not odd):
         frame.offer(messages)
-    sightings = neighbours.sightings()
+    sightings = relay.messages(neighbours)
     links = neighbours.link_state.longest + _size(sightings)
     for messages in parts.say(_TASK, frame.left - links):
         frame.add(messages)

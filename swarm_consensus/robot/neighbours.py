@@ -1,4 +1,4 @@
-"""One robot's table of the other robots: their positions, which are lost, the quorum, and the maintained links.
+"""One robot's table of the other robots: their states, the distances to keep, and which are lost.
 
 A robot's state is the position of its setpoint and the tick at which it is valid. It comes from the robot itself or is
 relayed by a third robot; the newest state counts (`KnownPlaces`).
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 from librt.vecs import vec
@@ -18,19 +18,15 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Numbers, Truths, Vector, spatial
 from swarm_consensus.motion.potential import Repulsion
-from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.cylinder import Gap, keep_outside
-from swarm_consensus.motion.safety.links import keep_linked
-from swarm_consensus.motion.safety.separation import keep_apart
-from swarm_consensus.motion.topology.link_obstruction import Anchor, LinkObstruction, sight_margin
-from swarm_consensus.motion.topology.topology_control import TopologyControl
+from swarm_consensus.motion.safety.cylinder import Gap
+from swarm_consensus.motion.topology.link_obstruction import sight_margin
 from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, RelayedState
-from swarm_consensus.network.frame import pack_ids
-from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.robot.known_places import FOR_EVER, NEVER, KnownPlaces, View
+from swarm_consensus.robot.link_maintenance import LinkMaintenance
 from swarm_consensus.robot.link_state import LinkState
+from swarm_consensus.robot.liveness import Liveness
 from swarm_consensus.robot.odometry_checks import start_tolerance
 from swarm_consensus.robot.stray import most_room
 from swarm_consensus.robot.vehicle import LIFT
@@ -40,7 +36,6 @@ if TYPE_CHECKING:
     from swarm_consensus.motion.safety.sight import Sight
 
 FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
-RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
 _NOISE: Final = 0.05  # m
 _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
 
@@ -54,18 +49,15 @@ class Neighbours:
         self._own: int = config.index
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
-        self._next = 0
+        self.liveness = Liveness(config, boot)
         self.places = KnownPlaces(config)
         self.here = self.places.here
         self.view = View(self.places)
         # One column per attribute, by robot index, because each tick reads all robots.
-        self._since: vec[i64] = vec[i64]([boot] * count)  # last tick at which each robot was known to be alive
-        self._since[self._own] = FOR_EVER
         self._frames = [DecodedFrame()] * count  # last frame of each
         self._link_frames = [DecodedFrame()] * count  # last frame in which its links changed
         self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that frame
-        self._rooms = [0.0] * count  # m, extra tracking error that each robot reports
-        self.holds: vec[bool] = vec[bool]([False] * count)  # whether this robot maintains a link to it
+        self.extra_errors = [0.0] * count  # m, extra tracking error that each robot reports
         self.apart: vec[float] = vec[float]([0.0] * count)  # m, minimum separation at equal altitude: contact + wide
         self.contact: vec[float] = vec[float]([0.0] * count)  # m, minimum separation without position errors
         self.wide: vec[float] = vec[float]([0.0] * count)  # m, sum of both robots' horizontal error bounds
@@ -75,34 +67,23 @@ class Neighbours:
         self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
         self.is_uncertain: vec[bool] = vec[bool]([False] * count)
         self.reach: vec[float] = vec[float]([0.0] * count)  # m, maximum length of a maintained link
-        self._loose = False  # this robot's vehicle is not under control
         self.adrift: tuple[int, ...] = ()  # robots whose vehicles are not under control
         self._separations: Array | None = None  # cache for `separations`
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._measure()
         self.walls = _sight(config.blocking) if config.blocking else None
-        reach = self.range if config.redundancy else np.zeros(count)  # 0: no link is ever formed
-        start = config.start_links if config.redundancy else ()
         # the largest margin of all pairs, so that all robots use the same one
         self._widest = float(self.sight.max()) + _PEEK
-        walls = LinkObstruction(config.blocking, self._widest)
-        self._holding = TopologyControl(config.index, reach, config.max_age, config.redundancy, start, walls)
+        self.links = LinkMaintenance(config, self.range, self._widest)
         walled = bool(config.obstacles)  # links can catch on walls, whether or not these block the radio
         self.link_state = LinkState(config.index, count, config.max_age, config.lost_after, config.rate, walled)
         # robots that never sent a frame, with their start positions, m
         self.absent: dict[int, tuple[float, float, float]] = {}
         self.lost: tuple[int, ...] = ()  # presumed failed, or absent
         self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
-        # tick at which a link was dropped, until a newer state of its other end arrives
-        self._parting: dict[int, int] = {}
-        # after a restart, wait until the others know this robot
-        self._still_until: i64 = 0 if config.start_links else boot + config.lost_after
         self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
-        self.keeps_links = config.redundancy > 0  # False: the world file allows the swarm to disconnect
-        self.count = 0  # robots with a recent state, including this one
         self.heard_bits = 0  # bitmap of the other robots with a known state
         self._living: NDArray[np.intp] | None = None
-        self._note_links()
         self._note_known()
 
     def update(self, frame: DecodedFrame) -> None:
@@ -112,7 +93,7 @@ class Neighbours:
         if epoch != self._epochs[sender] or frame.held != known.held or not frame.is_at(known):
             # links change with the epoch, and when a robot is lost
             self._epochs[sender], self._link_frames[sender] = epoch, frame
-            self._holding.note_links(sender, tick - 1, frame.links, frame.anchor)
+            self.links.topology.note_links(sender, tick - 1, frame.links, frame.anchor)
             self.link_state.note_frame(frame)
         self._frames[sender] = frame
         places = self.places
@@ -136,13 +117,12 @@ class Neighbours:
         self.places.trail(robot, seen.u, seen.v, seen.w)
         # capped, so that a false report cannot stop every robot in range
         room = min(seen.room, most_room(self._config.roster[robot].reach))
-        if room != self._rooms[robot]:
-            self._rooms[robot] = room
+        if room != self.extra_errors[robot]:
+            self.extra_errors[robot] = room
             self._measure()
         if seen.adrift != (robot in self.adrift):
             self.adrift = tuple(sorted({*self.adrift} ^ {robot}))
-            self._holding.drop(self.adrift)
-            self._note_links()
+            self.links.drop(self.adrift)
             self._is_noted = False
 
     def hear_bounds(self, sender: int, tick: int, notes: Sequence[Raw]) -> None:
@@ -155,19 +135,9 @@ class Neighbours:
         if self.bounds.put(ErrorBound(self._own, tick, horizontal, vertical, misplaced)):
             self._measure()
 
-    def let_go(self, adrift: bool) -> None:
-        """Drop all links while this robot's vehicle is not under control; allow new ones when it is again."""
-        self._loose = adrift
-        if adrift:
-            self._drop_all()
-
-    def _drop_all(self) -> None:
-        self._holding.drop(range(len(self._frames)))
-        self._note_links()
-
     def widen(self, room: float) -> None:
         """Set this robot's extra tracking error, m."""
-        self._rooms[self._own] = room
+        self.extra_errors[self._own] = room
         self._measure()
 
     def _measure(self) -> None:
@@ -175,9 +145,9 @@ class Neighbours:
         config = self._config
         me = config.roster[self._own]
         self._separations, self._widest_kept = None, -1.0
-        mine, longest = me.reach + self._rooms[self._own], float(config.radio_range) - float(config.margin)
+        mine, longest = me.reach + self.extra_errors[self._own], float(config.radio_range) - float(config.margin)
         sight, error, (wide, high) = [], math.hypot(*me.localisation), self._errors(self._own)
-        for robot, (peer, room) in enumerate(zip(config.roster, self._rooms, strict=True)):
+        for robot, (peer, room) in enumerate(zip(config.roster, self.extra_errors, strict=True)):
             theirs, (horizontal, vertical) = peer.reach + room, self._errors(robot)
             self.contact[robot] = me.radius + mine + peer.radius + theirs
             self.wide[robot], self.high[robot] = wide + horizontal, high + vertical
@@ -229,10 +199,10 @@ class Neighbours:
         """
         for claim in self.link_state.take_in(tick, claims):
             first, robot = claim.epoch * self._max_age, claim.robot
-            self._since[robot] = max(self._since[robot], first)
+            self.liveness.note_alive(robot, first)
             self._follow_up(robot)
             if claim.has_anchor:
-                self._holding.note_links(int(robot), int(first), claim.links, claim.anchor)
+                self.links.topology.note_links(int(robot), int(first), claim.links, claim.anchor)
 
     def leave_out(self) -> None:
         """Assume that robots which never sent a frame are at their start positions, and drop the links to them."""
@@ -240,8 +210,7 @@ class Neighbours:
         self.absent = {robot: home for robot in self.unknown if (home := peers[robot].home) is not None}
         for robot, home in self.absent.items():
             self._put(robot, home)
-        self._holding.drop(self.absent)
-        self._note_links()
+        self.links.drop(self.absent)
         self._note_known()
 
     def _put(self, robot: int, home: tuple[float, float, float]) -> None:
@@ -249,14 +218,11 @@ class Neighbours:
         self.places.put(robot, x, y, z)
         self.places.trail(robot, x, y, z)
 
-    def join_late(self) -> None:
-        """Drop the initial links, because the others have started without this robot."""
-        self._drop_all()
-
     def _learn(self, robot: i64, tick: i64, x: float, y: float, z: float) -> None:
         places = self.places
         first = places.ticks[robot] < 0
-        places.ticks[robot], self._since[robot] = tick, max(self._since[robot], tick)
+        places.ticks[robot] = tick
+        self.liveness.note_alive(robot, tick)
         places.put(robot, x, y, z)
         if first:
             self.absent.pop(int(robot), None)
@@ -286,25 +252,18 @@ class Neighbours:
         self._mark_lost(tick)
         if not self._is_noted:
             self._note_known()
-        self._count(tick)
+        self.liveness.update(tick)
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
-        if self._holding.is_due(tick):
-            self._end_epoch(np.array(reference), tick)
-        self.link_state.look(tick, self.beacon, self.lost, self.anchor)
-        self.aside = None if self.held or self.walls is None else self._off_walls(self.walls, np.array(reference), tick)
+        if self.links.topology.is_due(tick):
+            setpoint, distances = np.array(reference), np.array(self.places.far) + np.array(self.places.rho)
+            self.links.end_epoch(tick, setpoint, distances, {*self.lost, *self._hidden(setpoint), *self.adrift})
+        self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
+        self.aside = (
+            None if self.links.held or self.walls is None else self._off_walls(self.walls, np.array(reference), tick)
+        )
         return self.view
-
-    def _end_epoch(self, reference: Array, tick: int) -> None:
-        """Drop and form links at the end of an epoch."""
-        hidden = self._hidden(reference)
-        loose: Iterable[int] = range(len(self._frames)) if self._loose else self.adrift
-        surely = np.array(self.places.far) + np.array(self.places.rho)
-        if self._holding.turn(tick, reference, surely, {*self.lost, *hidden, *loose}):
-            before = self.held
-            self._note_links()
-            self._parting.update({robot: tick for robot in before if robot not in self.held})
 
     def _place_absent_drones(self, altitude: float) -> None:
         """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""
@@ -331,14 +290,9 @@ class Neighbours:
         heard = 0  # including this robot
         for last in self.places.ticks:
             heard += last >= tick - self._max_age
-        if not self.keeps_links or heard < 2 or 2 * heard <= len(self._frames):
+        if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
             return None
         return walls.way_out(reference, self._widest)
-
-    @property
-    def anchor(self) -> Anchor:
-        """The setpoint at the start of the epoch, mm."""
-        return self._holding.anchor
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.
@@ -347,7 +301,7 @@ class Neighbours:
         """
         oldest = tick - self._lost_after
         silent, absent = [], self.absent
-        for robot, last in enumerate(self._since):
+        for robot, last in enumerate(self.liveness.alive_at):
             if last < oldest or (absent and robot in absent):
                 silent.append(robot)
         if not silent and not self.lost:
@@ -355,48 +309,8 @@ class Neighbours:
         dropped = tuple([robot for robot in silent if self.newest(robot) >= 0])
         if tuple(silent) != self.lost or dropped != self._dropped:
             self.lost, self._dropped = tuple(silent), dropped
-            self._holding.drop(dropped)
-            self._note_links()
+            self.links.drop(dropped)
             self._note_known()
-
-    def _count(self, tick: i64) -> None:
-        """Stop without a majority, because a majority elsewhere may mark this group as lost and move on.
-
-        A robot counts only if its state is newer than `lost_after`, with a margin. A minority thus stops before it is
-        marked as lost. A robot that rejoins the majority waits until the majority has had time to learn of it. Exactly
-        half of the roster is a majority if it includes the first robot, so two halves never both move.
-        """
-        newest: i64 = tick - max(self._lost_after - self._max_age, self._max_age)
-        count: i64 = 0
-        for last in self._since:
-            if last >= newest:
-                count += 1
-        self.count = int(count)
-        if 2 * count + i64(self._since[0] >= newest) <= len(self._since):
-            self._still_until = tick + self._lost_after
-
-    def has_majority(self, tick: int) -> bool:
-        """Return whether a majority is known to have been alive after this tick."""
-        newer = [last > tick for last in self._since]
-        return 2 * newer.count(True) + int(newer[0]) > len(newer)
-
-    def wait_to_be_heard(self, tick: int) -> None:
-        """Stop until the others have had time to learn this robot's new position."""
-        self._still_until = tick + self._lost_after
-
-    def quorate(self, tick: int) -> bool:
-        """Return whether this robot has been in a majority long enough for that majority to know of it."""
-        return tick >= self._still_until
-
-    def _note_links(self) -> None:
-        """Update what depends only on the maintained links."""
-        self.held: tuple[int, ...] = tuple(sorted(self._holding.held))
-        for robot in range(len(self._frames)):
-            self.holds[robot] = False
-        for robot in self.held:
-            self.holds[robot] = True
-        self.held_names = self._names_of(self.held)
-        self.beacon = pack_ids(self.held)  # the maintained links as a frame's bitmap
 
     def _note_known(self) -> None:
         """Update what changes only when a robot first appears, is lost or returns."""
@@ -440,10 +354,12 @@ class Neighbours:
         places = self.places
         if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
             return 0  # on the ground or landing: it leaves its column only with a majority
-        soon, last = 2 * self._max_age + 2, self._since[robot]  # it was alive until then
+        soon, last = 2 * self._max_age + 2, self.liveness.alive_at[robot]  # it was alive until then
         # Use its last known links: a link that it had dropped before does not stop it.
         held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._frames)]
-        stops = any(self._since[other] > last + soon for other in held)  # the other end was not cut off with it
+        stops = any(
+            self.liveness.alive_at[other] > last + soon for other in held
+        )  # the other end was not cut off with it
         silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
         return last - self.places.ticks[robot] + (soon if stops else self._lost_after + 2) + silent
 
@@ -533,7 +449,7 @@ class Neighbours:
         """Return whether this robot maintains a link to each."""
         truths = Truths()
         for robot in self._known:
-            truths.add(self.holds[robot])
+            truths.add(self.links.holds[robot])
         return truths.array()
 
     def pushing(self) -> NDArray[np.bool_]:
@@ -552,94 +468,6 @@ class Neighbours:
                 z = here.z - places.z[robot] if flies else 0.0
                 found.add(here.x - places.x[robot], here.y - places.y[robot], z, distance, separation)
         return found.velocity
-
-    def stale(self, tick: int) -> int | None:
-        """Return a linked robot whose state is too old to move on, or None.
-
-        A link that was just dropped counts until a newer state of its other end arrives. If the radio failed at that
-        moment, the robots beyond it believe that it is still maintained, and assume that this robot stops once it is
-        stale.
-        """
-        oldest, places = tick - self._max_age, self.places
-        if self._parting:
-            self._parting = {
-                robot: since
-                for robot, since in self._parting.items()
-                if places.ticks[robot] <= since and places.walks[robot] == FOR_EVER
-            }
-        for robot in self.held:
-            if places.ticks[robot] < oldest:
-                return robot
-        for robot in self._parting:
-            if places.ticks[robot] < oldest:
-                return robot
-        return None
-
-    def sightings(self) -> tuple[Raw, ...]:
-        """Return the next few states to relay as messages of a frame, cycling through the table.
-
-        Lost robots are included: a robot that has just started must learn where they are.
-        """
-        placed, places = self._placed, self.places
-        if not placed:
-            return ()
-        count = min(RELAYED, len(placed))
-        chosen = [placed[(self._next + i) % len(placed)] for i in range(count)]
-        self._next = (self._next + count) % len(placed)
-        trailing = [robot for robot in chosen if places.trails[robot]]
-        frame = []
-        if len(trailing) < count:
-            message = FrameWriter()
-            message.begin(b"sightings", count - len(trailing))
-            for robot in chosen:
-                if not places.trails[robot]:
-                    message.sighting(robot, places.ticks[robot], places.x[robot], places.y[robot], places.z[robot])
-            frame.append(Raw(message.written()))
-        if trailing:
-            message = FrameWriter()
-            message.begin(b"trails", len(trailing))
-            for robot in trailing:
-                here = (places.x[robot], places.y[robot], places.z[robot])
-                tail = (places.u[robot], places.v[robot], places.w[robot])
-                message.trail(robot, places.ticks[robot], here, tail, self._rooms[robot], robot in self.adrift)
-            frame.append(Raw(message.written()))
-        return (*frame, *self.bounds.note(chosen)) if self.bounds.reports else tuple(frame)
-
-
-def keep_others(
-    into: Constraints,
-    neighbours: Neighbours,
-    horizon: float,
-    step: float,
-    gain: float,
-    near: list[Any],
-    link: list[Any],
-) -> None:
-    """Add the separation constraint for every other robot, and the link constraint for every maintained link.
-
-    Parameters
-    ----------
-    horizon
-        Slack beyond which a constraint cannot be active, m.
-    step
-        Farthest distance that the robot travels on one command, m.
-    gain
-        Share of the slack that may be used per second, 1/s.
-    near, link
-        Labels of the constraints, by robot index.
-    """
-    places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.holds
-    gap, far, rho = places.gap, places.far, places.rho
-    for robot in range(len(near)):
-        if neighbours.is_uncertain[robot]:
-            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in neighbours.adrift
-            least = neighbours.contact[robot]
-            keep_outside(into, neighbours.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
-        elif gap[robot] - rho[robot] - apart[robot] < horizon:
-            is_lost = places.walks[robot] != FOR_EVER
-            keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
-        if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:
-            keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
 
 
 def bits_of(robots: Iterable[int]) -> int:

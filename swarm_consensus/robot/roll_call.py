@@ -120,10 +120,10 @@ class RollCall:
         if self.out:
             return
         # without a majority, the absence of objections proves nothing
-        if not self._knows_all or not neighbours.quorate(tick):
+        if not self._knows_all or not neighbours.liveness.quorate(tick):
             self._objected = tick
         if self._left_behind:
-            neighbours.join_late()
+            neighbours.links.drop_all()  # the initial links
             self._left_behind = False
         self.out = self._may_go(neighbours.lost_bits, tick)
         if self.out and not self._knows_all:

@@ -12,11 +12,15 @@ from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.cylinder import keep_outside
 from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.motion.safety.links import keep_linked
 from swarm_consensus.motion.safety.obstacles import FreeSpace
+from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.neighbours import Neighbours, keep_others
+from swarm_consensus.robot.known_places import FOR_EVER
+from swarm_consensus.robot.neighbours import Neighbours
 
 if TYPE_CHECKING:  # most walls let the radio pass
     from swarm_consensus.motion.safety.sight import Sight
@@ -45,6 +49,42 @@ class VelocityConstraint:
     direction: tuple[float, float]  # east, north
     bound: float  # m/s
     source: str = ""  # the system's name in the status
+
+
+def keep_others(
+    into: Constraints,
+    neighbours: Neighbours,
+    horizon: float,
+    step: float,
+    gain: float,
+    near: list[Limit],
+    link: list[Limit],
+) -> None:
+    """Add the separation constraint for every other robot, and the link constraint for every maintained link.
+
+    Parameters
+    ----------
+    horizon
+        Slack beyond which a constraint cannot be active, m.
+    step
+        Farthest distance that the robot travels on one command, m.
+    gain
+        Share of the slack that may be used per second, 1/s.
+    near, link
+        Labels of the constraints, by robot index.
+    """
+    places, apart, reach, holds = neighbours.places, neighbours.apart, neighbours.reach, neighbours.links.holds
+    gap, far, rho = places.gap, places.far, places.rho
+    for robot in range(len(near)):
+        if neighbours.is_uncertain[robot]:
+            is_lost, adrift = places.walks[robot] != FOR_EVER, robot in neighbours.adrift
+            least = neighbours.contact[robot]
+            keep_outside(into, neighbours.gap(robot), least, rho[robot], gain, is_lost, adrift, near[robot])
+        elif gap[robot] - rho[robot] - apart[robot] < horizon:
+            is_lost = places.walks[robot] != FOR_EVER
+            keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
+        if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:
+            keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
 
 
 def add_constraints(into: Constraints, constraints: Sequence[VelocityConstraint]) -> None:
@@ -95,7 +135,7 @@ class Safety:
             self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
         step = self._speed * self._ahead
         keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
-        if neighbours.walls is not None and neighbours.held:
+        if neighbours.walls is not None and neighbours.links.held:
             self._keep_in_sight(into, neighbours, neighbours.walls)
         if self._dims == 3:
             self._keep_band(into, own.z)
@@ -109,7 +149,7 @@ class Safety:
 
     def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
         """Keep the line of sight of maintained links near walls that block the radio."""
-        held = list(neighbours.held)
+        held = list(neighbours.links.held)
         reference, tail = neighbours.here.points
         seen = walls.limits(
             reference,

@@ -271,7 +271,7 @@ class SortieControl:
             return self.halted or _RELEASED
         if self._parked is not None:
             # others that lose contact with a drone on the ground count on its staying there
-            if not neighbours.has_majority(self._parked + self._config.max_age):
+            if not neighbours.liveness.has_majority(self._parked + self._config.max_age):
                 return _UNCONFIRMED
             self._parked = None
         return None

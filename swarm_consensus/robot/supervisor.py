@@ -18,14 +18,14 @@ def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | N
     if neighbours.unknown:
         name = names[neighbours.unknown[0]]
         return Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
-    stale = neighbours.stale(tick)
+    stale = neighbours.links.stale(neighbours.places, tick)
     if stale is not None:
         return Hold(Reason.STALE_NEIGHBOUR, f"{names[stale]} not heard", names[stale])
-    if not neighbours.quorate(tick):
-        return Hold(Reason.NO_QUORUM, f"cut off with {neighbours.count} of {len(names)}")
+    if not neighbours.liveness.quorate(tick):
+        return Hold(Reason.NO_QUORUM, f"cut off with {neighbours.liveness.count} of {len(names)}")
     return None
 
 
 def is_alone(neighbours: Neighbours, count: int) -> bool:
     """Return whether one of `count` robots maintains no link, so that its mission could take it out of range."""
-    return count > 1 and not neighbours.held and neighbours.aside is None and neighbours.keeps_links
+    return count > 1 and not neighbours.links.held and neighbours.aside is None and neighbours.links.enabled

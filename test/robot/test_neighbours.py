@@ -27,7 +27,7 @@ def test_the_link_to_one_that_is_switched_on_late_is_kept_and_that_to_one_that_d
         table.update(said(1, tick))
         table.look(HERE, tick)
     assert table.lost == (2, 3)
-    assert table.held == (1, 3)  # 3 was never heard of, and nobody moves before it is
+    assert table.links.held == (1, 3)  # 3 was never heard of, and nobody moves before it is
 
 
 def test_news_of_the_dead_that_come_late_count(orders: Orders) -> None:

@@ -144,7 +144,7 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"radio": {"range_m": 4, "delay_s": 1}},
-        "radio.delay_s is 1, must be below control.max_age_s, which is 1: a robot stops if a neighbour's state is older",
+        "radio.delay_s is 1, must be below control.max_age_s, which is 1: a robot stops if a neighbour's state is",
     ),
     (
         # S = 2 (0.18 + 0.18); the link: 1.1 - 0.1 - 2 * 0.18

@@ -9,6 +9,7 @@ from random_scenario import Hardship, random_scenario
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.liveness import Liveness
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Expect, Mission, Partition, Radio, Robot, Scenario
@@ -39,7 +40,7 @@ def failed(verdict: Verdict) -> list[str]:
     return [e.name for e in verdict.expectations if not e.held]
 
 
-class Bold(Neighbours):
+class Bold(Liveness):
     """Moves on with whoever is left."""
 
     def quorate(self, tick: int) -> bool:
@@ -52,7 +53,7 @@ def bold(config: AgentConfig) -> Agent:
 
     def wake_bold(*arguments: object) -> Neighbours:
         table = wake(*arguments)  # type: ignore[arg-type]
-        table.__class__ = Bold
+        table.liveness.__class__ = Bold
         return table
 
     agent._wake = wake_bold  # type: ignore[method-assign, assignment]

@@ -51,7 +51,7 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
     def watched(self: Neighbours, reference: Vector, tick: int, tail: Array | None = None) -> View:
         view = look(self, reference, tick, tail)
         where[self._config.index] = np.array(reference)
-        for robot in self.lost if self.quorate(tick) else ():
+        for robot in self.lost if self.liveness.quorate(tick) else ():
             known = self.positions([robot])[0]
             out.append(float(np.linalg.norm(where[robot] - known) - view.rho[robot]))
         return view

@@ -245,11 +245,11 @@ class RobotNode(Node):
             self._markers.publish(motion)
             shown += motion.markers
         if table is not None and self._neighbours.get_subscription_count():
-            held = table.positions(table.held)
+            held = table.positions(table.links.held)
             self._neighbours.publish(link_markers(self._name, status.reference, held, tick, rate))
         if all_of_it:
             if table is not None:  # draw each link from one end only: the two ends' data may differ
-                later = table.positions([robot for robot in table.held if robot > config.index])
+                later = table.positions([robot for robot in table.links.held if robot > config.index])
                 shown += link_markers(self._name, status.reference, later, tick, rate).markers
             shown += body_markers(config.roster[config.index], status, tick, rate).markers
             for marker in shown:
