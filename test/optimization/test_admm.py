@@ -76,7 +76,7 @@ def test_a_larger_penalty_preserves_the_subgradients() -> None:
         ([[0, 1, 0], [1, 0, 0], [0, 0, 0]], 1.0, 0.5, "node 2 has no neighbour"),
     ],
 )
-def test_bad_settings_are_a_sentence(links, penalty: float, relaxation: float, sentence: str) -> None:  # type: ignore[no-untyped-def]
+def test_invalid_settings_are_rejected(links, penalty: float, relaxation: float, sentence: str) -> None:  # type: ignore[no-untyped-def]
     terms = Quadratic(np.ones((3, 1, 1)), np.zeros((3, 1)))
     with pytest.raises(OptimizationError, match=sentence):
         admm.run(links, terms.prox, np.zeros((3, 1)), 1, penalty, relaxation)

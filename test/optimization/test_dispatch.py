@@ -102,6 +102,6 @@ def test_any_problem_is_solved_as_the_oracle_solves_it(count: int, seed: int, so
         (([], [], [], [], 0.0), "must be one number for each unit"),
     ],
 )
-def test_what_can_not_be_solved_is_a_sentence(problem: tuple, sentence: str) -> None:  # type: ignore[type-arg]
+def test_invalid_problems_are_rejected(problem: tuple, sentence: str) -> None:  # type: ignore[type-arg]
     with pytest.raises(DispatchError, match=sentence):
         dispatch(*problem)

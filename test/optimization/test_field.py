@@ -120,6 +120,6 @@ def test_non_finite_measurements_are_skipped() -> None:
         (lambda: Survey(Basis(np.zeros((1, 2)), 1.0)).add([[0, 0]], [1], 1.5), "memory is 1.5, must be from 0 to 1"),
     ],
 )
-def test_a_bad_survey_is_a_sentence(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
+def test_an_invalid_survey_is_rejected(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
     with pytest.raises(OptimizationError, match=sentence):
         make()

@@ -77,7 +77,7 @@ def test_an_unbounded_cost_has_no_optimum() -> None:
         ([wish(1.0), wish(2.0)], {"fairness": "equal"}, "fairness is 'equal', must be 'weighted' or 'max-min'"),
     ],
 )
-def test_what_can_not_be_settled_is_a_sentence(costs: list, extra: dict, sentence: str) -> None:  # type: ignore[type-arg]
+def test_invalid_problems_are_rejected(costs: list, extra: dict, sentence: str) -> None:  # type: ignore[type-arg]
     with pytest.raises(OptimizationError, match=sentence):
         negotiate(ring(2), costs, **extra)
 

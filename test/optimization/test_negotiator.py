@@ -315,6 +315,6 @@ def test_an_offer_round_trips() -> None:
         (lambda: Exchange({5: None}, ring(3)), "node 5 has no row among the 3 of adjacency"),
     ],
 )
-def test_bad_settings_are_a_sentence(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
+def test_invalid_settings_are_rejected(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
     with pytest.raises(OptimizationError, match=sentence):
         make()

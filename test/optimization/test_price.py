@@ -160,7 +160,7 @@ def test_a_byzantine_robot_moves_the_price_but_no_unit_beyond_its_limits() -> No
         (lambda: share([], []), "there are 0 units, must be at least 1"),
     ],
 )
-def test_what_can_not_be_dispatched_is_a_sentence(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
+def test_invalid_problems_are_rejected(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
     with pytest.raises(OptimizationError, match=sentence):
         make()
     assert issubclass(DispatchError, OptimizationError)

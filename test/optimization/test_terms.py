@@ -130,6 +130,6 @@ def test_a_box_is_a_projection() -> None:
         (lambda: Smooth(lambda x: float(x @ x), lambda x: x[:1], 2), "must be 2 finite numbers"),
     ],
 )
-def test_a_term_that_is_none_is_a_sentence(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
+def test_an_invalid_term_is_rejected(make, sentence: str) -> None:  # type: ignore[no-untyped-def]
     with pytest.raises(OptimizationError, match=sentence):
         make()
