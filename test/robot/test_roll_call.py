@@ -37,7 +37,7 @@ duration_s: 60
 
 @dataclass
 class Known:
-    """What a robot's table says of whom it heard."""
+    """A stand-in for the neighbour table, with its liveness and its links."""
 
     heard: set[int] = field(default_factory=set)
     lost: tuple[int, ...] = ()
@@ -57,7 +57,9 @@ class Known:
     def leave_out(self) -> None:
         self.left_out = True
 
-    def join_late(self) -> None:
+    liveness = links = property(lambda self: self)
+
+    def drop_all(self) -> None:
         pass
 
 

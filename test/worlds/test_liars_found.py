@@ -68,7 +68,7 @@ def forced() -> Scenario:
     """Three of seven are captured, all hear each other, nothing is lost: what liars like best."""
     world = with_duration(load(WORLDS / "captured.yaml"), 5.0)
     decision = change(world.decisions[0], captured=["rover_1", "rover_4", "rover_6"])
-    assert any("7 members can't stand 3 liars" in problem for problem in check(change(world, decisions=[decision])))
+    assert any("3 of 7 members, which is too" in problem for problem in check(change(world, decisions=[decision])))
     radio = change(world.radio, range_m=12.0, loss=0.0)
     mesh = Agreement(budget_bytes_s=30_000)
     found = change(world, decisions=[change(decision, unsafe=True)], radio=radio, agreement=mesh)
@@ -82,8 +82,8 @@ def test_forced_to_run_with_three_liars_the_honest_decide_two_ways_and_the_repor
     assert "decided_alike" in failed(verdict)
     (found,) = [each for each in verdict.expectations if each.name == "decided_alike"]
     assert found.value == "meeting 3.000 3.000 by 2 of 4; meeting -6.000 -3.000 by 2 of 4"
-    assert any("decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are borne" in n for n in verdict.notes)
-    assert "goes by" in found.detail
+    assert any("decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are tol" in n for n in verdict.notes)
+    assert "has decided" in found.detail
 
 
 # bundle
