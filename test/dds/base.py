@@ -1,7 +1,7 @@
-"""The driver of a small rover that is not there: ``base.py ROBOT X Y TRACK`` in place of a real one.
+"""A simulated rover driver: ``base.py ROBOT X Y TRACK``.
 
-It takes ``cmd_vel`` and tells ``odom``, 20 times a second, and stops by itself without commands for 0.25 s. TRACK gets
-a line four times a second: time, x, y. It ends when the process that started it does, or after ten minutes.
+It subscribes to ``cmd_vel``, publishes ``odom`` at 20 Hz and has a command timeout of 0.25 s. It writes time, x and y
+to TRACK at 4 Hz. It exits with its parent process, or after ten minutes.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ LONGEST_S = 600.0
 
 
 class Base(Node):
-    """A unicycle that does at once what it is told."""
+    """A unicycle that follows commands instantly."""
 
     def __init__(self, robot: str, x: float, y: float, track: Path) -> None:
         super().__init__("base", namespace=robot, start_parameter_services=False)

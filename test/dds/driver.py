@@ -1,8 +1,8 @@
-"""Runs ``swarm`` with something that happens at a tick: ``driver.py TICK WHAT ARGUMENTS...``.
+"""Runs ``swarm`` and injects an event at a tick: ``driver.py TICK WHAT ARGUMENTS...``.
 
-WHAT is ``interrupt`` (Ctrl-C), ``die`` (this process is killed), ``kill:NAME`` (that robot's process dies),
-``stop:NAME`` (it hangs) or ``step``: from that tick on the world sends a byte at each tick to its standard input, a
-socket, and stands until one comes back or the input ends.
+WHAT is ``interrupt`` (Ctrl-C), ``die`` (kill this process), ``kill:NAME`` (kill that robot's process), ``stop:NAME``
+(suspend it) or ``step``. With ``step``, on each later tick the world writes a byte to its standard input, a socket, and
+waits for a reply or the end of input.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Where jobs take effect: ``executor.py FOLDER`` hears the air, answers, and writes down each attempt."""
+"""A job executor: ``executor.py FOLDER`` receives frames, replies, and logs each attempt."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def main() -> None:
             try:
                 frames = [None] * decode(data).sender + [data]
             except FrameError:
-                return  # a robot that does not know yet where it is says nothing
+                return  # a robot without a position sends an empty frame
             for effect in office.execute(frames):
                 diary.note("attempt", number=effect.number, token=effect.token, verdict=effect.verdict)
             for answer in [each for answers in office.answers(len(frames)) for each in answers]:

@@ -1,6 +1,6 @@
-"""Machines of their own on one host: network namespaces, joined by a switch with two sides that can be cut apart.
+"""Test machines on one host: network namespaces, joined by a switch with two sides that can be partitioned.
 
-Everything is made under names with this process's number, and goes away with `Lab.close`; nothing outside is touched.
+All names contain this process's PID, and `Lab.close` removes everything. Nothing else on the host is changed.
 """
 
 from __future__ import annotations
@@ -15,17 +15,11 @@ PATIENCE_S = 10  # for one command of iproute2
 
 
 class LabError(Exception):
-    """What iproute2 refused, in its words."""
+    """An iproute2 command failed; the message is its output."""
 
 
 class Lab:
-    """A switch, and machines that are plugged into it.
-
-    Parameters
-    ----------
-    machines
-        Their names, at most 8 letters each; all are on side ``one`` at first.
-    """
+    """A switch and its machines. Machine names have at most 8 characters, and all start on side ``one``."""
 
     def __init__(self, machines: Sequence[str]) -> None:
         self._prefix = f"swc{os.getpid()}"
@@ -52,20 +46,20 @@ class Lab:
         self._ip("-n", space, "route", "add", "224.0.0.0/4", "dev", "air")
 
     def plug(self, machines: Iterable[str], side: str) -> None:
-        """Plug machines into a side: what was on its way to the other one is lost."""
+        """Move machines to a side. Packets in flight to the other side are lost."""
         for machine in machines:
             self._ip("-n", self._name("switch"), "link", "set", "dev", machine, "master", side)
 
     def start(
         self, machine: str, command: Sequence[str], environment: Mapping[str, str], log: Path
     ) -> subprocess.Popen[bytes]:
-        """Start a process on a machine; its number is that of the command, not of a wrapper."""
+        """Start a process on a machine. Its PID is the command's, not a wrapper's."""
         inside = ["ip", "netns", "exec", self._name(machine), *command]
         with log.open("ab") as file:
             return subprocess.Popen(inside, env={**os.environ, **environment}, stdout=file, stderr=file)
 
     def close(self) -> None:
-        """Remove everything; processes must have ended."""
+        """Remove everything. All processes must have exited."""
         for name in reversed(self._made):
             subprocess.run(["ip", "netns", "delete", name], capture_output=True, timeout=PATIENCE_S, check=False)
         self._made.clear()

@@ -1,8 +1,8 @@
-"""One robot as it is on board, on a vehicle that stands still, with a client: ``member.py SCENARIO ROBOT FOLDER X Y``.
+"""One on-board robot on a stationary vehicle, with a log client: ``member.py SCENARIO ROBOT FOLDER X Y``.
 
-The node, the agent, the disk and DDS are the real ones. The client adds to counters, one operation after the other,
-through the log; what it asked and what it was told goes to ``FOLDER/ROBOT.jsonl``, with what the robot knows of the
-log, each with the time of the steady clock, which is the same for all processes of a host.
+The node, agent, storage and DDS are real. The client increments counters through the replicated log, one operation at a
+time. Its requests, the replies and the robot's log state go to ``FOLDER/ROBOT.jsonl``, stamped with the monotonic
+clock, which all processes of a host share.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ MACHINE = "counters"
 
 
 class Diary:
-    """What happened, a line each; what was written outlives a process that is killed."""
+    """An event log, one line per event, that survives a kill of the process."""
 
     def __init__(self, path: Path) -> None:
         self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
@@ -50,7 +50,7 @@ class Diary:
 
 
 class Client(Requests):
-    """Takes the place of a robot's requests, and asks for one addition after the other."""
+    """Replaces a robot's requests with a sequence of increments."""
 
     def __init__(self, own: int, again: int, diary: Diary) -> None:
         super().__init__(own, again)
@@ -74,7 +74,7 @@ class Client(Requests):
 
 
 class Vehicle(Node):
-    """Stands where the scenario places it."""
+    """A vehicle that stays at its start position."""
 
     def __init__(self, robot: str, position: np.ndarray, rate: int) -> None:
         super().__init__("vehicle", namespace=robot, start_parameter_services=False, enable_rosout=False)
@@ -86,7 +86,7 @@ class Vehicle(Node):
 
 
 def equip(agent: Agent, diary: Diary) -> None:
-    """Give a robot the client, and the machine that it speaks to."""
+    """Attach the client and its state machine to a robot."""
     log = agent.part(LogComponent)
     assert log is not None
     facts = log.facts
@@ -95,7 +95,7 @@ def equip(agent: Agent, diary: Diary) -> None:
 
 
 def watch(node: Node, agent: Agent, diary: Diary) -> None:
-    """Write down what the robot knows of the log, four times a second."""
+    """Record the robot's log state at 4 Hz."""
 
     def look() -> None:
         log = agent.part(LogComponent)

@@ -1,4 +1,4 @@
-"""The operator's map over DDS: a real browser, a real station, and a swarm that runs in real time."""
+"""The operator console over DDS, with a real browser, a real ground station and a real-time swarm."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ duration_s: 600
 
 @dataclass(frozen=True)
 class Console:
-    """One that was started."""
+    """A running process."""
 
     process: subprocess.Popen[str]
     address: str
@@ -86,7 +86,7 @@ def console(world: Path, port: str = "0") -> Iterator[Console]:
 
 @pytest.fixture
 def world(tmp_path: Path) -> Iterator[Path]:
-    """A world file, in a DDS domain where nobody else is."""
+    """A world file, in an unused DDS domain."""
     (tmp_path / "live.yaml").write_text(WORLD, encoding="utf-8")
     with local_domain():
         yield tmp_path / "live.yaml"
@@ -100,7 +100,7 @@ async def log_in(browser: Browser, code: str) -> None:
 
 
 async def command(started: Console) -> None:
-    """Send two away, halt and resume one of them, and then halt all."""
+    """Send two robots to a goal, halt and resume one of them, then halt all."""
     async with Browser() as browser:
         await browser.open(started.address)
         await browser.until("document.querySelectorAll('#robots .good').length > 0")
@@ -125,30 +125,28 @@ async def command(started: Console) -> None:
         for kind in ("mousePressed", "mouseReleased"):
             await browser.ask("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, x=x, y=y)
         await browser.until(f"{GIVEN}.includes('for a, c: allowedobeyed by a, c')")
-        await pick("c")  # so that a alone is left
+        await pick("c")  # leaves only a selected
         await do("halt", "halt for a: allowedobeyed by a")
         await do("resume", "resume for a: allowedobeyed by a")
         await browser.value("document.getElementById('halt').click()")
         await browser.until(f"{GIVEN}.includes('halt: allowedobeyed by a, b, c, d')")
-        await browser.until("document.querySelectorAll('#robots .warn').length === 4")  # a status later
+        await browser.until("document.querySelectorAll('#robots .warn').length === 4")  # with the next status
         await browser.value("document.getElementById('journal').open = true")
         await browser.until("document.getElementById('lines').textContent.includes('alice: halt: allowed')")
         assert "signed it" in await browser.value("document.getElementById('kept').textContent")
 
 
-def test_from_the_page_some_are_sent_away_one_is_halted_and_goes_on_and_all_stop_at_once(
-    world: Path, tmp_path: Path
-) -> None:
+def test_page_sends_goals_halts_resumes_and_stops_all(world: Path, tmp_path: Path) -> None:
     with swarm(world, tmp_path / "run"), console(world) as started:
         asyncio.run(command(started))
     series = np.load(tmp_path / "run" / "series.npz")
     assert series["names"].tolist() == ["a", "b", "c", "d"]
     path = series["path"][..., :2]
     assert path[-1, 2, 0] - path[-1, 3, 0] > 0.5  # c was sent to the east, and d was not
-    assert np.hypot(*(path[-1] - path[-RATE // 4]).T).max() < 0.1  # and all stand
+    assert np.hypot(*(path[-1] - path[-RATE // 4]).T).max() < 0.1  # all have stopped
 
 
-def test_page_station_and_robots_outlive_each_other(world: Path, tmp_path: Path) -> None:
+def test_page_station_and_robots_survive_each_others_restart(world: Path, tmp_path: Path) -> None:
     heard = f"{STATE}.startsWith('4 of 4 robots heard')"
     silent = f"{STATE}.startsWith('0 of 4 robots heard, oldest news ')"
 
@@ -158,13 +156,13 @@ def test_page_station_and_robots_outlive_each_other(world: Path, tmp_path: Path)
                 with swarm(world, tmp_path / "first"):
                     await browser.open(first.address)
                     await browser.until(heard)
-                await browser.until(silent)  # and it says how old its picture is
+                await browser.until(silent)  # the page shows the age of its data
                 with swarm(world, tmp_path / "second"):
-                    await browser.until(heard)  # a world that begins anew counts from 0 again
+                    await browser.until(heard)  # a restarted world counts from tick 0 again
             await browser.until(f"{STATE}.startsWith('this picture is')")
             port = first.address.rpartition(":")[2]
             with swarm(world, tmp_path / "third"), console(world, port) as second:
-                await browser.until(heard)  # the page finds the new station by itself
+                await browser.until(heard)  # the page reconnects to the new station
                 await log_in(browser, second.code)
 
     asyncio.run(whole())

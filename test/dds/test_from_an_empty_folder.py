@@ -1,8 +1,8 @@
-"""The tutorial "Your own robot", to the letter: from an empty folder to four robots that gather. About a minute.
+"""Follows the tutorial "Your own robot" literally, from an empty folder to four robots that gather. About a minute.
 
-Each robot is a machine of its own, a network namespace with its own home and its own /dev/shm; nothing but the air is
-common to them. In place of `rsync` a script copies between homes, in place of wheels there is `base.py`, and where
-`ros2` is missing, which has no wheels either, a script starts the node that its launch starts.
+Each robot is a network namespace with its own home and /dev/shm; they share only the network. A script replaces
+`rsync`, and `base.py` replaces the vehicle. If `ros2`, which has no wheel, is missing, a script starts the node that
+the launch file would start.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "tutorials" / "your-robot.md").read_text(encoding="utf-8")
 DESK = "desk"
 STARTS = {"rover_1": (-3.0, -1.5), "rover_2": (-3.0, 0.0), "rover_3": (-3.0, 1.5), "rover_4": (-1.5, 0.0)}
-GOAL, WITHIN_M, RADIUS_M = (4.0, 0.0), 1.5, 0.3  # as the page has them
-END_S = 30.0  # for an end that was asked for
-PATIENCE_S = 240.0  # of all; a computer that is busy with other things takes that long
+GOAL, WITHIN_M, RADIUS_M = (4.0, 0.0), 1.5, 0.3  # as in the tutorial
+END_S = 30.0  # timeout for a requested shutdown
+PATIENCE_S = 240.0  # overall timeout, enough for a busy computer
 COPIES = """#!/bin/sh
 # rsync -a FOLDER/ USER@ROBOT:NAME
 to=${3#*@}
@@ -48,13 +48,13 @@ exec python3 -m swarm_consensus.ros.robot.robot_node --ros-args -r __ns:=/$name 
 
 
 def block(start: str) -> str:
-    """Return the commands of the page that begin so."""
+    """Return the tutorial's commands that start with a prefix."""
     (found,) = (text for text in re.findall(r"^```\w*\n(.*?)^```$", PAGE, re.M | re.S) if text.startswith(start))
     return str(found)
 
 
 class Site:
-    """The machines, and what runs on them."""
+    """The machines and their processes."""
 
     def __init__(self, lab: Lab, folder: Path) -> None:
         self.lab, self.folder = lab, folder
@@ -76,7 +76,7 @@ class Site:
             (folder / "bin" / name).chmod(0o755)
 
     def start(self, machine: str, commands: str, name: str) -> subprocess.Popen[bytes]:
-        """Start what a person types on a machine, in his home."""
+        """Start a shell command in a machine's home directory."""
         home = self.folder / machine
         own = f"mount --bind {home}/shm /dev/shm && cd {home} && . ws/venv/bin/activate && {commands}"
         environment = {"HOME": str(home), "HOMES": str(self.folder), "ROS_AUTOMATIC_DISCOVERY_RANGE": "SUBNET"}
@@ -86,7 +86,7 @@ class Site:
         return started
 
     def do(self, machine: str, commands: str, name: str) -> int:
-        """Do what a person types on a machine, and return its exit status."""
+        """Run a shell command on a machine, and return its exit status."""
         return self.start(machine, commands, name).wait(PATIENCE_S)
 
     def log(self, name: str) -> Path:
@@ -96,13 +96,13 @@ class Site:
         return "\n".join(f"== {path.name}\n{path.read_text()[-2000:]}" for path in sorted(self.folder.glob("*.log")))
 
     def track(self, robot: str) -> dict[int, tuple[float, float]]:
-        """Return where a robot was, m, by quarters of a second since 1970."""
+        """Return a robot's positions in m, by Unix time in quarters of a second."""
         path = self.folder / robot / "track"
         rows = [line.split() for line in path.read_text().splitlines()] if path.exists() else []
         return {round(4 * float(at)): (float(x), float(y)) for at, x, y in rows}
 
     def stop(self, name: str) -> int:
-        """Interrupt what was started, with all that it started, as systemd does; return its exit status."""
+        """Interrupt a command and its children, as systemd does, and return its exit status."""
         process = self.processes[name]
         if process.poll() is None:
             os.killpg(process.pid, signal.SIGINT)
@@ -142,7 +142,7 @@ def test_four_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated
         site.start(robot, started(), robot)
 
     def ready() -> bool:
-        """Ask as the page does, which takes some seconds, again and again."""
+        """Repeat the tutorial's check, which takes a few seconds each time."""
         assert time.monotonic() < end, site.told()
         site.log("preflight").unlink(missing_ok=True)
         return site.do(DESK, block("swarm preflight"), "preflight") == 0
@@ -166,18 +166,18 @@ def test_four_robots_start_by_the_tutorial_pass_preflight_gather_and_are_updated
 
 
 def copying(robot: str) -> str:
-    """Return the page's command that copies the first robot's folder, for another."""
+    """Return the tutorial's copy command, adapted to another robot."""
     return block("rsync").replace("rover_1", robot)
 
 
 def started() -> str:
-    """Return the page's command that starts a robot, as systemd calls it, and with what it starts in the log."""
+    """Return the tutorial's start command as systemd calls it, with its output logged."""
     return (
         f"mkdir -p run; export RUNTIME_DIRECTORY=$PWD/run; exec {block('sh mission').strip().replace('sh ', 'sh -x ')}"
     )
 
 
 def nearest(tracks: list[dict[int, tuple[float, float]]]) -> float:
-    """Return the smallest distance of two robots at the same time, m."""
+    """Return the smallest distance between two robots at the same time, in m."""
     pairs = [(one, other) for number, one in enumerate(tracks) for other in tracks[:number]]
     return min(math.dist(one[at], other[at]) for one, other in pairs for at in one.keys() & other.keys())

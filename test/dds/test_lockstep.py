@@ -1,4 +1,4 @@
-"""Lockstep over DDS: the trajectory of the runner in memory, bit for bit, and a run that nothing can hang."""
+"""Lockstep over DDS: bit-identical to the in-memory runner, and never blocked by a failed process."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def in_memory(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @pytest.mark.parametrize("processes", ["one", pytest.param("each", marks=pytest.mark.slow)])
-def test_the_trajectory_is_that_of_the_runner_in_memory(tmp_path: Path, in_memory: str, processes: str) -> None:
+def test_trajectory_matches_in_memory_runner(tmp_path: Path, in_memory: str, processes: str) -> None:
     # one robot dies at 4 s, another one at 6 s and comes back at 10 s
     assert digest(tmp_path / "run", "--transport", "dds", "--processes", processes) == in_memory
 
@@ -86,7 +86,7 @@ def agreed(folder: Path, *arguments: str) -> tuple[str, str]:
 
 
 @pytest.mark.slow
-def test_what_the_swarm_agrees_on_is_that_of_the_runner_in_memory(tmp_path: Path) -> None:
+def test_agreed_values_match_in_memory_runner(tmp_path: Path) -> None:
     in_memory = agreed(tmp_path / "memory", "--transport", "memory")
     for processes in ("one", "each"):
         assert agreed(tmp_path / processes, "--transport", "dds", "--processes", processes) == in_memory
@@ -129,16 +129,16 @@ def shared(folder: Path, *arguments: str) -> tuple[str, list[Saved]]:
 
 
 @pytest.mark.slow
-def test_the_log_is_that_of_the_runner_in_memory_also_after_a_robot_was_killed(tmp_path: Path) -> None:
+def test_log_matches_in_memory_runner_after_a_robot_is_killed(tmp_path: Path) -> None:
     in_memory = shared(tmp_path / "memory", "--transport", "memory")
     for processes in ("one", "each"):
-        # with a process each, b is killed with SIGKILL at 6 s and starts anew from its file
+        # with one process per robot, b is killed with SIGKILL at 6 s and restarts from its file
         assert shared(tmp_path / processes, "--transport", "dds", "--processes", processes) == in_memory
     assert len(in_memory[1][0].entries) > 30
 
 
 @pytest.mark.slow
-def test_a_process_that_dies_is_reported_and_the_rest_goes_on(tmp_path: Path) -> None:
+def test_dead_process_is_reported_and_the_run_continues(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--duration", "9", "--out", str(folder))
     result = swarm(*arguments, driver=("60", "kill:drone_north"))
@@ -151,7 +151,7 @@ def test_a_process_that_dies_is_reported_and_the_rest_goes_on(tmp_path: Path) ->
 
 
 @pytest.mark.slow
-def test_a_process_that_hangs_is_ended_and_reported(tmp_path: Path) -> None:
+def test_hung_process_is_killed_and_reported(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--duration", "4", "--out", str(folder))
     swarm(*arguments, driver=("20", "stop:rover_east"))
@@ -162,7 +162,7 @@ def test_a_process_that_hangs_is_ended_and_reported(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("processes", ["one", "each"])
-def test_ctrl_c_ends_every_child_and_leaves_a_whole_run_folder(tmp_path: Path, processes: str) -> None:
+def test_ctrl_c_ends_every_child_and_leaves_a_complete_run_folder(tmp_path: Path, processes: str) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--processes", processes)
     result = swarm(*arguments, "--out", str(folder), driver=("30", "interrupt"))
@@ -178,17 +178,17 @@ def test_ctrl_c_ends_every_child_and_leaves_a_whole_run_folder(tmp_path: Path, p
 
 
 @pytest.mark.slow
-def test_robots_processes_end_with_a_run_that_is_killed(tmp_path: Path) -> None:
+def test_robot_processes_exit_when_the_run_is_killed(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--out", str(folder))
     assert swarm(*arguments, driver=("5", "die")).returncode == -signal.SIGKILL
     until = time.monotonic() + PATIENCE_S
-    while left := processes_that_name(str(folder)):  # the kernel has told them, and they are about to end
+    while left := processes_that_name(str(folder)):  # the kernel has signalled them, and they are about to exit
         assert time.monotonic() < until, left
 
 
 @pytest.mark.slow
-def test_real_time_pace_arrives_too(tmp_path: Path) -> None:
+def test_robots_reach_the_goal_in_real_time(tmp_path: Path) -> None:
     folder = tmp_path / "run"
     arguments = ("run", "swap", "--physics", "kinematic", "--transport", "dds", "--pace", "realtime", "--duration", "6")
     swarm(*arguments, "--out", str(folder))

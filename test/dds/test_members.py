@@ -1,4 +1,4 @@
-"""Members over ROS topics, one of which is used by services. About 6 s."""
+"""Members over ROS topics, one of them used through its services. About 6 s."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def swarm(tmp_path: Path) -> Iterator[tuple[dict[str, Member], Node]]:
 
 
 @pytest.mark.slow
-def test_a_lock_is_a_service_of_one_robot_and_a_call_on_another(swarm: tuple[dict[str, Member], Node]) -> None:
+def test_lock_is_shared_between_a_service_client_and_a_direct_caller(swarm: tuple[dict[str, Member], Node]) -> None:
     robots, node = swarm
     client = node.create_client(SetBool, "/scout/lock/dock")
     assert client.wait_for_service(PATIENCE_S)

@@ -1,7 +1,7 @@
-"""Five robots, each a process on a machine of its own, over UDP: cut apart, and the leader killed. About 35 s.
+"""Five robot processes in network namespaces, over UDP, with a partition and a killed leader. About 35 s.
 
-The machines are network namespaces. The robots share a log; their clients add to counters by it, and a job is due every
-two seconds, whose executor is on the side of the leader that is cut off.
+The robots share a replicated log, through which their clients increment counters. A job is due every two seconds, and
+its executor is on the side of the isolated leader.
 """
 
 from __future__ import annotations
@@ -41,19 +41,19 @@ mission: {behaviour: rendezvous}
 agreement: {voters: [ada, bob, cleo, dan, eve], election_s: 1.5, heartbeat_s: 0.4, jobs: [{name: report, every_s: 2}]}
 duration_s: 60
 """
-UDP_ONLY = {  # shared memory would go round the cut
+UDP_ONLY = {  # shared memory would bypass the partition
     "FASTDDS_BUILTIN_TRANSPORTS": "UDPv4",
     "ROS_AUTOMATIC_DISCOVERY_RANGE": "SUBNET",
     "ROS_DOMAIN_ID": "7",
 }
-BENCH = {"PYTHONPATH": str(HERE.parent / "support")}  # the counters and the judge of histories are there
+BENCH = {"PYTHONPATH": str(HERE.parent / "support")}  # has the counters and the history checker
 OPERATIONS, JOBS = 50, 3  # fewer would show too little
-UP_S, SOON_S, END_S = 60.0, 30.0, 10.0  # longest waits: for processes to be up, for something to happen, for their end
+UP_S, SOON_S, END_S = 60.0, 30.0, 10.0  # timeouts: start-up, an expected event, shutdown
 
 
 @dataclass
 class Swarm:
-    """The processes, and what they wrote."""
+    """The robot processes and their event logs."""
 
     lab: Lab
     folder: Path
@@ -76,7 +76,7 @@ class Swarm:
         return [line for line in lines if not what or line["what"] == what]
 
     def answers(self, *names: str, since: int = 0, until: int = 2**63) -> int:
-        """How many operations of some were answered in a time."""
+        """Return how many operations of the given robots were answered in a time interval."""
         return sum(since <= line["ns"] < until for name in names for line in self.lines(name, "answer"))
 
     def effects(self) -> list[tuple[int, int]]:
@@ -84,14 +84,14 @@ class Swarm:
         return [(line["number"], line["token"]) for line in self.lines(EXECUTOR, "attempt") if line["verdict"] == "go"]
 
     def leader(self, *among: str) -> str:
-        """Whom some robots, all of them, take for the leader of one term; '' if they differ."""
+        """Return the leader that all given robots agree on for one term, or ''."""
         told = [self.lines(name, "stands")[-1:] for name in among]
         views = {(line[0]["leader"], line[0]["term"]) if line else ("", 0) for line in told}
         leader = views.pop()[0] if len(views) == 1 else ""
         return leader if leader in among else ""
 
     def wait(self, what: str, condition: Callable[[], Any], seconds: float = SOON_S) -> Any:
-        """Wait for something, a bounded time; what the processes said comes with the failure."""
+        """Wait for a condition with a timeout. A failure includes the processes' output."""
         end = time.monotonic() + seconds
         while not (found := condition()):
             dead = [name for name, process in self.processes.items() if process.poll() is not None]
@@ -117,7 +117,7 @@ class Swarm:
                 process.wait(END_S)
 
     def history(self) -> list[Operation]:
-        """All operations; one whose robot died, or that was never answered, may have taken effect or not."""
+        """Return all operations. An unanswered one may or may not have taken effect."""
         found = []
         for client, name in enumerate(ROBOTS):
             asked: Operation | None = None
@@ -150,12 +150,12 @@ def swarm(tmp_path: Path) -> Iterator[Swarm]:
 
 
 @pytest.mark.slow
-def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swarm: Swarm) -> None:
+def test_partition_and_killed_leader_lose_no_write_and_tokens_increase(swarm: Swarm) -> None:
     swarm.wait("all up", lambda: all(swarm.lines(name, "up") for name in (EXECUTOR, *ROBOTS)), UP_S)
     first = swarm.wait("a leader", lambda: swarm.leader(*ROBOTS))
     swarm.wait("a job done", lambda: swarm.lines(EXECUTOR, "attempt"))
 
-    # the leader, one more and the executor are cut off: three elect another leader and go on, two get nothing done
+    # isolate the leader, a follower and the executor: the majority elects a leader, the minority commits nothing
     few = (first, next(name for name in ROBOTS if name != first))
     many = tuple(name for name in ROBOTS if name not in few)
     swarm.lab.plug((*few, EXECUTOR), "two")
@@ -166,7 +166,7 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     swarm.wait("three go on", lambda: all(swarm.answers(name, since=since) for name in many))
     swarm.wait("the leader of two gives up", lambda: swarm.lines(first, "stands")[-1]["leader"] == "")
     last = time.monotonic_ns()
-    assert swarm.answers(*few, since=cut + 10**9, until=last) == 0  # what was on its way may still arrive
+    assert swarm.answers(*few, since=cut + 10**9, until=last) == 0  # replies in flight may still arrive
     attempts = len(swarm.lines(EXECUTOR, "attempt"))
 
     swarm.lab.plug((*few, EXECUTOR), "one")
@@ -174,9 +174,9 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     healed = time.monotonic_ns()
     swarm.wait("all go on", lambda: all(swarm.answers(name, since=healed) for name in ROBOTS))
     swarm.wait("jobs go on", lambda: len(swarm.lines(EXECUTOR, "attempt")) > attempts)
-    assert read_jobs(swarm.folder)[1]["report"][1].done > 0  # looked at while five robots write
+    assert read_jobs(swarm.folder)[1]["report"][1].done > 0  # read while five robots are writing
 
-    # the leader is killed without a word, and starts again from its disk
+    # the leader is killed, and restarts from its disk
     stood = swarm.lines(third, "stands")[-1]
     swarm.kill(third)
     others = tuple(name for name in ROBOTS if name != third)
@@ -188,7 +188,7 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     assert all(line["term"] >= stood["term"] for line in swarm.lines(third, "stands") if line["ns"] > again)
     back = time.monotonic_ns()
     swarm.wait("all go on with it", lambda: all(swarm.answers(name, since=back) for name in ROBOTS))
-    # how much was done on the way depends on how soon leaders were elected
+    # the number of operations depends on how quickly leaders were elected
     swarm.wait("enough operations to judge", lambda: swarm.answers(*ROBOTS) > OPERATIONS)
     swarm.wait("enough jobs to judge", lambda: len(swarm.effects()) >= JOBS)
     assert not [name for name, process in swarm.processes.items() if "/dev/shm/fastrtps" in maps(process.pid)]
@@ -197,7 +197,7 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     history = swarm.history()
     assert len(history) > OPERATIONS
     assert faulty_keys(history) == []
-    # had the first one been lost after it was acknowledged, the answers would show it
+    # the replies would show an acknowledged operation that was lost
     lost = min(history, key=lambda operation: operation.returned)
     assert faulty_keys([operation for operation in history if operation is not lost]) == [lost.key]
     effects = swarm.effects()
@@ -208,7 +208,7 @@ def test_a_cut_and_a_killed_leader_lose_nothing_and_no_token_goes_backwards(swar
     assert_one_log(swarm.folder)
 
 
-def test_without_the_tools_or_the_right_nothing_is_left_behind_and_a_sentence_says_why(
+def test_missing_tools_or_privileges_give_an_error_and_leave_nothing(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("PATH", "")
@@ -221,7 +221,7 @@ def maps(pid: int) -> str:
 
 
 def assert_one_log(folder: Path) -> None:
-    """What any two disks hold at one index of one term is the same (section 3.5)."""
+    """Entries with the same index and term are identical on all disks (section 3.5)."""
     found: dict[tuple[int, int], bytes] = {}
     for name in ROBOTS:
         disk = read_disk(folder / "facts" / f"{name}.sqlite", name)

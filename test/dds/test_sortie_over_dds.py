@@ -35,7 +35,7 @@ duration_s: 32
 
 
 def flown(folder: Path, *options: str) -> dict[str, Any]:
-    """Run the world, which must hold; return its metrics."""
+    """Run the world, assert that its expectations pass, and return its metrics."""
     folder.mkdir()
     (folder / "hop.yaml").write_text(WORLD)
     arguments = ["run", str(folder / "hop.yaml"), "--physics", "kinematic", "--out", str(folder / "run"), *options]
@@ -45,7 +45,7 @@ def flown(folder: Path, *options: str) -> dict[str, Any]:
     return dict(json.loads((folder / "run" / "verdict.json").read_text())["metrics"])
 
 
-def test_a_sortie_in_lockstep_is_the_one_in_memory(tmp_path: Path) -> None:
+def test_lockstep_sortie_matches_in_memory_runner(tmp_path: Path) -> None:
     in_memory = flown(tmp_path / "memory", "--transport", "memory")
     assert "lowest flight altitude, 0.5 m" in (tmp_path / "memory" / "run" / "report.html").read_text()
     assert flown(tmp_path / "dds", "--transport", "dds")["trajectory_sha256"] == in_memory["trajectory_sha256"]

@@ -1,7 +1,7 @@
-"""Programs share one lock over three squads by services, each robot a process of its own. About 30 s.
+"""Clients share one lock across three squads through services, with one process per robot. About 30 s.
 
-One holder dies with its robot, then the squad that owns the lock is cut off for longer than its title lasts. The world
-stands at each tick until all programs have their answers: left alone it is half a minute on before they find a robot.
+One holder dies with its robot. Then the squad that owns the lock is partitioned for longer than its ownership lasts.
+The world waits on each tick for the clients' replies; otherwise it would be 30 s ahead before they discover a robot.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ from swarm_consensus.systems.charging.locks import read_locks
 DRIVER = Path(__file__).with_name("driver.py")
 PATIENCE_S = 60  # of wall time, for what takes some seconds at most
 TURN = 25  # ticks
-DIES_S, CUT_S, BACK_S = 45, 70, 115  # simulated; a title ends three barriers after the last at which its squad was
-LEASE_S, RATE = 12.0, 10  # both as the world has them
+DIES_S, CUT_S, BACK_S = 45, 70, 115  # simulated s; ownership ends three barriers after the squad's last one
+LEASE_S, RATE = 12.0, 10  # as in the world file
 ANEW = 2_000_000_000  # tokens of the lock's second owner are above this
 WORLD = f"""
 file_version: 1
@@ -51,7 +51,7 @@ duration_s: 600
 
 @dataclass(slots=True)
 class Turn:
-    """A program's, as far as it is sure of it: the first and the last tick at which it hears that it holds the lock."""
+    """A client's tenure: the first and the last tick at which it was confirmed to hold the lock."""
 
     token: int
     robot: str
@@ -60,7 +60,7 @@ class Turn:
 
 
 class Program:
-    """Asks for the lock again and again, as a user's does; it keeps its first turn for as long as it can."""
+    """Requests the lock repeatedly, as a user's program does, and keeps its first tenure as long as possible."""
 
     def __init__(self, node: Node, robot: str, turns: list[Turn], keeps: bool = False) -> None:
         self._client = node.create_client(SetBool, f"/{robot}/lock/gate")
@@ -86,7 +86,7 @@ class Program:
 
     def _call(self, wanted: bool) -> SetBool.Response:
         assert self._client.wait_for_service(PATIENCE_S), f"{self._robot} has no such service"
-        for _ in range(PATIENCE_S):  # an answer is dropped while the robot has not found its caller
+        for _ in range(PATIENCE_S):  # a reply is dropped until the robot has discovered the caller
             future, end = self._client.call_async(SetBool.Request(data=wanted)), time.monotonic() + 1.0
             while not future.done() and time.monotonic() < end:  # `spin_until_future_complete` slows with each call
                 rclpy.spin_once(self._node, timeout_sec=0.1)
@@ -103,7 +103,7 @@ class SteppedRun:
     line: socket.socket
 
     def ticks(self) -> Iterator[int]:
-        """The tick that robots were given last; the world stands until the next one is asked for."""
+        """Yield the tick that the robots received last. The world waits until the next one is requested."""
         tick = 0
         while self.line.recv(1):
             tick += 1  # tick 0 is recorded when tick 1 has begun
@@ -134,7 +134,7 @@ def run(tmp_path: Path) -> Iterator[SteppedRun]:
 
 
 @pytest.mark.slow
-def test_no_two_programs_have_the_lock_whoever_dies_or_is_cut_off(run: SteppedRun, tmp_path: Path) -> None:
+def test_lock_is_mutually_exclusive_under_crash_and_partition(run: SteppedRun, tmp_path: Path) -> None:
     turns: list[Turn] = []
     with session():
         node = Node("programs", start_parameter_services=False, enable_rosout=False)
@@ -159,7 +159,7 @@ def test_no_two_programs_have_the_lock_whoever_dies_or_is_cut_off(run: SteppedRu
     for one, other in itertools.pairwise(turns):
         assert one.token < other.token
         assert one.until < other.since
-    # by the owner's log the first one kept it for longer than a lease, until its robot died
+    # according to the owner's log, the first client held it for longer than a lease, until its robot died
     first = read_locks(tmp_path / "run", "a_2").tenures[0]
     assert (first.token, first.ended) == (turns[0].token, "lease over")
     assert first.last - first.first > LEASE_S * RATE

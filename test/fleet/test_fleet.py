@@ -1,4 +1,4 @@
-"""A fleet's folders: made whole, brought up to date without a new key, and what is missing said with its repair."""
+"""Fleet folders: generation, updates that keep the keys, and checks that name each problem and its repair."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_each_robot_has_its_own_private_key_and_the_public_ones_of_all(fleet: Pa
     assert check(fleet, NOW) == {name: [] for name in ALL}
 
 
-def test_made_again_it_takes_the_new_world_and_keeps_all_keys(fleet: Path, world: Path) -> None:
+def test_regeneration_updates_the_world_and_keeps_keys(fleet: Path, world: Path) -> None:
     before = {path: path.read_bytes() for path in fleet.rglob("keys/*")}
     world.write_text(WORLD.replace("goal_m: [4, 0]", "goal_m: [3, 0]"))
     make(str(world), fleet, Starting())
@@ -73,7 +73,7 @@ def test_made_again_it_takes_the_new_world_and_keeps_all_keys(fleet: Path, world
     assert [load(fleet / name / "world.yaml").mission.goal_m for name in ALL] == [[3.0, 0.0]] * len(ALL)
 
 
-def test_starts_that_are_drawn_are_the_same_for_all_and_told(tmp_path: Path) -> None:
+def test_random_start_poses_are_shared_and_reported(tmp_path: Path) -> None:
     made = make("rendezvous", tmp_path / "fleet", Starting(), seed=3)
     texts = {(tmp_path / "fleet" / robot.name / "world.yaml").read_text() for robot in made.robots}
     assert len(texts) == 1
@@ -82,7 +82,7 @@ def test_starts_that_are_drawn_are_the_same_for_all_and_told(tmp_path: Path) -> 
     assert placed.robots[0].position_m == made.robots[0].position.tolist()
 
 
-def test_keys_that_were_made_on_the_robots_are_spread_without_their_private_half(world: Path, tmp_path: Path) -> None:
+def test_external_public_keys_are_distributed_without_private_keys(world: Path, tmp_path: Path) -> None:
     known, out = tmp_path / "known", tmp_path / "fleet"
     public = key_files.new_key(known, "rover_2")
     made = make(str(world), out, Starting(), known)
@@ -97,7 +97,7 @@ def test_keys_that_were_made_on_the_robots_are_spread_without_their_private_half
     assert not any(check(out, NOW).values())
 
 
-def test_a_folder_of_something_else_is_not_written_into(world: Path, tmp_path: Path) -> None:
+def test_unrelated_folder_is_refused(world: Path, tmp_path: Path) -> None:
     (tmp_path / "home").mkdir()
     (tmp_path / "home" / "thesis.tex").write_text("")
     with pytest.raises(InputError, match=r"contains thesis\.tex, which is not part of a fleet"):
@@ -126,9 +126,7 @@ def test_a_folder_of_something_else_is_not_written_into(world: Path, tmp_path: P
         ),
     ],
 )
-def test_what_is_missing_or_wrong_is_said_of_the_folder_that_has_it(
-    fleet: Path, damage: object, where: str, words: str
-) -> None:
+def test_problem_is_reported_for_the_affected_folder(fleet: Path, damage: object, where: str, words: str) -> None:
     assert callable(damage)
     damage(fleet)
     found = check(fleet, NOW)
@@ -136,15 +134,15 @@ def test_what_is_missing_or_wrong_is_said_of_the_folder_that_has_it(
     assert not any(found.values())
 
 
-def test_a_robot_looks_into_its_own_folder_wherever_it_was_copied_to(fleet: Path, tmp_path: Path) -> None:
+def test_single_folder_is_checked_at_any_path(fleet: Path, tmp_path: Path) -> None:
     shutil.copytree(fleet / "rover_1", tmp_path / "mission")
     assert check(tmp_path / "mission", NOW) == {"mission": []}
     (tmp_path / "mission/keys/ada.pub").unlink()
     assert "ada.pub is missing" in check(tmp_path / "mission", NOW)["mission"][0]
 
 
-def test_a_folder_that_is_copied_again_does_not_bring_old_epochs_back(tmp_path: Path) -> None:
-    """Others refuse what is not newer than what they heard: the robot would be mute."""
+def test_copying_a_folder_again_does_not_restore_old_epochs(tmp_path: Path) -> None:
+    """Other robots reject an old epoch as a replay, so they would ignore this robot."""
     key_files.new_key(tmp_path / "desk", "scout")
     shutil.copytree(tmp_path / "desk", tmp_path / "robot")
     used = [key_files.next_epoch(tmp_path / "robot", "scout", NOW + start) for start in (0, 0, 0, 60)]
@@ -153,7 +151,7 @@ def test_a_folder_that_is_copied_again_does_not_bring_old_epochs_back(tmp_path: 
     assert used == sorted(set(used))
 
 
-def test_the_script_launches_the_robot_and_knows_when_the_others_go_on(world: Path, tmp_path: Path) -> None:
+def test_script_launches_the_robot_and_detects_a_restart(world: Path, tmp_path: Path) -> None:
     how = Starting(("base:=clearpath", "odom:=a b"), setups=("~/ws/setup.sh", "/none"), domain=7)
     make(str(world), tmp_path / "fleet", how)
     home, run = tmp_path / "home", tmp_path / "run"
@@ -183,14 +181,12 @@ def test_the_script_launches_the_robot_and_knows_when_the_others_go_on(world: Pa
     ("argument", "words"),
     [("clearpath", "must be NAME:=VALUE"), ("robot:=rover_2", "robot is set by each robot's start script")],
 )
-def test_an_argument_that_the_launch_can_not_take_is_refused(
-    world: Path, tmp_path: Path, argument: str, words: str
-) -> None:
+def test_invalid_launch_argument_is_refused(world: Path, tmp_path: Path, argument: str, words: str) -> None:
     with pytest.raises(InputError, match=words):
         make(str(world), tmp_path / "fleet", Starting((argument,)))
 
 
-def test_every_argument_that_the_script_gives_is_one_of_the_launch(fleet: Path) -> None:
+def test_script_uses_only_declared_launch_arguments(fleet: Path) -> None:
     launch = (Path(__file__).parents[2] / "launch/robot.launch.py").read_text(encoding="utf-8")
     given = re.findall(r" (\w+):=", (fleet / "rover_1/start").read_text().partition("exec ")[2])
     assert set(given) == {"robot", "scenario", "keys", "rejoin"}
@@ -198,14 +194,14 @@ def test_every_argument_that_the_script_gives_is_one_of_the_launch(fleet: Path) 
 
 
 @pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd is not installed")
-def test_systemd_takes_the_unit(fleet: Path) -> None:
+def test_systemd_accepts_the_unit(fleet: Path) -> None:
     verified = subprocess.run(
         ["systemd-analyze", "verify", fleet / "rover_1/swarm.service"], capture_output=True, text=True, check=False
     )
     assert (verified.returncode, verified.stderr) == (0, "")
 
 
-def test_the_verbs_say_where_robots_start_and_exit_by_what_is_missing(
+def test_subcommands_print_start_poses_and_exit_by_check_result(
     world: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     out = str(tmp_path / "fleet")

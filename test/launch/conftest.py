@@ -1,4 +1,4 @@
-"""The package as a source tree of its own, from which tests install."""
+"""A separate copy of the source tree, from which the tests install."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ FOLDERS = ("swarm_consensus", "launch", "config", "worlds", "resource")
 
 @pytest.fixture(scope="session")
 def copied() -> Callable[[Path], None]:
-    """Copy what belongs to the package into a folder, so that the checkout gets no build folder."""
+    """Copy the package's files into a folder, so that no build folder appears in the checkout."""
 
     def copy(folder: Path) -> None:
         folder.mkdir(parents=True, exist_ok=True)

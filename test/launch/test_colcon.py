@@ -1,6 +1,6 @@
-"""A colcon workspace with this package: built, entered as people do, its executables started, its parts in place.
+"""Builds and sources a colcon workspace with this package, and checks its executables and files.
 
-On the ROS of this Python, which CI runs once as Jazzy and once as Kilted. `ros2` itself has no wheels.
+It uses this Python's ROS, which in CI is Jazzy in one run and Kilted in another. `ros2` itself has no wheel.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ def workspace(tmp_path_factory: pytest.TempPathFactory, copied: Callable[[Path],
 
 
 def entered(workspace: Path, command: str, *, enter: bool = True) -> subprocess.CompletedProcess[str]:
-    """Run a command in a shell that has entered the workspace, with this Python first on its path."""
+    """Run a command in a shell that has sourced the workspace, with this Python first on its path."""
     path = os.pathsep.join((str(Path(sys.executable).parent), os.environ["PATH"]))
-    # compiling takes longer than all else, and what it gives is tested elsewhere
+    # compilation is slow and is tested elsewhere
     environment = os.environ | {"PATH": path, "COLCON_HOME": str(workspace / "home"), "SWARM_COMPILED": "0"}
     environment.pop("AMENT_PREFIX_PATH", None)
     script = f". install/setup.sh && {command}" if enter else command
@@ -40,7 +40,7 @@ def entered(workspace: Path, command: str, *, enter: bool = True) -> subprocess.
 
 
 @pytest.mark.slow
-def test_it_is_a_package_of_ros(workspace: Path) -> None:
+def test_is_a_ros_package(workspace: Path) -> None:
     listed = entered(workspace, "colcon graph")
     assert listed.stdout.split()[:1] == ["swarm_consensus"], listed.stderr
     index = entered(workspace, 'ls "$AMENT_PREFIX_PATH/share/ament_index/resource_index/packages"')
@@ -49,7 +49,7 @@ def test_it_is_a_package_of_ros(workspace: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", ["robot_node", "world_node", "ground_station", "mavlink_node", "crazyflie_node"])
-def test_nodes_start_from_the_workspace_and_say_what_they_lack(workspace: Path, node: str) -> None:
+def test_nodes_start_from_the_workspace_and_report_what_is_missing(workspace: Path, node: str) -> None:
     started = entered(workspace, f"install/swarm_consensus/lib/swarm_consensus/{node}")
     assert started.returncode == 2, started.stderr
     assert "parameter" in started.stderr
@@ -57,7 +57,7 @@ def test_nodes_start_from_the_workspace_and_say_what_they_lack(workspace: Path, 
     assert "Traceback" not in started.stderr
 
 
-def test_python_takes_the_package_of_the_workspace(workspace: Path) -> None:
+def test_python_imports_the_workspace_package(workspace: Path) -> None:
     where = entered(workspace, "python -c 'import swarm_consensus; print(swarm_consensus.__file__)'")
     assert Path(where.stdout.strip()).is_relative_to(workspace / "install"), where.stderr
 

@@ -1,6 +1,6 @@
-"""What setup.py installs makes a ROS package: marker, manifest, launch files, parameters, worlds, executables.
+"""setup.py installs a ROS package: marker, manifest, launch files, parameters, worlds and executables.
 
-Needs setuptools in the running Python, and no ROS; nothing is fetched.
+These tests need setuptools but not ROS, and download nothing.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ ROOT = Path(__file__).parents[2]
 
 @pytest.fixture(scope="module")
 def prefix(tmp_path_factory: pytest.TempPathFactory, copied: Callable[[Path], None]) -> Path:
-    """An installation, made as wheels and colcon do."""
+    """An installation like those of wheels and colcon."""
     pytest.importorskip("setuptools", reason="setuptools is not installed")
     source, prefix = tmp_path_factory.mktemp("source"), tmp_path_factory.mktemp("prefix")
     copied(source)
@@ -50,8 +50,8 @@ def test_every_node_is_executable_by_all(prefix: Path, node: str) -> None:
     assert re.search(rf"-m swarm_consensus\.ros\.\w+\.{node} ", path.read_text())
 
 
-def test_what_launch_files_take_from_the_package_is_there() -> None:
-    """No wheel brings `launch`, so that CI never runs `test_launch`: a name that moved would show on a robot first."""
+def test_imports_of_launch_files_exist() -> None:
+    """`launch` has no wheel, so CI skips `test_launch`; without this test a moved name would first fail on a robot."""
     trees = [ast.parse(path.read_text(encoding="utf-8")) for path in (ROOT / "launch").glob("*.launch.py")]
     imports = [node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)]
     taken = {(node.module, each.name) for node in imports for each in node.names if node.module}
@@ -60,7 +60,7 @@ def test_what_launch_files_take_from_the_package_is_there() -> None:
     assert [each for each in ours if not hasattr(import_module(each[0]), each[1])] == []
 
 
-def test_an_executable_takes_the_python_beside_its_installation(prefix: Path) -> None:
+def test_executable_uses_the_python_of_its_installation(prefix: Path) -> None:
     python = prefix / "bin/python3"
     python.parent.mkdir(exist_ok=True)
     python.write_text('#!/bin/sh\necho "$@"\n')
@@ -71,12 +71,12 @@ def test_an_executable_takes_the_python_beside_its_installation(prefix: Path) ->
 
 
 def test_colcon_can_read_the_options_back() -> None:
-    # it evaluates the repr of every option; that of python_requires is no literal
+    # colcon evaluates the repr of every option, and that of python_requires is not a literal
     options = [line.partition("=")[0].strip() for line in (ROOT / "setup.cfg").read_text().splitlines()]
     assert "python_requires" not in options
 
 
-def test_rosdep_is_told_of_every_ros_package_that_is_imported() -> None:
+def test_package_xml_lists_every_imported_ros_package() -> None:
     sources = [
         path.read_text(encoding="utf-8")
         for room in ("swarm_consensus", "launch")

@@ -1,4 +1,4 @@
-"""The launch files, with the real launch and launch_ros: what they start, and one run to its verdict."""
+"""The launch files with the real launch and launch_ros: the nodes that they start, and one complete run."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from processes import processes_that_name  # noqa: E402
 ROOT = Path(__file__).parents[2]
 SWARM, ROBOT = ROOT / "launch/swarm.launch.py", ROOT / "launch/robot.launch.py"
 SWAP = ROOT / "worlds/swap.yaml"
-# a domain of its own, on this machine alone
+# a separate domain, limited to this machine
 LOCAL = {"ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", "ROS_DOMAIN_ID": "48"}
 DRIVER = """
 import sys
@@ -62,7 +62,7 @@ def nodes(file: Path, **arguments: str) -> list[Node]:
     return found
 
 
-def test_a_swarm_is_a_world_and_a_node_for_each_robot_in_its_namespace() -> None:
+def test_swarm_launch_starts_a_world_and_one_namespaced_node_per_robot() -> None:
     world, *robots = nodes(SWARM, world=str(SWAP))
     assert world.node_executable == "world_node"
     assert {robot.node_executable for robot in robots} == {"robot_node"}
@@ -70,17 +70,17 @@ def test_a_swarm_is_a_world_and_a_node_for_each_robot_in_its_namespace() -> None
     assert [robot.expanded_node_namespace for robot in robots] == [f"/{name}" for name in names]
 
 
-def test_so_many_robots_as_are_asked_for() -> None:
+def test_robots_argument_sets_the_count() -> None:
     assert len(nodes(SWARM, world=str(ROOT / "worlds/rendezvous.yaml"), robots="5")) == 1 + 5
 
 
-def test_a_robot_on_board_talks_over_the_air_and_to_its_vehicle() -> None:
+def test_robot_launch_remaps_radio_and_vehicle_topics() -> None:
     (robot,) = nodes(ROBOT, scenario=str(SWAP), robot="rover_west", odom="/gps/odom")
     assert robot.expanded_node_namespace == "/rover_west"
     assert set(robot.expanded_remapping_rules) == {("odom", "/gps/odom"), ("tx", "/swarm/air"), ("rx", "/swarm/air")}
 
 
-def test_what_a_params_file_says_of_keys_counts_unless_an_argument_does(tmp_path: Path) -> None:
+def test_launch_argument_overrides_params_file(tmp_path: Path) -> None:
     (tmp_path / "mine.yaml").write_text("/**:\n  ros__parameters: {seal: group, keys: /etc/swarm/keys}\n")
     given = {"scenario": str(SWAP), "robot": "rover_west", "params_file": str(tmp_path / "mine.yaml")}
     for arguments, said in ((given, []), (given | {"seal": "none"}, ["seal: none"])):
@@ -99,7 +99,7 @@ def test_what_a_params_file_says_of_keys_counts_unless_an_argument_does(tmp_path
         (ROBOT, {"scenario": str(SWAP), "robot": "rover_west", "params_file": "/no"}, "params_file /no: no such file"),
     ],
 )
-def test_what_can_not_be_started_is_a_sentence(file: Path, arguments: dict[str, str], sentence: str) -> None:
+def test_invalid_argument_gives_a_clear_error(file: Path, arguments: dict[str, str], sentence: str) -> None:
     with pytest.raises(Exception, match=sentence):
         nodes(file, **arguments)
 
@@ -116,7 +116,7 @@ def test_a_launch_in_lockstep_ends_with_its_verdict(tmp_path: Path, duration: st
 
 
 @needs_the_package
-def test_a_launch_that_is_interrupted_in_the_middle_leaves_a_whole_run_folder_and_no_process(tmp_path: Path) -> None:
+def test_interrupted_launch_leaves_a_complete_run_folder_and_no_process(tmp_path: Path) -> None:
     with launched(tmp_path, "pace:=fast", "duration:=3600") as running:
         assert running.stdout is not None
         begun = any("of 3600 s" in line for line in running.stdout)
@@ -154,7 +154,7 @@ sys.exit(service.run())
 
 
 @needs_the_package
-def test_a_robots_node_that_fails_does_not_end_the_driver_beside_it_and_gives_the_launch_its_status(
+def test_failed_robot_node_leaves_the_driver_running_and_sets_the_exit_status(
     tmp_path: Path,
 ) -> None:
     os.mkfifo(tmp_path / "pipe")
@@ -219,6 +219,6 @@ def launched(folder: Path, *arguments: str) -> subprocess.Popen[str]:
 
 
 def whole(folder: Path) -> bool:
-    """Whether a run folder has all that a run writes."""
+    """Return whether a run folder has all of a run's files."""
     wanted = {"report.html", "recording.mcap", "metadata.yaml", "world.yaml", "log.txt"}
     return wanted <= {path.name for path in folder.iterdir()}

@@ -1,4 +1,4 @@
-"""What a robot measures before it moves, what of it is wrong, and the page that shows it for all."""
+"""Preflight measurements, checks and the report for all robots."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ TWIST = "geometry_msgs/msg/Twist"
 
 
 def orders(**more: Any) -> tuple[AgentConfig, ...]:
-    """Three rovers in a row, 1.5 m apart, each in reach of the others; default limits."""
+    """Three rovers in a row, 1.5 m apart and all in radio range, with default limits."""
     scenario = Scenario(
         file_version=1,
         name="three",
@@ -77,7 +77,7 @@ def ear(**changes: Any) -> dict[str, Ear]:
     return healthy().air | {"b": msgspec.structs.replace(healthy().air["b"], **changes)}
 
 
-def test_a_robot_that_has_all_has_no_problem_and_may_set_out() -> None:
+def test_healthy_robot_passes() -> None:
     for index, config in enumerate(orders()):
         assert problems(healthy(index), config) == []
         assert reason_to_wait(healthy(index), config) == ""
@@ -105,9 +105,7 @@ def test_a_robot_that_has_all_has_no_problem_and_may_set_out() -> None:
         ({"free": 1e6}, "disk", "1 MB are free"),
     ],
 )
-def test_each_thing_that_is_missing_is_found_by_its_check_alone(
-    changes: dict[str, Any], check: str, words: str
-) -> None:
+def test_each_fault_fails_exactly_its_own_check(changes: dict[str, Any], check: str, words: str) -> None:
     (problem,) = problems(healthy(**changes), orders()[0])
     assert problem.red
     assert problem.check == check
@@ -123,16 +121,16 @@ def test_each_thing_that_is_missing_is_found_by_its_check_alone(
         {"store": 0.3},
         {"charge": 0.2},
         {"driver": True, "vehicle": "on the ground, disarmed: waits for an order"},
-        {"odometer": odometer(rate=5.0, age=0.2)},  # 0.4 s at 0.6 m/s is more than its reach, 0.18 m
+        {"odometer": odometer(rate=5.0, age=0.2)},  # 0.4 s at 0.6 m/s exceeds the tracking error bound of 0.18 m
     ],
 )
-def test_what_somebody_should_know_keeps_nobody_from_setting_out(changes: dict[str, Any]) -> None:
+def test_warnings_do_not_block_the_start(changes: dict[str, Any]) -> None:
     (problem,) = problems(healthy(**changes), orders()[0])
     assert not problem.red
     assert reason_to_wait(healthy(**changes), orders()[0]) == ""
 
 
-def test_who_set_out_may_be_anywhere_and_who_needs_its_battery_has_to_know_it() -> None:
+def test_started_robot_may_be_anywhere_and_a_modelled_battery_must_report() -> None:
     elsewhere = healthy(place=(3.0, 2.0, 0.0), set_out=True)
     assert problems(elsewhere, orders()[0]) == []
     config = orders(battery=Battery(capacity_j=1e4))[0]
@@ -140,7 +138,7 @@ def test_who_set_out_may_be_anywhere_and_who_needs_its_battery_has_to_know_it() 
     assert problems(healthy(charge=0.9), config) == []
 
 
-def test_what_was_measured_survives_the_way_to_who_asks() -> None:
+def test_measurements_survive_serialisation() -> None:
     assert decode(told(healthy())) == healthy()
     assert decode("{}") is None
     assert decode("[" * 10000) is None
@@ -172,7 +170,7 @@ def frame(sender: int, number: int, tick: int) -> bytes:
     )
 
 
-def test_the_air_is_measured_by_numbers_and_ticks() -> None:
+def test_radio_is_measured_from_sequence_numbers_and_ticks() -> None:
     meter = AirMeter(own=0, names=NAMES, rate=20)
     for k in range(200, 260):
         if k % 10:  # every tenth is lost
@@ -183,9 +181,9 @@ def test_the_air_is_measured_by_numbers_and_ticks() -> None:
     assert list(found) == ["b"]
     assert found["b"].believed
     assert found["b"].frames == 54
-    assert found["b"].lost == 5  # the sixth is before the first that was heard
+    assert found["b"].lost == 5  # the sixth lost frame precedes the first one received
     assert found["b"].late == pytest.approx(0.02)
-    assert found["b"].oldest == pytest.approx(0.12)  # two periods, and the way
+    assert found["b"].oldest == pytest.approx(0.12)  # two periods plus the latency
 
 
 @pytest.mark.parametrize("ahead", [-0.2, 0.0, 0.06])
@@ -208,7 +206,7 @@ def test_clocks_are_compared_over_both_directions(ahead: float) -> None:
     assert ("clock" in {each.check for each in found["b"]}) == (abs(ahead) > allowed_offset(orders()[0]))
 
 
-def test_the_page_names_who_is_silent_and_who_has_another_world() -> None:
+def test_report_names_silent_robots_and_differing_worlds() -> None:
     measured = {"a": healthy(), "b": healthy(1, text="other", world="other", version="2")}
     found = judged(measured, orders(), "t", "told nothing")
     assert [each.words for each in found["c"]] == ["told nothing"]
@@ -223,21 +221,21 @@ def test_the_page_names_who_is_silent_and_who_has_another_world() -> None:
     assert "a, b report: moving" in [str(each) for each in sentences]
 
 
-def test_the_page_tells_where_the_radio_is_worst() -> None:
-    """b is heard by a after 60 ms by clocks of which that of a is 20 ms ahead, and a by b after 20 ms: 40 ms each."""
+def test_report_names_the_worst_link() -> None:
+    """With a's clock 20 ms ahead, b -> a takes 60 ms and a -> b 20 ms: the latency is 40 ms."""
     measured = {"a": healthy(air=ear(oldest=0.4, lost=20, late=0.06)), "b": healthy(1)}
     measured["b"].air["a"] = msgspec.structs.replace(measured["b"].air["a"], late=0.02)
     _, sentences = page(measured, judged(measured, orders()[:2], "t", ""), {})
     assert "Worst: b -> a, data age 0.40 s, loss 25%, latency 40 ms" in str(sentences[-1])
 
 
-def test_only_who_reads_another_world_is_said_to_have_one() -> None:
-    """A remark, or another goal, makes no other swarm; another place of a robot does."""
+def test_only_a_differing_world_is_reported() -> None:
+    """A comment or another goal does not change the digest; another robot position does."""
     assert len({agreed(config) for config in orders()}) == 1
     assert agreed(orders(altitude_m=[0.4, 3.0])[0]) != agreed(orders()[0])
 
 
-def test_a_robot_that_is_not_ready_stands_and_says_why() -> None:
+def test_unready_robot_stops_and_reports_why() -> None:
     agent = Agent(orders()[0])
     agent.unready = "nothing takes its commands"
     sensed = Odometry(1, np.zeros(3), np.array(LEVEL), np.zeros(3), np.zeros(3))
@@ -246,14 +244,14 @@ def test_a_robot_that_is_not_ready_stands_and_says_why() -> None:
         assert response.status is not None
         assert response.status.mode == "nothing takes its commands"
         assert math.hypot(*response.status.velocity) == 0.0
-        assert response.frame  # the others hear of it
+        assert response.frame  # it still sends frames
     agent.unready = ""
     response = agent.tick(TickInput(3, sensed, ()))
     assert response.status is not None
     assert response.status.mode == "waiting for b"
 
 
-def test_the_disk_is_tried_without_leaving_anything(tmp_path: Path) -> None:
+def test_disk_probe_leaves_no_file(tmp_path: Path) -> None:
     folder = tmp_path / "facts" / "rover_1"
     assert store_time(folder) is not None
     assert free_bytes(folder) > 0.0

@@ -1,4 +1,4 @@
-"""Nodes, conversions and the world's side of the topics."""
+"""Fixtures for the tests of nodes, conversions and the simulator's topics."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import pytest
 
 @pytest.fixture
 def domain(monkeypatch: pytest.MonkeyPatch) -> Iterator[int]:
-    """A DDS domain where nobody else is."""
+    """An unused DDS domain."""
     from swarm_consensus.ros.environment import local_domain
 
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
@@ -19,7 +19,7 @@ def domain(monkeypatch: pytest.MonkeyPatch) -> Iterator[int]:
 
 @pytest.fixture
 def ros(domain: int) -> Iterator[int]:
-    """ROS in that domain."""
+    """A ROS session in that domain."""
     from swarm_consensus.ros.executor import session
 
     with session():

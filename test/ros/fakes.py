@@ -1,4 +1,4 @@
-"""Stand-ins: a node whose topics are lists, clocks that are set by hand, a crew that notes what it is told."""
+"""Test doubles: a node whose topics are lists, manual clocks, and a process manager that records its calls."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ RATE = 20
 
 
 class FakeClock:
-    """A clock, both of a node (ns, as `now().nanoseconds`) and a steady one (s, by a call)."""
+    """A manual clock that serves as a node's clock (`now().nanoseconds`) and as a monotonic one (s, when called)."""
 
     def __init__(self) -> None:
         self.nanoseconds = 0
@@ -37,7 +37,7 @@ class FakeClock:
 
 
 def as_bytes(message: Any) -> bytes:
-    """Return a message as it goes over the wire; bytes are on it already."""
+    """Return a message serialised; bytes are returned unchanged."""
     return message if isinstance(message, bytes) else serialize_message(message)
 
 
@@ -47,11 +47,11 @@ class FakePublisher:
         self.get_subscription_count = readers
 
     def publish(self, message: Any) -> None:
-        self._sent.append(deepcopy(message))  # nodes fill the same message again
+        self._sent.append(deepcopy(message))  # nodes reuse their message objects
 
 
 class FakeNode:
-    """Topics by name: what was published, and who listens."""
+    """Published messages and subscriptions, by topic name."""
 
     def __init__(self) -> None:
         self.sent: dict[str, list[Any]] = {}
@@ -59,7 +59,7 @@ class FakeNode:
         self.timers: list[Callable[[], None]] = []
         self.warned: list[str] = []
         self.clock = FakeClock()
-        self.others = True  # whether anybody is at the other end of the topics
+        self.others = True  # whether the topics have a peer
 
     def create_publisher(self, _: type, topic: str, __: Any) -> FakePublisher:
         return FakePublisher(self.sent.setdefault(topic, []), lambda: int(self.others))
@@ -92,7 +92,7 @@ class FakeNode:
         self.warned.append(words)
 
     def hear(self, topic: str, message: Any) -> None:
-        """Let a message arrive."""
+        """Deliver a message to the subscribers."""
         if topic in self.listeners:
             self.listeners[topic](message)
 
@@ -106,7 +106,7 @@ class FakeLoop:
 
 
 class FakeCrew:
-    """Notes who was started and stopped; a test writes into `died` whose node ends by itself."""
+    """Records starts and stops. A test sets `died` to simulate nodes that exit unexpectedly."""
 
     direct = False
 
@@ -130,7 +130,7 @@ class FakeCrew:
 
 
 def orders(count: int = 1, kind: str = "multirotor") -> AgentConfig:
-    """Orders of the first of some robots that go east."""
+    """The configuration of the first of several robots that move east."""
     model = VEHICLES[kind]
     return AgentConfig(
         index=0,
@@ -152,7 +152,7 @@ def orders(count: int = 1, kind: str = "multirotor") -> AgentConfig:
 
 
 def simulation(duration: float = 1.0, faults: tuple[Fault, ...] = ()) -> Simulation:
-    """Three rovers in a row, 2 m apart, bound for a place ahead of them."""
+    """Three rovers in a row, 2 m apart, with a goal ahead of them."""
     scenario = Scenario(
         file_version=1,
         name="three",

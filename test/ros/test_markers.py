@@ -1,4 +1,4 @@
-"""What RViz gets: whole markers, and none for what is not known."""
+"""RViz markers are complete, and are absent for unknown positions."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def whole(array: MarkerArray) -> bool:
         assert marker.header.frame_id == WORLD_FRAME
         assert (marker.header.stamp.sec, marker.header.stamp.nanosec) == (2, 50_000_000)  # tick 41 at 20 Hz
         assert marker.color.a == 1.0
-        assert marker.lifetime.sec == 2  # what says nothing any more is gone then
+        assert marker.lifetime.sec == 2  # a silent robot's markers expire after this
         assert min(marker.scale.x, marker.scale.y, marker.scale.z) > 0.0
         assert marker.pose.orientation.w == 1.0
     identities = [(marker.ns, marker.id) for marker in array.markers]
@@ -48,7 +48,7 @@ def whole(array: MarkerArray) -> bool:
     return True
 
 
-def test_reference_wish_and_permitted_velocity() -> None:
+def test_setpoint_preferred_and_filtered_velocity() -> None:
     array = motion_markers("a", status(), 41, RATE)
     assert whole(array)
     sphere, wish, may = array.markers
@@ -57,14 +57,14 @@ def test_reference_wish_and_permitted_velocity() -> None:
     assert [place(point) for point in may.points] == [[1.0, 2.0, 3.0], [1.0, 2.5, 3.0]]
 
 
-def test_a_robot_that_does_not_know_where_it_is_takes_its_markers_away() -> None:
+def test_robot_without_a_position_deletes_its_markers() -> None:
     array = motion_markers("a", status(np.full(3, np.nan)), 41, RATE)
     shown = {marker.ns for marker in motion_markers("a", status(), 41, RATE).markers}
     assert {(marker.action, marker.ns) for marker in array.markers} == {(Marker.DELETE, space) for space in shown}
     assert not any(map(math.isnan, numbers(array)))
 
 
-def test_each_held_link_is_a_line() -> None:
+def test_each_maintained_link_is_a_line() -> None:
     array = link_markers("a", HERE, np.array([[0.0, 0.0, 0.0], [4.0, 5.0, 6.0]]), 41, RATE)
     assert whole(array)
     (lines,) = array.markers
@@ -76,7 +76,7 @@ def test_each_held_link_is_a_line() -> None:
 @pytest.mark.parametrize(
     ("reference", "held"), [(HERE, np.zeros((0, 3))), (np.full(3, np.nan), np.zeros((1, 3)))], ids=["none", "nowhere"]
 )
-def test_links_that_are_no_more_are_taken_away(reference: np.ndarray, held: np.ndarray) -> None:
+def test_dropped_links_are_deleted(reference: np.ndarray, held: np.ndarray) -> None:
     (lines,) = link_markers("a", reference, held, 41, RATE).markers
     (shown,) = link_markers("a", HERE, np.zeros((1, 3)), 41, RATE).markers
     assert lines.action == Marker.DELETE
@@ -85,7 +85,7 @@ def test_links_that_are_no_more_are_taken_away(reference: np.ndarray, held: np.n
 
 
 @pytest.mark.parametrize(("flies", "kind"), [(True, Marker.CYLINDER), (False, Marker.CUBE)])
-def test_a_body_is_shown_with_its_name_where_the_body_is(flies: bool, kind: int) -> None:
+def test_body_and_name_are_drawn_at_the_body_position(flies: bool, kind: int) -> None:
     peer = Peer("a", 0.2, 0.1, 1.0, flies=flies)
     array = body_markers(peer, replace(status(), tail=np.array([1.0, 1.5, 3.0])), 41, RATE)
     assert whole(array)
@@ -95,7 +95,7 @@ def test_a_body_is_shown_with_its_name_where_the_body_is(flies: bool, kind: int)
 
 
 @pytest.mark.parametrize(("count", "every_s", "seen_s"), [(3, 0.5, 4), (15, 0.5, 4), (40, 1.5, 6), (100, 3.5, 10)])
-def test_all_robots_are_shown_no_faster_than_rviz_takes_it(count: int, every_s: float, seen_s: int) -> None:
+def test_total_marker_rate_stays_within_the_rviz_limit(count: int, every_s: float, seen_s: int) -> None:
     turns = [[turn_of(robot, count, report) for robot in range(count)] for report in range(42)]
     shown = np.array([[turn for turn, _ in each] for each in turns])
     assert max(shown[k : k + REPORTS_S].sum() for k in range(41)) <= SHOWN_S
@@ -104,7 +104,7 @@ def test_all_robots_are_shown_no_faster_than_rviz_takes_it(count: int, every_s: 
         assert set(np.diff(np.flatnonzero(reports))) == {every_s * REPORTS_S}
 
 
-def test_no_two_robots_markers_take_each_others_place() -> None:
+def test_marker_ids_are_unique_across_robots() -> None:
     def spaces(name: str) -> set[str]:
         parts = (motion_markers(name, status(), 1, RATE), link_markers(name, HERE, np.zeros((1, 3)), 1, RATE))
         shown = body_markers(Peer(name, 0.2, 0.1, 1.0), status(), 1, RATE)
@@ -114,7 +114,7 @@ def test_no_two_robots_markers_take_each_others_place() -> None:
     assert not spaces("a") & spaces("b")
 
 
-def test_the_ground_has_fence_walls_and_docks_that_stay() -> None:
+def test_map_has_permanent_geofence_walls_and_docks() -> None:
     wall = np.array([[0.0, 0.0], [2.0, 0.0], [2.0, 1.0], [0.0, 1.0]])
     array = shape_markers(ground(np.array([[-5.0, -5], [5, -5], [0, 5]]), [(wall, 2.0)], [([3.0, 3.0], 0.5)]), 0, RATE)
     fence, prism, dock = array.markers

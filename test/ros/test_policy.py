@@ -1,4 +1,4 @@
-"""The policy for DDS security: a node that may not do what every node does would not even start."""
+"""The DDS security policy must allow everything that each node does, or the node would not start."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ AIR = {"/scout/tx": "/swarm/air", "/scout/rx": "/swarm/air"}  # as on hardware
 
 
 def allowed(profile: ET.Element, what: str, way: str) -> set[str]:
-    """Return the whole names of the topics or services that a node may use in one way."""
+    """Return the full names of the topics or services that a node may use in one role."""
     namespace = "/" + profile.attrib["ns"].strip("/")
     own = f"{namespace.rstrip('/')}/{profile.attrib['node']}"
     texts = [each.text or "" for rule in profile.iter(what) if way in rule.attrib for each in rule]
@@ -51,7 +51,7 @@ def node(ros: int, request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[N
     made.destroy_node()
 
 
-def test_every_node_may_do_what_it_does(node: Node) -> None:
+def test_policy_allows_every_topic_and_service_of_each_node(node: Node) -> None:
     named = (node.get_name(), node.get_namespace())
     (profile,) = (each for each in ET.parse(POLICY).iter("profile") if each.attrib["node"] == node.get_name())
     for what, way, found in (

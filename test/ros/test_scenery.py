@@ -1,4 +1,4 @@
-"""What viewers get of the ground and of a simulated world's bodies, and that the files that ship ask for just that."""
+"""The map and ground-truth topics, and that the shipped viewer configurations subscribe to them."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CONFIG = Path(__file__).parents[2] / "config"
 SHOWN = {"/swarm/map", "/swarm/markers"}
 
 
-def test_who_comes_late_sees_the_ground_all_the_same(ros: int) -> None:
+def test_late_subscriber_receives_the_map(ros: int) -> None:
     world, viewer, loop = Node("world", enable_rosout=False), Node("viewer", enable_rosout=False), EventLoop()
     show_ground(world, simulation().scenario)
     heard: list[MarkerArray] = []
@@ -55,7 +55,7 @@ def test_each_body_has_a_frame_in_the_world() -> None:
         serialize_message(one)
 
 
-def test_the_views_that_ship_show_what_is_published() -> None:
+def test_shipped_views_use_the_published_topics() -> None:
     rviz = yaml.safe_load((CONFIG / "swarm.rviz").read_text())["Visualization Manager"]
     assert {each["Topic"]["Value"] for each in rviz["Displays"] if "Topic" in each} == SHOWN
     assert rviz["Global Options"]["Fixed Frame"] == "map"
@@ -66,8 +66,8 @@ def test_the_views_that_ship_show_what_is_published() -> None:
     assert {layout["layout"][side] for side in ("first", "second")} == set(panels)
 
 
-def test_where_its_messages_are_installed_a_world_tells_frames_to_who_listens(monkeypatch: pytest.MonkeyPatch) -> None:
-    """`tf2_msgs` has no wheel: this shows what would be said."""
+def test_world_publishes_tf_while_subscribed_if_tf2_msgs_is_installed(monkeypatch: pytest.MonkeyPatch) -> None:
+    """`tf2_msgs` has no wheel, so a stand-in shows what would be published."""
     said: list[Any] = []
     publisher = SimpleNamespace(get_subscription_count=lambda: 1, publish=said.append)
     node = SimpleNamespace(create_publisher=lambda *_: publisher)
@@ -77,5 +77,5 @@ def test_where_its_messages_are_installed_a_world_tells_frames_to_who_listens(mo
     world.observers.append(scenery.WorldView(cast("Node", node), world))
     world.begin()
     world.finish([None] * 3)
-    _, message = said  # after the ground
+    _, message = said  # after the map
     assert [one.child_frame_id for one in message.transforms] == ["a/base_link", "b/base_link", "c/base_link"]

@@ -1,4 +1,4 @@
-"""Ticks and stamps: what is written reads back, at any rate and for years."""
+"""Ticks and time stamps convert exactly in both directions, at any rate and over years."""
 
 from __future__ import annotations
 

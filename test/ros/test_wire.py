@@ -1,4 +1,4 @@
-"""Messages as bytes: rclpy reads what is written, what rclpy writes is read, and nothing comes from rubbish."""
+"""Direct CDR serialisation is compatible with rclpy in both directions, and rejects garbage."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ NAMES = st.text(max_size=12).filter(lambda text: "\0" not in text)
 
 @PATIENT
 @given(NAMES, NAMES)
-def test_an_odometry_is_read_whatever_its_frames_are_called(frame: str, child: str) -> None:
+def test_odometry_is_read_with_any_frame_ids(frame: str, child: str) -> None:
     message = Odometry(child_frame_id=child)
     message.header.frame_id = frame
     message.header.stamp.sec, message.header.stamp.nanosec = 3, 5
@@ -51,7 +51,7 @@ def test_rclpy_reads_what_is_written(frame: str, child: str, stamp: int) -> None
     assert (message.header.frame_id, message.child_frame_id) == (frame, child)
     assert not message.pose.covariance.any()
     assert not message.twist.covariance.any()
-    written = serialize_message(message)  # with rubbish where numbers are aligned
+    written = serialize_message(message)  # has arbitrary bytes in the alignment padding
     assert len(written) == len(data)
     assert read_numbers(written, ODOMETRY) == (stamp, tuple(map(float, range(13))))
 
@@ -64,7 +64,7 @@ def test_a_frame_keeps_every_byte(frame: bytes) -> None:
     assert frame_from_ros(frame_to_ros(frame)) == frame
 
 
-def test_a_frame_is_read_whatever_layout_it_is_said_to_have() -> None:
+def test_frame_is_read_with_any_array_layout() -> None:
     message = UInt8MultiArray(data=array("B", b"frame"))
     message.layout.dim = [MultiArrayDimension(label="bytes", size=5, stride=5)]
     assert frame_from_ros(serialize_message(message)) == b"frame"
@@ -77,7 +77,7 @@ def test_the_other_byte_order_is_read_too() -> None:
 
 
 @pytest.mark.parametrize("size", [0, 1, 3, 4, 15, 40, -1])
-def test_what_is_cut_off_has_no_time_and_no_numbers(size: int) -> None:
+def test_truncated_message_has_no_stamp_and_no_numbers(size: int) -> None:
     stamp, numbers = read_numbers(serialize_message(TwistStamped())[:size], TWIST)
     assert stamp == -1
     assert len(numbers) == 6
@@ -86,7 +86,7 @@ def test_what_is_cut_off_has_no_time_and_no_numbers(size: int) -> None:
 
 @PATIENT
 @given(st.binary(max_size=200))
-def test_no_bytes_at_all_raise_an_error(data: bytes) -> None:
+def test_arbitrary_bytes_never_raise(data: bytes) -> None:
     read_numbers(data, TWIST)
     read_numbers(b"\0\1\0\0" + data, ODOMETRY)
     frame_from_ros(data)

@@ -1,4 +1,4 @@
-"""A slice of bench/altered.py: whatever is altered inside what robots hear, no tick ends by it."""
+"""A short run of bench/altered.py: no corruption of received frames makes a tick raise."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ FRAME = encode(Frame(3, 100, 101, (1.0, 2.0, 0.1), (0.1, 0.0, 0.0), b"\x06", Fal
 
 @pytest.mark.slow
 @pytest.mark.parametrize("world", WORLDS)
-def test_no_tick_ends_by_altered_frames(world: str) -> None:
+def test_altered_frames_never_make_a_tick_raise(world: str) -> None:
     assert broken(world, 0, 2.0) == ""
 
 
@@ -36,11 +36,11 @@ def test_altered_frames_differ_and_most_are_still_read() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"SC", b"SC\x01\x00\x01\xc0", b"SC\x01\x00\x01\x90", b"garbage"])
-def test_what_is_no_frame_stays_as_it_is(data: bytes) -> None:
+def test_non_frame_is_left_unchanged(data: bytes) -> None:
     assert altered.altered(np.random.default_rng(0), data) == data
 
 
-def test_a_tick_that_ends_is_told_with_its_place() -> None:
+def test_tick_that_raises_is_reported_with_its_location() -> None:
     class Brittle(Deceived):
         def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
             return super().tick(stimulus, report=report) if stimulus.tick < 5 else [][stimulus.tick]

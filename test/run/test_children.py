@@ -1,4 +1,4 @@
-"""What makes robots' processes may itself not start."""
+"""The fork server itself can fail to start."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from swarm_consensus.ros.sim import children
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="asks the Linux kernel")
-def test_processes_that_cannot_be_made_are_a_sentence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_fork_server_failure_gives_a_clear_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(children, "_NURSERY", (sys.executable, "-c", "raise SystemExit('no memory')"))
     crew = children.Children(tmp_path / "world.yaml", ["a"], "lockstep")
     with pytest.raises(

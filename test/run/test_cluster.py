@@ -1,4 +1,4 @@
-"""A sweep on a cluster: the same verdicts as here, also when a worker dies on the way."""
+"""A sweep on a cluster gives the same verdicts as a local one, even if a worker dies."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ duration_s: 1
 
 
 def started(folder: Path, *arguments: str) -> subprocess.Popen[str]:
-    """Start a part of dask that only this machine reaches."""
+    """Start a dask process that is reachable only from this machine."""
     command = [sys.executable, "-m", "dask", *arguments, "--host", "127.0.0.1", "--no-dashboard"]
     source = str(Path(__file__).parents[2])
     environment = os.environ | {"PYTHONPATH": source, "OPENBLAS_NUM_THREADS": "1"}
@@ -42,7 +42,7 @@ def started(folder: Path, *arguments: str) -> subprocess.Popen[str]:
 
 
 def line_with(process: subprocess.Popen[str], words: str) -> str:
-    """Read what a process says until it says something."""
+    """Read a process's output until a given text appears."""
     assert process.stderr is not None
     return next(line for line in process.stderr if words in line)
 
@@ -78,12 +78,12 @@ def test_a_worker_that_is_killed_loses_no_seed(scheduler: str, tmp_path: Path) -
     assert sorted(found, key=lambda verdict: verdict.seed) == [*judged_runs(scenario, SEEDS, jobs=1)]
 
 
-def test_a_scheduler_without_workers_is_a_sentence(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_scheduler_without_workers_gives_a_clear_error(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["sweep", "swap", "--cluster", scheduler]) == 2
     assert f"swarm: --cluster {scheduler}: the scheduler has no workers; start some with" in capsys.readouterr().err
 
 
-def test_an_address_where_nobody_answers_is_a_sentence(capsys: pytest.CaptureFixture[str]) -> None:
+def test_unreachable_scheduler_gives_a_clear_error(capsys: pytest.CaptureFixture[str]) -> None:
     with socket.socket() as taken:  # bound, and not listening
         taken.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{taken.getsockname()[1]}"

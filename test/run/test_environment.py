@@ -1,4 +1,4 @@
-"""Where DDS starts: in a domain of its own, with what the user has set, and nothing left behind."""
+"""The DDS environment: a separate domain, user settings kept, and everything restored afterwards."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ PROFILES = profile_variable()
 PATIENCE_S = 60
 
 
-def test_two_at_once_never_meet_and_leave_nothing() -> None:
+def test_concurrent_runs_get_different_domains_and_restore_the_environment() -> None:
     one: dict[str, str] = {"HOME": "/"}
     two: dict[str, str] = {}
     with local_domain(one) as first, local_domain(two) as second:
@@ -42,7 +42,7 @@ def test_two_at_once_never_meet_and_leave_nothing() -> None:
     assert (one, two) == ({"HOME": "/"}, {})
 
 
-def test_a_domain_is_given_back_also_after_a_failure() -> None:
+def test_domain_is_released_after_a_failure() -> None:
     def failing(environ: dict[str, str], domains: list[int]) -> None:
         with local_domain(environ) as domain:
             domains.append(domain)
@@ -57,12 +57,12 @@ def test_a_domain_is_given_back_also_after_a_failure() -> None:
     assert domains[0] == domains[1]  # the first free one again
 
 
-def test_both_generations_of_fast_dds_are_told_the_same() -> None:
+def test_profiles_of_both_fast_dds_generations_match() -> None:
     old, new = PROFILE.with_name("discovery_jazzy.xml").read_text(), PROFILE.with_name("discovery.xml").read_text()
     assert old.replace("nackSupressionDuration", "nack_supression_duration") == new  # misspelt in both
 
 
-def test_what_the_user_set_stays() -> None:
+def test_user_settings_are_kept() -> None:
     environ = {"ROS_DOMAIN_ID": "42", RANGE: "SUBNET", PROFILES: "/mine.xml"}
     with local_domain(environ) as domain:
         assert domain == 42
@@ -70,14 +70,14 @@ def test_what_the_user_set_stays() -> None:
     assert environ == {"ROS_DOMAIN_ID": "42", RANGE: "SUBNET", PROFILES: "/mine.xml"}
 
 
-def test_another_dds_keeps_to_this_machine_without_our_profile() -> None:
+def test_other_middleware_is_limited_to_localhost_without_our_profile() -> None:
     environ = {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}
     with local_domain(environ):
         assert environ[RANGE] == "LOCALHOST"
         assert PROFILES not in environ
 
 
-def test_an_empty_variable_is_not_set_and_is_empty_again_afterwards() -> None:
+def test_empty_variable_counts_as_unset_and_is_restored() -> None:
     empty = {"ROS_DOMAIN_ID": "", PROFILES: "", "RMW_IMPLEMENTATION": ""}
     environ = dict(empty)
     with local_domain(environ) as domain:
@@ -86,7 +86,7 @@ def test_an_empty_variable_is_not_set_and_is_empty_again_afterwards() -> None:
     assert environ == empty
 
 
-def test_a_visitor_comes_into_the_domain_of_the_user_and_is_quiet_unless_he_has_a_profile() -> None:
+def test_client_uses_the_users_domain_and_our_profile_unless_one_is_set() -> None:
     environ = {"ROS_DOMAIN_ID": "42"}
     with visiting(environ):
         assert environ == {"ROS_DOMAIN_ID": "42", PROFILES: str(VISITOR)}
@@ -98,7 +98,7 @@ def test_a_visitor_comes_into_the_domain_of_the_user_and_is_quiet_unless_he_has_
 
 
 @pytest.mark.parametrize(("library", "once"), [("3.2.2", False), ("3.2.3", True), ("3.10.0", True), (None, False)])
-def test_a_fast_dds_that_sends_copies_by_multicast_is_known(
+def test_fast_dds_with_duplicate_multicast_is_detected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, library: str | None, once: bool
 ) -> None:
     (tmp_path / "lib").mkdir()
@@ -116,7 +116,7 @@ def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> N
     with on_air(environ):
         assert environ == {PROFILES: str(AIR)}
     assert environ == {}
-    peers = {"ROS_STATIC_PEERS": "10.0.0.2"}  # as where multicast does not get through
+    peers = {"ROS_STATIC_PEERS": "10.0.0.2"}  # as on a network without multicast
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, peers):
         environ = dict(mine)
         with on_air(environ):
@@ -132,7 +132,7 @@ def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> N
         ({RANGE: "OFF"}, None),
     ],
 )
-def test_a_visitor_who_told_ros_to_stay_on_this_machine_stays_there(told: dict[str, str], profile: Path | None) -> None:
+def test_client_respects_localhost_only(told: dict[str, str], profile: Path | None) -> None:
     environ = dict(told)
     with visiting(environ):
         assert environ == told | ({} if profile is None else {PROFILES: str(profile)})
@@ -140,7 +140,7 @@ def test_a_visitor_who_told_ros_to_stay_on_this_machine_stays_there(told: dict[s
 
 @pytest.mark.parametrize("joins", [local_domain, visiting])
 @pytest.mark.parametrize("wrong", ["abc", "-1", "1.5", "232", "²"])
-def test_a_domain_that_there_is_not_is_a_sentence(wrong: str, joins: Callable[..., Any]) -> None:
+def test_invalid_domain_is_refused(wrong: str, joins: Callable[..., Any]) -> None:
     with pytest.raises(SwarmError) as error, joins({"ROS_DOMAIN_ID": wrong}):
         pass
     assert str(error.value) == f"ROS_DOMAIN_ID is '{wrong}', must be a whole number from 0 to 231"
@@ -172,7 +172,7 @@ def test_a_child_dies_with_a_parent_that_is_killed() -> None:
     parent = subprocess.Popen([sys.executable, "-c", hold, ""], stdout=subprocess.PIPE, text=True, pass_fds=[reading])
     try:
         assert parent.stdout is not None
-        assert int(parent.stdout.readline()) > 0  # the child has told the kernel
+        assert int(parent.stdout.readline()) > 0  # the child has called prctl
         parent.send_signal(signal.SIGKILL)
         rest, _ = parent.communicate(timeout=PATIENCE_S)
         assert rest == ""
@@ -182,8 +182,8 @@ def test_a_child_dies_with_a_parent_that_is_killed() -> None:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="asks the Linux kernel")
-def test_a_child_whose_parent_was_gone_before_it_asked_ends_at_once() -> None:
-    command = [sys.executable, "-c", PARENT_, "1"]  # its parent is not the process that it is told of
+def test_child_exits_at_once_if_its_parent_is_already_gone() -> None:
+    command = [sys.executable, "-c", PARENT_, "1"]  # its parent is not the process named in its environment
     result = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     assert result.stdout == "ended -9\n"
 

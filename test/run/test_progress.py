@@ -1,4 +1,4 @@
-"""The progress line: told rarely, to a terminal and to a file alike."""
+"""The progress display is rate-limited, both on a terminal and in a file."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ PAIR = Scenario(
 
 
 def shown(monkeypatch: pytest.MonkeyPatch, *, terminal: bool, pace: float, width: int = 120) -> tuple[str, int]:
-    """Run 30 s at so many s of wall time a tick; return what was written, and how often the bar was drawn."""
+    """Run 30 s with a given wall time per tick. Return the output and the bar's redraws."""
     wall, drawn = [100.0], []
     monkeypatch.setattr(progress.time, "monotonic", lambda: wall[0])
     out = io.StringIO()

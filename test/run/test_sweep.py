@@ -1,4 +1,4 @@
-"""A sweep names the seeds to look at."""
+"""A sweep reports the seeds to inspect."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_each_extreme_has_its_own_seed() -> None:
     assert rows["worst seed"] == "nothing failed seed 1"
 
 
-def test_the_order_in_which_runs_come_changes_nothing() -> None:
+def test_completion_order_changes_nothing() -> None:
     runs = [verdict(seed, failed=seed % 3, separation=1.0 + seed % 2) for seed in range(30)]
     rows = shown(runs)
     assert rows["e0"] == "10 of 30 1, 2, 4, 5, 7, 8, 10, 11 ..."
@@ -60,7 +60,7 @@ def test_the_order_in_which_runs_come_changes_nothing() -> None:
     assert shown(runs[::-1]) == shown(runs[10:] + runs[:10]) == rows
 
 
-def test_a_long_sweep_tells_each_tenth_where_there_is_no_terminal() -> None:
+def test_long_sweep_prints_every_tenth_without_a_terminal() -> None:
     told = io.StringIO()
     assert [*as_they_come(range(250), 250, Console(file=told))] == [*range(250)]
     assert told.getvalue().splitlines() == [f"{25 * tenth} of 250 runs" for tenth in range(1, 11)]
@@ -84,6 +84,6 @@ def test_failures_come_before_contacts_and_contacts_before_separation() -> None:
     assert shown([verdict(0), failing])["worst seed"] == "2 failed seed 3"
 
 
-def test_what_is_wrong_with_a_world_comes_whole_from_another_process() -> None:
+def test_world_errors_survive_transfer_from_a_worker_process() -> None:
     problems = ("robots[0] is 1 m too far", "radio.range_m is missing")
     assert pickle.loads(pickle.dumps(InputError(problems))).problems == problems

@@ -1,4 +1,4 @@
-"""Runs that end before their first tick: refused without a trace, or left as a whole run folder."""
+"""A run that ends before its first tick leaves either nothing or a complete run folder."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_a_run_that_ends_before_its_first_tick_leaves_a_whole_folder(
 
 
 @pytest.mark.slow
-def test_ctrl_c_lets_a_tick_end_for_all_who_watch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ctrl_c_lets_observers_finish_the_tick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     keep = Recorder.record
 
     def interrupted(recorder: Recorder, record: TickRecord) -> None:
@@ -57,7 +57,7 @@ def test_ctrl_c_lets_a_tick_end_for_all_who_watch(tmp_path: Path, monkeypatch: p
         keep(recorder, record)
 
     monkeypatch.setattr(Recorder, "record", interrupted)
-    before = signal.signal(signal.SIGINT, signal.default_int_handler)  # who runs in the background ignores it
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores SIGINT
     told = io.StringIO()
     with pytest.raises(KeyboardInterrupt):
         run(Options(world=WORLDS / "thermometer.yaml", physics="kinematic", out=tmp_path), Console(file=told))

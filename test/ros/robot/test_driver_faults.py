@@ -1,4 +1,4 @@
-"""A robot whose driver dies, lags, jumps, changes its frame or its mode on the way stops, and says why."""
+"""A robot stops and reports why if its driver dies, lags, jumps, or changes its frame or mode."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Driver = Callable[["Flight", OdometryMessage], OdometryMessage | None]
 
 
 class Flight:
-    """One multirotor that heads east, told where it is by a driver that may fail."""
+    """One multirotor heading east, with odometry from a driver that may fail."""
 
     def __init__(self, driver: Driver) -> None:
         self.node, self.steady, self.agent = FakeNode(), FakeClock(), Agent(orders())
@@ -86,7 +86,7 @@ def changes_mode(flight: Flight, told: OdometryMessage) -> OdometryMessage:
         (changes_mode, "flown by its pilot in LOITER"),
     ],
 )
-def test_it_stops_within_the_deadman_and_says_why(driver: Driver, why: str) -> None:
+def test_robot_stops_within_the_timeout_and_reports_why(driver: Driver, why: str) -> None:
     flight = Flight(driver)
     flight.fly(FAULT + round(DEADMAN_S * RATE) + 1)
     speeds = [float(answer.command.linear[0]) for answer in flight.answers]

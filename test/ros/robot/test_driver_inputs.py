@@ -1,4 +1,4 @@
-"""What drivers really send: frames of their own, no orientation, foreign clocks, batteries in percent, other types."""
+"""Real driver output: other frames, missing orientation, clock offsets, batteries in percent, other message types."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from swarm_consensus.ros.robot.odometry import OdometryReader
 from swarm_consensus.ros.robot.transforms import OLD_S, Pose, Transforms
 
 LEVEL = np.array([0.0, 0.0, 0.0, 1.0])
-WEST = np.array([0.0, 0.0, 1.0, 0.0])  # turned by half a turn
+WEST = np.array([0.0, 0.0, 1.0, 0.0])  # rotated by 180 degrees
 
 
 def message(frame: str = "map", x: float = 1.0, w: float = 1.0, deviation: float = 0.0) -> bytes:
@@ -44,13 +44,13 @@ def reader(transforms: Callable[[Transforms], None] = lambda _: None, **given: A
 
 
 @pytest.mark.parametrize("frame", ["map", "/map", "world", "", "site"])
-def test_the_worlds_frame_has_many_names(frame: str) -> None:
+def test_world_frame_aliases_are_accepted(frame: str) -> None:
     found = reader(world="site")[0].read(message(frame))
     assert not isinstance(found, str)
     assert found.position.tolist() == [1.0, 0.0, 0.0]
 
 
-def test_odometry_in_a_frame_of_its_own_is_none_until_tf_places_it() -> None:
+def test_odometry_in_another_frame_needs_a_transform() -> None:
     learnt: list[Transforms] = []
     read, steady = reader(learnt.append)
     assert read.read(message("odom")) == (
@@ -68,7 +68,7 @@ def test_odometry_in_a_frame_of_its_own_is_none_until_tf_places_it() -> None:
     assert "tf from 'site' to 'odom' is 5 s old" in str(read.read(message("odom")))
 
 
-def test_frames_in_a_ring_lead_nowhere() -> None:
+def test_tf_cycle_is_reported() -> None:
     transforms = Transforms()
     for parent, child in (("a", "b"), ("b", "a")):
         transforms.learn(parent, child, Pose(np.zeros(3), LEVEL), math.inf)
@@ -82,7 +82,7 @@ def test_missing_tf2_msgs_is_named_instead_of_a_missing_transform(monkeypatch: p
     assert not isinstance(read.read(message("map")), str)
 
 
-def test_tf_is_listened_to_where_its_messages_are_installed(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_tf_is_subscribed_if_tf2_msgs_is_installed(monkeypatch: pytest.MonkeyPatch) -> None:
     node, transforms, steady = FakeNode(), Transforms(), FakeClock()
     monkeypatch.setattr(tf, "import_module", lambda _: SimpleNamespace(TFMessage=object))
     tf.listen(node, transforms, steady)
@@ -107,11 +107,11 @@ def test_tf_is_listened_to_where_its_messages_are_installed(monkeypatch: pytest.
         (message(x=3e7), "its position is 30000000 m from the origin, must be at most 1e+07"),
     ],
 )
-def test_what_is_no_odometry_is_said(sent: bytes, words: str) -> None:
+def test_invalid_odometry_is_explained(sent: bytes, words: str) -> None:
     assert str(reader()[0].read(sent)).startswith(words)
 
 
-def test_a_clock_that_is_ahead_is_none_of_the_swarms() -> None:
+def test_odometry_stamped_in_the_future_is_rejected() -> None:
     told = deserialize_message(message(), OdometryMessage)
     told.header.stamp.sec = 100
     read = reader()[0]
@@ -119,7 +119,7 @@ def test_a_clock_that_is_ahead_is_none_of_the_swarms() -> None:
     assert read.untimely(serialize_message(told), 100 * 10**9) == ""
 
 
-def test_a_driver_that_is_less_sure_than_distances_allow_for_is_told_of_once() -> None:
+def test_large_covariance_is_logged_once() -> None:
     node, steady = FakeNode(), FakeClock()
     steady.pass_s(100.0)
     FromClock(node, RATE, CLOCK, lambda _: None, steady, drivers=DriverFacts(bound=0.2))
@@ -130,7 +130,7 @@ def test_a_driver_that_is_less_sure_than_distances_allow_for_is_told_of_once() -
     assert "covariance implies an error of 0.80 m, but safety margins allow for 0.20 m" in node.warned[0]
 
 
-def test_a_robot_says_what_is_wrong_with_its_odometry() -> None:
+def test_status_names_the_odometry_fault() -> None:
     node, steady, stimuli = FakeNode(), FakeClock(), list[TickInput]()
     steady.pass_s(100.0)
     FromClock(node, RATE, CLOCK, stimuli.append, steady)
@@ -149,7 +149,7 @@ def battery(percentage: float, *, present: bool = True, **more: float) -> Batter
     ("sent", "charge", "words"),
     [
         ([battery(0.5)], 0.5, ""),
-        ([battery(0.5, present=False)], 0.5, ""),  # many drivers leave out that there is one
+        ([battery(0.5, present=False)], 0.5, ""),  # many drivers leave `present` unset
         ([battery(87.0)], 0.87, "battery: percentage is read as 0 to 100"),
         ([battery(2.0), battery(1.0)], 0.01, "battery: percentage is read as 0 to 100"),
         (
@@ -165,20 +165,20 @@ def battery(percentage: float, *, present: bool = True, **more: float) -> Batter
         ([battery(300.0)], None, "battery: percentage is 300, must be from 0 to 1: charge unknown"),
     ],
 )
-def test_a_charge_is_read_as_it_was_meant(sent: list[BatteryState], charge: float | None, words: str) -> None:
+def test_battery_conventions_are_detected(sent: list[BatteryState], charge: float | None, words: str) -> None:
     batteries = BatteryReader()
     assert [batteries.read(each) for each in sent][-1] == (None if charge is None else pytest.approx(charge))
     assert batteries.words.startswith(words)
     assert bool(batteries.words) == bool(words)
 
 
-def test_a_person_can_say_how_a_driver_counts() -> None:
+def test_battery_full_overrides_detection() -> None:
     assert BatteryReader(100.0).read(battery(1.0)) == pytest.approx(0.01)
     assert BatteryReader(1.0).read(battery(87.0)) is None
 
 
 class Base(FakeNode):
-    """A node whose commands somebody may take, in a type of his own."""
+    """A node whose command topic has subscribers of the given types."""
 
     def __init__(self, *kinds: str) -> None:
         super().__init__()
@@ -188,7 +188,7 @@ class Base(FakeNode):
         return f"/r0/{name}"
 
     def get_subscriptions_info_by_topic(self, _: str) -> list[SimpleNamespace]:
-        deadman = SimpleNamespace(node_name="deadman", topic_type="geometry_msgs/msg/TwistStamped")  # it is no base
+        deadman = SimpleNamespace(node_name="deadman", topic_type="geometry_msgs/msg/TwistStamped")  # not a base
         bases = [SimpleNamespace(node_name="base", topic_type=f"geometry_msgs/msg/{kind}") for kind in self.kinds]
         return [deadman, *bases]
 
@@ -197,7 +197,7 @@ def commands(base: Base, stamped: bool | None, frame: str = "r0/base_link") -> C
     return CommandPublisher(base, stamped, CLOCK.command, frame, RATE, usual=False)
 
 
-def test_commands_come_in_the_type_that_the_base_takes() -> None:
+def test_command_type_matches_the_base() -> None:
     base = Base("TwistStamped")
     publisher = commands(base, None)
     command = VelocityCommand(np.array([0.5, 0.0, 0.0]), 0.1)
@@ -219,11 +219,11 @@ def test_commands_come_in_the_type_that_the_base_takes() -> None:
         (("Accel",), None, "no subscriber for Twist on /r0/cmd_vel, only for geometry_msgs/msg/Accel"),
     ],
 )
-def test_who_is_not_heard_says_so(kinds: tuple[str, ...], stamped: bool | None, words: str) -> None:
+def test_missing_or_mismatched_subscriber_is_reported(kinds: tuple[str, ...], stamped: bool | None, words: str) -> None:
     assert commands(Base(*kinds), stamped).look().endswith(words)
 
 
-def test_in_the_worlds_frame_commands_are_east_and_north() -> None:
+def test_world_frame_commands_are_east_and_north() -> None:
     base = Base()
     commands(base, True, "map").send(VelocityCommand(np.array([1.0, 0.5, 0.2]), 0.0), 0, heading=math.pi / 2.0)
     told = deserialize_message(base.sent["cmd_vel"][0], TwistStamped)

@@ -1,4 +1,4 @@
-"""How stimuli come about: complete, in order and once in lockstep; fresh and bounded at the clock's pace."""
+"""Tick inputs: complete, ordered and unique in lockstep; fresh and bounded in real time."""
 
 from __future__ import annotations
 
@@ -65,14 +65,14 @@ def test_a_robot_with_sensors_waits_for_its_readings_of_the_same_tick() -> None:
     node.hear("readings", readings(0, 7.0, 8.0))
     node.hear("odom", odometry(1))
     node.hear("rx", heard(1))
-    node.hear("readings", Float64MultiArray(data=[5.0]))  # of no tick
+    node.hear("readings", Float64MultiArray(data=[5.0]))  # has no tick
     assert stimuli == []
     node.hear("readings", readings(1, 9.0, 8.5))
     (stimulus,) = stimuli
     assert (stimulus.tick, stimulus.readings) == (1, (9.0, 8.5))
 
 
-def test_readings_too_old_on_the_steady_clock_are_none() -> None:
+def test_stale_readings_are_dropped() -> None:
     node, stimuli, steady = FakeNode(), list[TickInput](), FakeClock()
     source = FromClock(node, RATE, CLOCK, stimuli.append, steady, readings=1)
     node.hear("readings", Float64MultiArray(data=[5.0]))
@@ -100,7 +100,7 @@ def test_a_robot_with_a_battery_waits_for_its_charge_of_the_same_tick() -> None:
     assert [(each.tick, each.charge) for each in stimuli] == [(1, 0.5)]
 
 
-def test_a_charge_that_is_not_told_any_more_is_none() -> None:
+def test_stale_charge_is_dropped() -> None:
     node, stimuli, steady = FakeNode(), list[TickInput](), FakeClock()
     source = FromClock(node, RATE, CLOCK, stimuli.append, steady, battery=True)
     node.hear("battery", charged(0, 0.5))
@@ -111,7 +111,7 @@ def test_a_charge_that_is_not_told_any_more_is_none() -> None:
     assert [stimulus.charge for stimulus in stimuli] == [0.5, None]
 
 
-def test_neither_half_alone_is_a_stimulus() -> None:
+def test_odometry_or_bundle_alone_gives_no_input() -> None:
     node, stimuli = from_world()
     node.hear("odom", odometry(0))
     node.hear("odom", odometry(1))
@@ -125,14 +125,14 @@ def test_neither_half_alone_is_a_stimulus() -> None:
     assert stimulus.frames == (b"frame 1",)
 
 
-def test_a_late_half_does_not_push_out_a_newer_one() -> None:
+def test_late_message_does_not_replace_a_newer_one() -> None:
     node, stimuli = from_world()
     for topic, message in (("odom", odometry(5)), ("odom", odometry(4)), ("rx", heard(5))):
         node.hear(topic, message)
     assert [stimulus.tick for stimulus in stimuli] == [5]
 
 
-def test_a_silent_sensor_completes_a_stimulus_too() -> None:
+def test_silent_sensor_still_completes_an_input() -> None:
     node, stimuli = from_world()
     node.hear("odom", odometry_to_ros(None, 3, RATE, FRAMES))
     node.hear("rx", heard(3))
@@ -140,7 +140,7 @@ def test_a_silent_sensor_completes_a_stimulus_too() -> None:
 
 
 @given(st.lists(st.tuples(st.sampled_from(["odom", "rx"]), st.integers(0, 6)), max_size=30))
-def test_in_any_order_a_stimulus_is_whole_comes_once_and_never_goes_back(arrivals: list[tuple[str, int]]) -> None:
+def test_inputs_are_complete_unique_and_ordered_for_any_arrival_order(arrivals: list[tuple[str, int]]) -> None:
     node, stimuli = from_world()
     for topic, tick in arrivals:
         node.hear(topic, odometry(tick) if topic == "odom" else heard(tick))
@@ -156,7 +156,7 @@ def test_in_any_order_a_stimulus_is_whole_comes_once_and_never_goes_back(arrival
 
 
 @given(st.binary(max_size=200) | st.binary(max_size=200).map(lambda tail: b"SB" + tail))
-def test_what_is_no_bundle_is_not_heard_in_lockstep(garbage: bytes) -> None:
+def test_non_bundle_is_ignored_in_lockstep(garbage: bytes) -> None:
     try:
         unbundle(garbage)
     except FrameError:
@@ -168,14 +168,14 @@ def test_what_is_no_bundle_is_not_heard_in_lockstep(garbage: bytes) -> None:
 
 
 class ByTheClock:
-    """A `FromClock` whose clocks are set by hand."""
+    """A `FromClock` with manual clocks."""
 
     def __init__(self) -> None:
         self.node, self.steady, self.stimuli = FakeNode(), FakeClock(), list[TickInput]()
         FromClock(self.node, RATE, CLOCK, self.stimuli.append, self.steady)
 
     def look(self, tick: int) -> list[TickInput]:
-        """Set the node's clock to the beginning of a tick, and return what that brings."""
+        """Set the node's clock to the start of a tick, and return the resulting inputs."""
         before = len(self.stimuli)
         self.node.clock.nanoseconds = tick_nanoseconds(tick, RATE)
         for timer in self.node.timers:
@@ -188,18 +188,18 @@ def by_the_clock() -> ByTheClock:
     return ByTheClock()
 
 
-def test_one_stimulus_each_period_however_often_it_looks(by_the_clock: ByTheClock) -> None:
+def test_one_input_per_period_at_any_polling_rate(by_the_clock: ByTheClock) -> None:
     assert [len(by_the_clock.look(tick)) for tick in (7, 7, 7, 8, 8, 11)] == [1, 0, 0, 1, 0, 1]
 
 
-def test_time_that_has_not_begun_stands_still_or_jumps_back_gives_no_tick(by_the_clock: ByTheClock) -> None:
-    assert by_the_clock.look(0) == []  # simulated time before the first word of /clock
+def test_unstarted_paused_or_rewound_clock_gives_no_tick(by_the_clock: ByTheClock) -> None:
+    assert by_the_clock.look(0) == []  # simulated time before the first /clock message
     assert len(by_the_clock.look(50)) == 1
     assert [by_the_clock.look(tick) for tick in (50, 49, 0, 50)] == [[]] * 4
     assert [stimulus.tick for stimulus in by_the_clock.look(51)] == [51]
 
 
-def test_odometry_is_none_until_heard_and_again_after_the_deadman_on_the_steady_clock(by_the_clock: ByTheClock) -> None:
+def test_odometry_is_none_before_the_first_message_and_after_the_timeout(by_the_clock: ByTheClock) -> None:
     assert by_the_clock.look(1)[0].odometry is None
     by_the_clock.node.hear("odom", odometry(1))
     by_the_clock.steady.pass_s(DEADMAN_S - 0.001)
@@ -207,19 +207,19 @@ def test_odometry_is_none_until_heard_and_again_after_the_deadman_on_the_steady_
     by_the_clock.steady.pass_s(0.001)
     assert by_the_clock.look(3)[0].odometry is None
     by_the_clock.node.hear("odom", odometry(1))
-    assert by_the_clock.look(4)[0].odometry is None  # a driver that repeats its last word measures nothing
+    assert by_the_clock.look(4)[0].odometry is None  # a repeated message is not a new measurement
     by_the_clock.node.hear("odom", odometry(4))
     assert by_the_clock.look(5)[0].odometry is not None
 
 
-def test_odometry_that_is_late_by_its_stamp_is_none_and_it_says_why(by_the_clock: ByTheClock) -> None:
+def test_odometry_with_an_old_stamp_is_rejected_with_a_reason(by_the_clock: ByTheClock) -> None:
     late = round(DEADMAN_S * RATE)
     by_the_clock.look(100)
     by_the_clock.node.hear("odom", odometry(100 - late))
     (stimulus,) = by_the_clock.look(101)
     assert (stimulus.odometry, stimulus.fault) == (None, "its stamp is 0.5 s behind this computer's ROS time")
     by_the_clock.node.hear("odom", odometry(102 - late))
-    by_the_clock.node.hear("odom", odometry(100 - late))  # nor does it take the place of what is in time
+    by_the_clock.node.hear("odom", odometry(100 - late))  # it does not replace a timely message either
     assert by_the_clock.look(102)[0].odometry.tick == 102 - late
 
 
@@ -230,13 +230,13 @@ def test_odometry_without_a_stamp_may_repeat_itself(by_the_clock: ByTheClock) ->
         by_the_clock.steady.pass_s(DEADMAN_S)
 
 
-def test_a_sensor_that_breaks_is_silent_at_once(by_the_clock: ByTheClock) -> None:
+def test_broken_sensor_invalidates_odometry_at_once(by_the_clock: ByTheClock) -> None:
     by_the_clock.node.hear("odom", odometry(1))
     by_the_clock.node.hear("odom", odometry(2, speed=float("nan")))
     assert by_the_clock.look(2)[0].odometry is None
 
 
-def test_frames_are_handed_over_once_in_the_order_heard(by_the_clock: ByTheClock) -> None:
+def test_frames_are_delivered_once_in_arrival_order(by_the_clock: ByTheClock) -> None:
     for message in (frame_to_ros(b"one"), frame_to_ros(b"two"), frame_to_ros(bundle(9, (b"three", b"four")))):
         by_the_clock.node.hear("rx", message)
     assert by_the_clock.look(1)[0].frames == (b"one", b"two", b"three", b"four")
@@ -244,20 +244,20 @@ def test_frames_are_handed_over_once_in_the_order_heard(by_the_clock: ByTheClock
 
 
 @pytest.mark.parametrize("in_bundles", [False, True])
-def test_of_a_flood_the_newest_frames_are_kept(by_the_clock: ByTheClock, in_bundles: bool) -> None:
+def test_flood_keeps_the_newest_frames(by_the_clock: ByTheClock, in_bundles: bool) -> None:
     frames = [b"%d" % number for number in range(3000)]
     for message in [frame_to_ros(bundle(0, frames))] if in_bundles else map(frame_to_ros, frames):
         by_the_clock.node.hear("rx", message)
     assert by_the_clock.look(1)[0].frames == tuple(frames[-1024:])  # the backlog
 
 
-def test_a_bundle_on_the_air_keeps_no_frame_out(by_the_clock: ByTheClock) -> None:
+def test_bundle_does_not_displace_frames(by_the_clock: ByTheClock) -> None:
     for message in (b"one", bundle(0, [b""] * 690), bundle(0, [b""] * 690), b"two"):
         by_the_clock.node.hear("rx", frame_to_ros(message))
     assert by_the_clock.look(1)[0].frames[:2] == (b"one", b"two")
 
 
-def test_a_damaged_bundle_goes_to_the_agent_as_a_frame_which_counts_it(by_the_clock: ByTheClock) -> None:
+def test_damaged_bundle_is_passed_to_the_agent_as_a_frame(by_the_clock: ByTheClock) -> None:
     damaged = bundle(1, (b"frame",))[:-2]
     by_the_clock.node.hear("rx", frame_to_ros(damaged))
     (stimulus,) = by_the_clock.look(1)
@@ -268,7 +268,7 @@ def test_a_damaged_bundle_goes_to_the_agent_as_a_frame_which_counts_it(by_the_cl
 
 
 @given(st.lists(st.binary(max_size=300) | st.binary(max_size=300).map(lambda tail: b"SB" + tail), max_size=5))
-def test_whatever_is_on_the_air_by_the_clock_is_handed_over(garbage: list[bytes]) -> None:
+def test_any_bytes_are_delivered_in_real_time(garbage: list[bytes]) -> None:
     by_the_clock = ByTheClock()
     for piece in garbage:
         by_the_clock.node.hear("rx", frame_to_ros(piece))

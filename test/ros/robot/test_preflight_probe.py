@@ -1,4 +1,4 @@
-"""What a robot's node measures by its topics, and that it stands until all is ready. Clocks are set by hand."""
+"""The preflight probe, with manual clocks: its measurements, and that the robot waits until the checks pass."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ TWIST, STAMPED = "geometry_msgs/msg/Twist", "geometry_msgs/msg/TwistStamped"
 
 
 class Graphed(FakeNode):
-    """A node that knows who is at the other end of `cmd_vel`."""
+    """A node that reports the peers of `cmd_vel`."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -64,7 +64,7 @@ class Clock(FakeClock):
 
 @pytest.fixture(autouse=True)
 def computer(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A fast and empty disk, and a clock that is kept by a server."""
+    """A fast, empty disk and a synchronised clock."""
     monkeypatch.setattr(preflight_probe, "store_time", lambda _: 0.001)
     monkeypatch.setattr(preflight_probe, "synchronised", lambda: True)
     monkeypatch.setattr(preflight_probe, "free_bytes", lambda _: 1e10)
@@ -80,7 +80,7 @@ def probe(tmp_path: Path) -> tuple[PreflightProbe, Graphed, Agent]:
 
 
 def drive(node: Graphed, seconds: float) -> None:
-    """Tell odometry ten times a second, and let the probe look twice."""
+    """Publish odometry at 10 Hz, and run the probe at 2 Hz."""
     for step in range(round(10 * seconds)):
         node.clock.pass_s(0.1)
         message = OdometryMessage()
@@ -93,7 +93,7 @@ def drive(node: Graphed, seconds: float) -> None:
                 look()
 
 
-def test_it_may_not_move_before_the_first_look_nor_while_its_driver_takes_something_else(probe: Any) -> None:
+def test_robot_waits_for_the_first_check_and_a_matching_command_type(probe: Any) -> None:
     _, node, agent = probe
     assert agent.unready == FIRST
     drive(node, 2.0)
@@ -106,12 +106,12 @@ def test_it_may_not_move_before_the_first_look_nor_while_its_driver_takes_someth
     node.takes = [STAMPED]
     drive(node, 1.0)
     assert agent.unready == ""
-    node.takes = []  # a driver that dies in flight is seen by its odometry
+    node.takes = []  # a driver failure in flight is detected through odometry
     drive(node, 1.0)
     assert agent.unready == ""
 
 
-def test_once_it_set_out_it_measures_only_while_somebody_asks(probe: Any) -> None:
+def test_after_the_start_it_measures_only_while_subscribed(probe: Any) -> None:
     _, node, _ = probe
     node.takes = [STAMPED]
     drive(node, 4.0)
@@ -120,7 +120,7 @@ def test_once_it_set_out_it_measures_only_while_somebody_asks(probe: Any) -> Non
     node.others = True
     drive(node, 1.0)
     assert "odom" in node.listeners
-    assert node.sent["preflight"] == []  # what it says rests on some seconds
+    assert node.sent["preflight"] == []  # a report needs a full measurement window
     drive(node, 4.0)
     (status,) = node.sent["preflight"][-1].status
     values = {pair.key: pair.value for pair in status.values}
@@ -133,7 +133,7 @@ def test_once_it_set_out_it_measures_only_while_somebody_asks(probe: Any) -> Non
     assert {values[check] for check in ("keys", "odometry", "commands", "disk")} == {"ok"}
 
 
-def test_what_the_driver_says_of_its_autopilot_is_passed_on(probe: Any) -> None:
+def test_autopilot_problems_are_forwarded(probe: Any) -> None:
     _, node, _ = probe
     node.others, node.takes = True, [STAMPED]
     drive(node, 1.0)
@@ -150,7 +150,7 @@ def test_what_the_driver_says_of_its_autopilot_is_passed_on(probe: Any) -> None:
     assert "RTL_SPEED" in values["vehicle"]
 
 
-def test_a_robot_that_comes_back_may_be_anywhere(tmp_path: Path) -> None:
+def test_rejoining_robot_may_be_anywhere(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text("the world")
     node = Graphed()
     node.takes = [STAMPED]

@@ -1,4 +1,4 @@
-"""One robot's node over real DDS: what it says, when, and that its stops are stops. Messages drive all of it."""
+"""One robot node over real DDS, driven by messages: what it publishes, when, and that it stops the vehicle."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def odometry(tick: int, place: tuple[float, float, float]) -> bytes:
 
 
 class OtherEnd:
-    """The other end of a robot's topics, and what serves both ends."""
+    """The peer of a robot's topics, and the event loop for both."""
 
     def __init__(self, name: str, twist: type, qualities: Qualities) -> None:
         self.node = Node("tester", namespace=name, enable_rosout=False, start_parameter_services=False)
@@ -90,7 +90,7 @@ class OtherEnd:
         self.node.create_subscription(kind, topic, hear, quality)
 
     def until(self, wanted: Callable[[], bool]) -> None:
-        """Serve both ends until a message makes something true."""
+        """Spin both nodes until a condition is true."""
         self._wanted, self._future = wanted, Future()
         if not wanted():
             self.executor.spin_until_future_complete(self._future, timeout_sec=BOUND_S)
@@ -108,7 +108,7 @@ class OtherEnd:
         self.odom.publish(odometry(tick, place))
 
     def stimulate(self, tick: int) -> None:
-        """Give the robot a tick in lockstep, and wait for all that it answers."""
+        """Send the robot a lockstep tick, and wait for its whole reply."""
         self.sense(tick)
         self.rx.publish(frame_to_ros(bundle(tick, ())))
         commands, frames = self.heard["cmd_vel"], self.heard["tx"]
@@ -146,7 +146,7 @@ def test_it_sends_a_frame_and_a_command_each_tick_and_its_status_twice_a_second(
     tester.until(lambda: len(tester.heard["status"]) == 3)
     assert [stamped_at(message) for message in tester.heard["cmd_vel"]] == list(range(25))
     assert tester.heard["cmd_vel"][0].header.frame_id == "r0/base_link"
-    # a frame tells where the reference is at the end of the period
+    # a frame holds the setpoint at the end of the period
     assert [decode(message.data.tobytes()).tick for message in tester.heard["tx"]] == list(range(1, 26))
     assert [stamped_at(message) for message in tester.heard["status"]] == [0, 10, 20]
     status = status_from_ros(tester.heard["status"][0])
@@ -154,7 +154,7 @@ def test_it_sends_a_frame_and_a_command_each_tick_and_its_status_twice_a_second(
     assert status.mode == "moving"
 
 
-def test_halt_stops_it_from_the_next_tick_on_for_good(pair: tuple[OtherEnd, RobotNode]) -> None:
+def test_halt_stops_the_robot_from_the_next_tick_on(pair: tuple[OtherEnd, RobotNode]) -> None:
     tester, _ = pair
     tester.stimulate(0)
     assert moves(tester.heard["cmd_vel"][-1].twist)
@@ -171,7 +171,7 @@ def test_halt_stops_it_from_the_next_tick_on_for_good(pair: tuple[OtherEnd, Robo
     assert status.mode == "halted"
 
 
-def test_without_operators_orders_are_services_and_the_driver_is_told_at_once(pair) -> None:
+def test_without_operators_orders_are_services_and_are_reported_at_once(pair) -> None:
     tester, _ = pair
     tester.stimulate(0)
     assert tester.call("disarm").success
@@ -220,19 +220,19 @@ def test_locks_of_the_swarms_log_are_services(ros: int) -> None:
         given = tester.call("lock/gate", SetBool, data=False)
         assert (given.success, given.message) == (True, "given back")
         tester.stimulate(next(ticks))
-        assert not tester.call("lock/gate", SetBool, data=True).success  # that was this turn's end
+        assert not tester.call("lock/gate", SetBool, data=True).success  # that ended this tenure
     finally:
         tester.executor.shutdown()
         robot.destroy_node()
         tester.node.destroy_node()
 
 
-def test_markers_come_with_the_status_once_somebody_looks(pair: tuple[OtherEnd, RobotNode]) -> None:
+def test_markers_are_published_with_the_status_once_subscribed(pair: tuple[OtherEnd, RobotNode]) -> None:
     tester, _ = pair
     tester.listen("markers", MarkerArray, 1)
     tester.listen("neighbours", MarkerArray, 1)
     ticks = iter(range(10_000))
-    while not (tester.heard["markers"] and tester.heard["neighbours"]):  # until it has found out
+    while not (tester.heard["markers"] and tester.heard["neighbours"]):  # until it has discovered the subscribers
         tester.stimulate(next(ticks))
     assert {marker.ns for marker in tester.heard["markers"][0].markers} == {
         "r0/reference",
@@ -241,7 +241,7 @@ def test_markers_come_with_the_status_once_somebody_looks(pair: tuple[OtherEnd, 
     }
 
 
-def test_all_that_viewers_want_is_on_one_topic_each(pair: tuple[OtherEnd, RobotNode]) -> None:
+def test_swarm_wide_topics_carry_markers_and_diagnostics(pair: tuple[OtherEnd, RobotNode]) -> None:
     tester, _ = pair
     tester.listen("/swarm/markers", MarkerArray, 10)
     tester.listen("/diagnostics", DiagnosticArray, 10)
@@ -253,7 +253,7 @@ def test_all_that_viewers_want_is_on_one_topic_each(pair: tuple[OtherEnd, RobotN
 
 
 @pytest.mark.parametrize("pair", [{"pace": "clock", "stamped": False}, {"pace": "clock"}], indirect=True)
-def test_at_the_clocks_pace_it_stands_until_it_knows_where_it_is(pair: tuple[OtherEnd, RobotNode]) -> None:
+def test_in_real_time_it_stops_until_it_has_odometry(pair: tuple[OtherEnd, RobotNode]) -> None:
     tester, _ = pair
     twists = tester.heard["cmd_vel"]
 
@@ -262,7 +262,7 @@ def test_at_the_clocks_pace_it_stands_until_it_knows_where_it_is(pair: tuple[Oth
 
     tester.until(lambda: len(twists) > 3)
     assert not moves(newest())
-    assert not tester.heard["tx"]  # which all others would count as garbage
+    assert not tester.heard["tx"]  # other robots would count an empty frame as garbage
     tester.answer = lambda topic: tester.sense(0) if topic == "cmd_vel" else None
     tester.until(lambda: moves(newest()))
     statuses = tester.heard["status"]
@@ -270,9 +270,7 @@ def test_at_the_clocks_pace_it_stands_until_it_knows_where_it_is(pair: tuple[Oth
 
 
 @pytest.mark.parametrize(("pair", "slow"), [({"pace": "clock"}, True), ({}, False)], indirect=["pair"])
-def test_a_tick_that_waits_for_its_disk_is_told_of(
-    pair: tuple[OtherEnd, RobotNode], slow: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_slow_tick_is_logged(pair: tuple[OtherEnd, RobotNode], slow: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     _, robot = pair
     moments, said = iter((5.0, 5.2)), []
     logger = SimpleNamespace(warning=lambda words, **_: said.append(words), info=lambda words, **_: None)
@@ -287,16 +285,16 @@ def test_a_tick_that_waits_for_its_disk_is_told_of(
 def test_a_vehicle_is_stopped_if_the_clock_is_set_back(pair: tuple[OtherEnd, RobotNode]) -> None:
     tester, robot = pair
     commands, reliable = tester.heard["cmd_vel"], []
-    tester.node.create_subscription(TwistStamped, "cmd_vel", reliable.append, 10)  # as most drivers take it
+    tester.node.create_subscription(TwistStamped, "cmd_vel", reliable.append, 10)  # reliable, as most drivers subscribe
     tester.answer = lambda topic: tester.sense(0) if topic == "cmd_vel" else None
     tester.until(lambda: bool(commands) and moves(commands[-1].twist))
-    robot._inputs._clock = Clock(clock_type=ClockType.STEADY_TIME)  # it begins at the start of the machine
+    robot._inputs._clock = Clock(clock_type=ClockType.STEADY_TIME)  # its epoch is the machine's boot
     tester.until(lambda: not moves(commands[-1].twist))
     tester.until(lambda: bool(reliable) and not moves(reliable[-1].twist))
 
 
 @pytest.mark.slow
-def test_at_the_clocks_pace_a_robot_that_is_ended_stops_its_vehicle_last(domain: int, tmp_path: Path) -> None:
+def test_in_real_time_the_last_command_at_shutdown_is_a_stop(domain: int, tmp_path: Path) -> None:
     parameters = ("-p", f"scenario:={ALONE}", "-p", "robot:=rover", "-p", "pace:=clock", "-p", "seal:=none")
     parameters += ("-p", f"storage:={tmp_path}")
     command = [sys.executable, "-m", "swarm_consensus.ros.robot.robot_node", "--ros-args", *parameters]
@@ -319,14 +317,14 @@ def test_at_the_clocks_pace_a_robot_that_is_ended_stops_its_vehicle_last(domain:
 
 @pytest.fixture
 def robot(ros: int) -> Iterator[RobotNode]:
-    """One that nobody serves: its callbacks are called by hand."""
+    """A node that is not spun: the test calls its callbacks."""
     node = RobotNode(Agent(orders(count=3)), "lockstep", enable_rosout=False)
     yield node
     node.destroy_node()
 
 
 def damaged(draw: st.DrawFn) -> bytes:
-    """A sound frame with a few bytes changed, or cut short."""
+    """A valid frame with a few bytes changed, or truncated."""
     numbers = draw(st.tuples(st.integers(0, 255), st.integers(0, 2**53), st.floats(-1e7, 1e7)))
     sender, tick, place = numbers
     frame = bytearray(encode(Frame(sender, tick, tick, (place, 0.0, 1.0), (0.0, 0.0, 0.0), b"\x07", True)))
@@ -340,26 +338,26 @@ FRAMES = st.binary(max_size=200) | st.composite(damaged)() | st.binary(max_size=
 
 @settings(max_examples=200, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(frames=st.lists(FRAMES, max_size=6), bare=st.binary(max_size=100), sensed=st.tuples(*[st.floats()] * 3))
-def test_no_bytes_on_the_air_and_no_odometry_make_a_tick_raise(
+def test_no_received_bytes_or_odometry_make_a_tick_raise(
     robot: RobotNode, frames: list[bytes], bare: bytes, sensed: tuple[float, float, float]
 ) -> None:
     stimuli = robot._inputs
     tick = stimuli.tick + 1
-    with np.errstate(all="raise", under="ignore"):  # a product too small to write is 0, which is right
+    with np.errstate(all="raise", under="ignore"):  # underflow to 0 is correct
         for data in (bare, bundle(tick, frames)):
             stimuli._on_bundle(frame_to_ros(data))
         stimuli._on_odometry(odometry(tick, sensed))
     assert stimuli.tick == tick
 
 
-def test_a_robot_whose_behaviour_fails_on_the_way_says_so_and_goes_on(robot: RobotNode) -> None:
+def test_failing_behaviour_is_reported_and_the_node_continues(robot: RobotNode) -> None:
     still = np.zeros(3)
     for tick, faulty in enumerate((False, True, False)):
         robot._report(Status(f"mode {tick}", still, still, still, (), (), (), 0, faulty=faulty), tick)
     assert robot._mode == "mode 2"
 
 
-def test_a_world_that_nobody_answers_is_ended_with_a_sentence_and_its_alarm_taken_back(ros: int) -> None:
+def test_stalled_world_raises_and_cancels_its_alarm(ros: int) -> None:
     before = signal.getsignal(signal.SIGALRM)
     with pytest.raises(SwarmError, match=r"the world made no progress for 0\.2 s after tick 0, and was ended"):
         host(simulation(), lambda _: ForeignProcesses(), "fast", stall=0.2)
@@ -368,9 +366,7 @@ def test_a_world_that_nobody_answers_is_ended_with_a_sentence_and_its_alarm_take
 
 
 @pytest.mark.parametrize("pair", [{"pace": "clock"}], indirect=True)
-def test_whom_it_does_not_believe_is_in_its_log_once(
-    pair: tuple[OtherEnd, RobotNode], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_rejected_frames_are_logged_once(pair: tuple[OtherEnd, RobotNode], monkeypatch: pytest.MonkeyPatch) -> None:
     _, robot = pair
     said: list[str] = []
     logger = SimpleNamespace(warning=lambda words, **_: said.append(words), info=lambda words, **_: None)

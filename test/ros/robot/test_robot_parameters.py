@@ -1,4 +1,4 @@
-"""What a node is told at its start: every mistake is one sentence, and exit status 2."""
+"""Node parameters: every mistake gives a one-sentence error and exit status 2."""
 
 from __future__ import annotations
 
@@ -67,13 +67,13 @@ def sentence(error: pytest.ExceptionInfo[SwarmError]) -> str:
     ],
     ids=str,
 )
-def test_an_unknown_parameter_or_a_wrong_type_is_a_sentence(given: dict[str, Any], said: str) -> None:
+def test_unknown_parameter_or_wrong_type_is_refused(given: dict[str, Any], said: str) -> None:
     with pytest.raises(SwarmError) as error:
         check_types(given, TYPES)
     assert sentence(error).startswith(said)
 
 
-def test_a_whole_number_is_no_duration_and_true_is_no_seed() -> None:
+def test_int_is_not_accepted_as_float_nor_bool_as_int() -> None:
     with pytest.raises(SwarmError, match=r"parameter duration is 10, must be a number such as 1\.0"):
         check_types({"duration": 10}, world_node.TYPES)
     with pytest.raises(SwarmError, match="parameter seed is True, must be a whole number"):
@@ -102,35 +102,35 @@ def test_a_whole_number_is_no_duration_and_true_is_no_seed() -> None:
     ],
     ids=str,
 )
-def test_orders_that_can_not_be_followed_are_a_sentence(given: dict[str, Any], namespace: str, said: str) -> None:
+def test_invalid_parameter_values_are_refused(given: dict[str, Any], namespace: str, said: str) -> None:
     with pytest.raises(SwarmError) as error:
         check_orders(given, namespace)
     assert sentence(error).startswith(said)
 
 
-def test_frames_keep_to_the_packets_of_the_network() -> None:
-    """28 bytes are for IP and UDP, 148 for RTPS, and 81 for a seal."""
+def test_frames_fit_the_mtu() -> None:
+    """IP and UDP take 28 bytes, RTPS 148 and authentication 81."""
     parameters = {"scenario": SWAP, "robot": "rover_west", "seal": "simulated"}
     rooms = [load_agent(check_orders(parameters | more, "/")).config.room for more in ({}, {"mtu": 1420})]
     assert rooms == [1500 - 28 - 148 - 81, 1420 - 28 - 148 - 81]
 
 
-def test_the_namespace_names_the_robot_and_the_parameter_comes_first() -> None:
+def test_robot_parameter_overrides_the_namespace() -> None:
     assert check_orders({"scenario": "w"}, "/fleet/rover_1") == RobotParameters(Path("w"), "rover_1")
     assert check_orders({"scenario": "w", "robot": "b"}, "/a").robot == "b"
 
 
-def test_every_order_is_a_parameter_of_its_type() -> None:
+def test_every_field_has_a_parameter_type() -> None:
     assert list(TYPES) == list(RobotParameters.__dataclass_fields__)
 
 
-def test_a_robot_that_is_not_in_the_scenario_is_a_sentence_with_the_nearest_name() -> None:
+def test_unknown_robot_is_refused_with_the_nearest_name() -> None:
     with pytest.raises(SwarmError) as error:
         load_agent(RobotParameters(Path(SWAP), "rover_wst"))
     assert sentence(error) == f"{SWAP}: no robot is named 'rover_wst'; did you mean 'rover_west'?"
 
 
-def test_a_disk_of_another_robot_or_of_a_newer_version_is_a_sentence(tmp_path: Path) -> None:
+def test_storage_of_another_robot_or_newer_version_is_refused(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text(SHARED)
     load_agent(RobotParameters(tmp_path / "world.yaml", "a", seal="none")).close()
     (tmp_path / "facts" / "a.sqlite").rename(tmp_path / "facts" / "b.sqlite")
@@ -147,12 +147,12 @@ def test_a_disk_of_another_robot_or_of_a_newer_version_is_a_sentence(tmp_path: P
         load_agent(RobotParameters(tmp_path / "world.yaml", "b", storage=tmp_path / "taken", seal="none"))
 
 
-def test_a_robot_that_comes_back_holds_no_link_of_the_start() -> None:
+def test_rejoining_robot_has_no_start_links() -> None:
     assert load_agent(RobotParameters(Path(SWAP), "rover_west", seal="none")).config.start_links
     assert not load_agent(RobotParameters(Path(SWAP), "rover_west", rejoin=True, seal="none")).config.start_links
 
 
-def test_without_its_keys_a_robot_does_not_start_and_says_so_in_a_sentence(tmp_path: Path) -> None:
+def test_missing_keys_prevent_the_start(tmp_path: Path) -> None:
     with pytest.raises(SwarmError) as error:
         load_agent(RobotParameters(Path(SWAP), "rover_west", keys=tmp_path))
     said = sentence(error)
@@ -160,7 +160,7 @@ def test_without_its_keys_a_robot_does_not_start_and_says_so_in_a_sentence(tmp_p
     assert said.endswith("seal:=none disables it, and any sender is then trusted")
 
 
-def test_of_another_robot_it_wants_the_key_that_this_has(tmp_path: Path) -> None:
+def test_missing_key_of_another_robot_is_named(tmp_path: Path) -> None:
     key_files.new_key(tmp_path, "rover_west")
     with pytest.raises(
         SwarmError, match=r"\.pub: does not exist; copy it from (\w+), where 'swarm keys new \1' made it"
@@ -168,7 +168,7 @@ def test_of_another_robot_it_wants_the_key_that_this_has(tmp_path: Path) -> None
         load_agent(RobotParameters(Path(SWAP), "rover_west", keys=tmp_path))
 
 
-def test_who_signs_has_twice_the_budget_for_the_mesh_whatever_the_scenario_says(tmp_path: Path) -> None:
+def test_signing_doubles_the_mesh_budget_regardless_of_the_world_file(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text(SHARED)
     for name in ("a", "b"):
         key_files.new_key(tmp_path, name)
@@ -182,7 +182,7 @@ def test_who_signs_has_twice_the_budget_for_the_mesh_whatever_the_scenario_says(
     assert budgets[1] == 2 * budgets[0]
 
 
-def test_a_scenario_whose_people_sign_needs_keys_without_seals_too(tmp_path: Path) -> None:
+def test_world_with_operators_needs_keys_even_with_seal_none(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text(SHARED + "security: {}\noperators: [{name: ada, role: administrator}]\n")
     with pytest.raises(SwarmError) as error:
         load_agent(RobotParameters(tmp_path / "world.yaml", "a", keys=tmp_path, seal="none"))
@@ -190,7 +190,7 @@ def test_a_scenario_whose_people_sign_needs_keys_without_seals_too(tmp_path: Pat
 
 
 @pytest.mark.parametrize("kind", ["identity", "group"])
-def test_robots_with_keys_from_files_hear_each_other_and_nobody_else(tmp_path: Path, kind: Any) -> None:
+def test_robots_with_key_files_accept_only_each_other(tmp_path: Path, kind: Any) -> None:
     names = ("rover_west", "rover_east", "drone_south", "drone_north")
     for name in names:
         key_files.new_key(tmp_path, name)
@@ -213,12 +213,12 @@ def test_robots_with_keys_from_files_hear_each_other_and_nobody_else(tmp_path: P
         assert refused(agent("rover_west"), agent("rover_east", swarm="swop")) == {"forged": 1}
     before, again = agent("rover_east").tick(at(5)).frame, agent("rover_west")
     again.tick(at(6, (before,)))
-    status = agent("rover_west").tick(at(7, (before,))).status  # started anew: its marks are on disk
+    status = agent("rover_west").tick(at(7, (before,))).status  # restarted: its replay marks are on disk
     assert status is not None
     assert dict(status.refused) == {"replayed": 1}
 
 
-def test_the_executor_of_jobs_is_known_by_its_key_and_needed_where_there_are_jobs(tmp_path: Path) -> None:
+def test_job_executor_key_is_required_if_there_are_jobs(tmp_path: Path) -> None:
     (tmp_path / "world.yaml").write_text(
         SHARED.replace("agreement: {}", "agreement: {jobs: [{name: tea, every_s: 5}]}")
     )
@@ -235,7 +235,7 @@ def test_the_executor_of_jobs_is_known_by_its_key_and_needed_where_there_are_job
     assert [(name, known.key) for name, known in agent.config.trust.devices] == [(EXECUTOR, key)]
 
 
-def test_a_dock_that_arbitrates_is_known_by_its_key_and_needed_where_docks_are_claimed(tmp_path: Path) -> None:
+def test_dock_key_is_required_if_docks_arbitrate(tmp_path: Path) -> None:
     claimed = "claims: {}\nbattery: {capacity_j: 900}\ndocks: [{name: west, position_m: [0, 3]}]"
     world = SHARED.replace("agreement: {}", claimed).replace("range_m: 9}", "range_m: 30}")
     (tmp_path / "world.yaml").write_text(world)
@@ -252,7 +252,7 @@ def test_a_dock_that_arbitrates_is_known_by_its_key_and_needed_where_docks_are_c
     assert [(name, known.key) for name, known in agent.config.trust.devices] == [("dock_west", key)]
 
 
-def test_what_is_weaker_than_the_default_is_said_aloud() -> None:
+def test_weak_authentication_gives_a_warning() -> None:
     said = {seal: warning(RobotParameters(Path(SWAP), "a", seal=seal)) for seal in get_args(Seal)}
     assert said["identity"] == ""
     assert said["none"].startswith("seal is none: frames are not authenticated")
@@ -260,7 +260,7 @@ def test_what_is_weaker_than_the_default_is_said_aloud() -> None:
     assert said["simulated"].startswith("seal is simulated: ")
 
 
-def test_an_even_number_of_voters_is_said_where_a_robot_starts(tmp_path: Path) -> None:
+def test_even_number_of_voters_gives_a_warning(tmp_path: Path) -> None:
     for voters, said in (
         ("[a, b]", ["2 voters stand no more crashes than 1 would, 0; take an odd number"]),
         ("[a]", []),
@@ -286,14 +286,14 @@ def test_an_even_number_of_voters_is_said_where_a_robot_starts(tmp_path: Path) -
     ],
     ids=str,
 )
-def test_a_world_that_can_not_be_run_is_a_sentence(given: dict[str, Any], said: str) -> None:
+def test_invalid_world_options_are_refused(given: dict[str, Any], said: str) -> None:
     with pytest.raises(SwarmError) as error:
         check_options(given)
     assert sentence(error).startswith(said)
 
 
 def main(run: Any, capfd: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str]:
-    """Run a node's main in this process; return its exit status and what it says itself, without ROS' own log lines."""
+    """Run a node's main in this process; return its exit status and its stderr without ROS log lines."""
     status = run_main(run, ["node", *arguments])
     lines = capfd.readouterr().err.splitlines()
     return status, "\n".join(line for line in lines if not line.startswith("[") and line)
@@ -323,7 +323,7 @@ def main(run: Any, capfd: pytest.CaptureFixture[str], *arguments: str) -> tuple[
     ],
     ids=lambda value: " ".join(value[1:]) if isinstance(value, tuple) else "",
 )
-def test_a_robot_node_that_can_not_start_says_one_sentence(
+def test_robot_node_start_error_is_one_sentence(
     capfd: pytest.CaptureFixture[str], arguments: tuple[str, ...], said: str
 ) -> None:
     status, lines = main(robot_node.run, capfd, *arguments)
@@ -344,7 +344,7 @@ def test_a_robot_node_that_can_not_start_says_one_sentence(
     ],
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
 )
-def test_a_world_node_that_can_not_start_says_one_sentence_and_writes_nothing(
+def test_world_node_start_error_is_one_sentence_and_writes_nothing(
     capfd: pytest.CaptureFixture[str],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -359,9 +359,7 @@ def test_a_world_node_that_can_not_start_says_one_sentence_and_writes_nothing(
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_domain_that_is_no_number_is_a_sentence(
-    capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_non_numeric_domain_is_refused(capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ROS_DOMAIN_ID", "abc")
     status, lines = main(robot_node.run, capfd, "--ros-args", *PLACED)
     assert status == 2
@@ -370,7 +368,7 @@ def test_a_domain_that_is_no_number_is_a_sentence(
 
 
 @pytest.mark.usefixtures("domain")
-def test_parameters_of_ros_itself_are_left_to_it() -> None:
+def test_built_in_ros_parameters_are_accepted() -> None:
     arguments = ["robot", "--ros-args", *PLACED, "-p", "use_sim_time:=true", "-r", "__ns:=/fleet/a"]
     with session(arguments):
         given, namespace = read_parameters(arguments, "robot", TYPES)
@@ -378,7 +376,7 @@ def test_parameters_of_ros_itself_are_left_to_it() -> None:
     assert namespace == "/fleet/a"
 
 
-def test_interrupted_before_it_runs_it_ends_without_a_traceback(capsys: pytest.CaptureFixture[str]) -> None:
+def test_interrupt_during_start_up_gives_no_traceback(capsys: pytest.CaptureFixture[str]) -> None:
     def interrupted(_: list[str]) -> int:
         raise KeyboardInterrupt
 
@@ -386,7 +384,7 @@ def test_interrupted_before_it_runs_it_ends_without_a_traceback(capsys: pytest.C
     assert capsys.readouterr().err == ""
 
 
-def test_a_mistake_of_ours_is_not_hidden() -> None:
+def test_internal_error_is_not_hidden() -> None:
     def wrong(_: list[str]) -> int:
         raise ZeroDivisionError
 
@@ -412,9 +410,7 @@ def test_the_program_exits_with_2_and_without_a_traceback() -> None:
         (False, "raise ImportError('The C extension is not there')", "ROS 2 is not for Python 3."),
     ],
 )
-def test_a_node_without_ros_or_other_parts_says_what_is_missing(
-    tmp_path: Path, node: str, bare: bool, rclpy: str, said: str
-) -> None:
+def test_missing_dependency_is_named(tmp_path: Path, node: str, bare: bool, rclpy: str, said: str) -> None:
     (tmp_path / "rclpy.py").write_text(rclpy)
     command = [sys.executable, *(["-S"] if bare else []), "-m", f"swarm_consensus.ros.{node}"]
     path = os.pathsep.join((str(tmp_path), str(Path(__file__).parents[3])))

@@ -1,4 +1,4 @@
-"""A simulated robot in lockstep: one message each way for a tick, and the usual topics for who listens."""
+"""A simulated robot in lockstep: one message each way per tick, and the usual topics while subscribed."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ points = st.lists(numbers, min_size=3, max_size=3).map(np.array)
 
 
 def same(first: Any, second: Any) -> bool:
-    """Compare to the bit, also what holds vectors."""
+    """Compare bit for bit, including nested vectors."""
     return pack_input(first) == pack_input(second)
 
 
@@ -47,7 +47,7 @@ def status(**more: Any) -> Status:
 
 
 @given(points, numbers, st.lists(st.binary(max_size=50)), st.lists(st.floats()), st.none() | numbers)
-def test_what_reaches_a_robot_is_what_was_sent(
+def test_tick_input_round_trip(
     place: np.ndarray, speed: float, frames: list[bytes], readings: list[float], charge: float | None
 ) -> None:
     odometry = Odometry(7, place, np.array([0.0, 0.0, 0.0, 1.0]), np.array([speed, 0.0, 0.0]), np.zeros(3))
@@ -56,18 +56,18 @@ def test_what_reaches_a_robot_is_what_was_sent(
     assert got is not None
     assert same(got, sent)
     assert got.odometry is not None
-    got.odometry.position[0] = 1.0  # it is the robot's own
+    got.odometry.position[0] = 1.0  # the array is a writable copy
 
 
 @given(points, st.none() | st.builds(status, lambda2=numbers, tail=points, charge=st.floats(0, 1)))
-def test_what_a_robot_answers_is_what_arrives(place: np.ndarray, told: Status | None) -> None:
+def test_tick_output_round_trip(place: np.ndarray, told: Status | None) -> None:
     answer = unpack_output(pack_output(3, TickOutput(VelocityCommand(np.ones(3), 0.5), b"frame", told)))
     assert answer is not None
     assert (answer.tick, answer.heard, answer.command.yaw_rate) == (3, b"frame", 0.5)
     assert same(answer.status, told)
 
 
-def test_numbers_and_vectors_of_numpy_can_be_told() -> None:
+def test_numpy_scalars_and_vectors_are_serialised() -> None:
     told = status(values=(Value("heat", np.array([1, 2]), np.float64(0.5)),), systems={"own": {"load": np.float32(2)}})
     answer = unpack_output(pack_output(0, TickOutput(VelocityCommand(np.zeros(3), 0.0), b"", told)))
     assert answer is not None
@@ -77,7 +77,7 @@ def test_numbers_and_vectors_of_numpy_can_be_told() -> None:
 
 
 @pytest.mark.parametrize("bad", [math.nan, math.inf, -2.0 * FASTEST])
-def test_a_command_that_nothing_can_follow_is_a_stop(bad: float) -> None:
+def test_invalid_command_becomes_a_stop(bad: float) -> None:
     for command in (VelocityCommand(np.array([0.1, bad, 0.0]), 0.0), VelocityCommand(np.ones(3), bad)):
         answer = unpack_output(pack_output(0, TickOutput(command, bytes(MTU + 1), None)))
         assert answer is not None
@@ -87,13 +87,13 @@ def test_a_command_that_nothing_can_follow_is_a_stop(bad: float) -> None:
 
 
 @given(st.binary(max_size=200))
-def test_what_is_no_tick_and_no_answer_is_not_heard(garbage: bytes) -> None:
+def test_invalid_bytes_are_ignored(garbage: bytes) -> None:
     assert unpack_input(garbage) is None
     assert unpack_output(garbage) is None
 
 
 class World:
-    """A world without ROS, whose three robots are played by hand."""
+    """A world without ROS, whose three robots are played by the test."""
 
     def __init__(self, listeners: bool) -> None:
         crew, self.node, self.loop = FakeCrew(), FakeNode(), FakeLoop()
@@ -121,7 +121,7 @@ def test_a_tick_is_one_message_to_each_robot_and_one_back() -> None:
     assert sorted(world.node.listeners) == [f"/{name}/{ANSWER}" for name in "abc"]
 
 
-def test_who_listens_to_a_robots_odometry_hears_it_every_tick() -> None:
+def test_odometry_is_published_every_tick_while_subscribed() -> None:
     world = World(listeners=True)
     for tick in range(20):
         world.answer(status() if tick % 10 == 0 else None)
@@ -134,9 +134,9 @@ def test_who_listens_to_a_robots_odometry_hears_it_every_tick() -> None:
         assert same(odometry, stimulus.odometry)
 
 
-def test_an_answer_that_can_not_be_read_or_is_of_another_tick_is_none() -> None:
+def test_unreadable_reply_or_reply_to_another_tick_is_ignored() -> None:
     world = World(listeners=False)
-    world.answer(None)  # the first word of a node has its status
+    world.answer(None)  # a node's first reply includes its status
     assert world.simulation.tick == 0
     world.answer(status())
     assert world.simulation.tick == 1
@@ -148,7 +148,7 @@ def test_an_answer_that_can_not_be_read_or_is_of_another_tick_is_none() -> None:
 
 
 class OtherSide:
-    """The other end of a simulated robot's topics, over real DDS."""
+    """The peer of a simulated robot's topics, over real DDS."""
 
     def __init__(self) -> None:
         self.node = Node("tester", namespace="r0", enable_rosout=False, start_parameter_services=False)
@@ -186,7 +186,7 @@ def tester(ros: int) -> Iterator[OtherSide]:
     made.close()
 
 
-def test_over_dds_a_tick_has_one_answer_and_its_command_is_published_once_somebody_listens(
+def test_over_dds_a_tick_has_one_reply_and_cmd_vel_is_published_once_subscribed(
     tester: OtherSide,
 ) -> None:
     for tick in range(12):
@@ -195,7 +195,7 @@ def test_over_dds_a_tick_has_one_answer_and_its_command_is_published_once_somebo
     assert [answer.tick for answer in tester.answers if answer.status is not None] == [0, 10]
     tester.node.create_subscription(TwistStamped, "cmd_vel", tester.commands.append, LOCKSTEP.command)
     tick = 12
-    while not tester.commands and tick < 10_000:  # until it has found out
+    while not tester.commands and tick < 10_000:  # until it has discovered the subscriber
         tester.tick(tick)
         tick += 1
     command = {answer.tick: answer.command for answer in tester.answers}
@@ -204,7 +204,7 @@ def test_over_dds_a_tick_has_one_answer_and_its_command_is_published_once_somebo
     assert first.twist.linear.x == command[stamped].linear[0]
 
 
-# the process of which robots are copies, and then what one of them does until it hears its first tick
+# the fork server's preparation, followed by a robot's start-up until its first tick
 LOADS = """
 import sys
 from pathlib import Path
@@ -224,7 +224,7 @@ print(*sorted(name for name in before if name.startswith(("swarm_consensus.simul
 
 
 @pytest.mark.slow
-def test_a_robots_process_loads_nothing_that_the_one_it_is_a_copy_of_could_have_and_no_simulator(domain: int) -> None:
+def test_fork_server_preloads_all_robot_modules_and_no_simulator(domain: int) -> None:
     call = [sys.executable, "-c", LOADS, str(ALONE)]
     result = subprocess.run(call, capture_output=True, text=True, check=True)
     assert result.stdout.split() == []

@@ -1,4 +1,4 @@
-"""The world's side: no robot, whatever it answers or doesn't, can stall or end the world."""
+"""The simulator's side: no reply from a robot, and no missing reply, can stall or end the simulation."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Watch:
 
 
 class Stage:
-    """A world without ROS; robots a, b and c are played by hand."""
+    """A world without ROS; the test plays robots a, b and c."""
 
     def __init__(self, driver: type, crew: Any = None, **given: Any) -> None:
         self.simulation = simulation(**given)
@@ -68,7 +68,7 @@ class Stage:
         self.node.hear(f"/{name}/tx", frame_to_ros(frame))
 
     def answer(self, *names: str) -> None:
-        """Answer the present tick as a robot does."""
+        """Reply to the current tick as a robot would."""
         tick = self.tick
         for name in names:
             self.status(name, tick)
@@ -76,7 +76,7 @@ class Stage:
             self.frame(name)
 
     def look(self) -> None:
-        """Let the world's timers run out once."""
+        """Fire the world's timers once."""
         for timer in self.node.timers:
             timer()
 
@@ -97,7 +97,7 @@ def test_the_world_steps_with_the_last_answer_and_ends_after_its_duration(stage:
     assert stage.driver.fleet.notes == []
 
 
-def test_observers_are_told_of_a_tick_once_robots_have_the_next(stage: Stage) -> None:
+def test_observers_see_a_tick_after_robots_receive_the_next(stage: Stage) -> None:
     given: list[int] = []
     stage.watch.record = lambda _: given.append(len(stage.node.sent["/c/rx"]))  # type: ignore[method-assign]
     for _ in range(20):
@@ -105,7 +105,7 @@ def test_observers_are_told_of_a_tick_once_robots_have_the_next(stage: Stage) ->
     assert given == [*range(2, 21), 20]  # there is none after the last
 
 
-def test_of_an_interrupted_run_each_tick_that_was_answered_is_recorded(stage: Stage) -> None:
+def test_interrupted_run_records_every_answered_tick(stage: Stage) -> None:
     stage.answer("a", "b", "c")
     stage.answer("a", "b")
     stage.loop.end()  # as a signal does
@@ -114,7 +114,7 @@ def test_of_an_interrupted_run_each_tick_that_was_answered_is_recorded(stage: St
     assert stage.tick == 2
 
 
-def test_an_answer_to_another_tick_is_none(stage: Stage) -> None:
+def test_reply_to_another_tick_is_ignored(stage: Stage) -> None:
     stage.answer("a", "b", "c")
     stage.answer("a", "b")
     for other in (0, 2, 50, -1):
@@ -126,7 +126,7 @@ def test_an_answer_to_another_tick_is_none(stage: Stage) -> None:
 
 
 @pytest.mark.parametrize("speed", [math.nan, math.inf, -math.inf, 1e300])
-def test_a_command_that_nothing_can_follow_stops_the_vehicle_and_the_world_goes_on(stage: Stage, speed: float) -> None:
+def test_invalid_command_stops_the_vehicle_and_the_world_continues(stage: Stage, speed: float) -> None:
     for _ in range(20):
         stage.answer("a", "b")
         stage.status("c")
@@ -137,7 +137,7 @@ def test_a_command_that_nothing_can_follow_stops_the_vehicle_and_the_world_goes_
     assert stage.watch.records[-1].command[0, 0] == 0.1
 
 
-def test_a_status_that_can_not_be_read_is_not_heard_and_who_sends_no_other_is_given_up(stage: Stage) -> None:
+def test_robot_without_a_readable_status_is_dropped(stage: Stage) -> None:
     stage.answer("a", "b")
     stage.node.hear("/c/status", DiagnosticArray())
     stage.command("c")
@@ -151,7 +151,7 @@ def test_a_status_that_can_not_be_read_is_not_heard_and_who_sends_no_other_is_gi
     ]
 
 
-def test_the_radio_sends_nothing_of_a_frame_that_is_too_long_for_it(stage: Stage) -> None:
+def test_frame_above_the_mtu_is_not_transmitted(stage: Stage) -> None:
     stage.answer("a", "b")
     stage.status("c")
     stage.command("c")
@@ -160,7 +160,7 @@ def test_the_radio_sends_nothing_of_a_frame_that_is_too_long_for_it(stage: Stage
     assert stage.simulation.radio_counts["sent"] == 4  # a and b, each to two others
 
 
-def test_of_a_flood_of_frames_one_is_sent_and_none_answers_the_next_tick(stage: Stage) -> None:
+def test_flood_of_frames_sends_one_and_does_not_answer_the_next_tick(stage: Stage) -> None:
     stage.answer("a", "b")
     for number in range(1000):
         stage.frame("c", b"%d" % number)
@@ -176,16 +176,16 @@ def test_of_a_flood_of_frames_one_is_sent_and_none_answers_the_next_tick(stage: 
     assert stage.tick == 2
 
 
-def test_the_time_that_observers_take_is_not_held_against_robots(stage: Stage) -> None:
+def test_observer_time_does_not_count_towards_robot_timeouts(stage: Stage) -> None:
     stage.watch.record = lambda _: stage.steady.pass_s(PATIENCE_S + 1.0)
     stage.answer("a", "b", "c")
-    stage.look()  # before the answers are read that came meanwhile
+    stage.look()  # before the replies that arrived meanwhile are read
     assert stage.crew.stopped == []
     stage.answer("a", "b", "c")
     assert stage.tick == 2
 
 
-def test_a_robot_that_never_answers_is_given_up_after_the_bound_and_not_before(stage: Stage) -> None:
+def test_silent_robot_is_dropped_exactly_after_the_timeout(stage: Stage) -> None:
     stage.answer("a", "b", "c")
     stage.answer("a", "c")
     stage.steady.pass_s(PATIENCE_S)
@@ -197,7 +197,7 @@ def test_a_robot_that_never_answers_is_given_up_after_the_bound_and_not_before(s
     assert stage.crew.stopped == [1]
     assert stage.simulation.alive.tolist() == [True, False, True]
     assert "b: its node did not answer tick 1 within 10 s" in stage.driver.fleet.notes[0]
-    stage.answer("b")  # too late: nobody listens
+    stage.answer("b")  # too late: the port is closed
     stage.answer("a", "c")
     assert stage.tick == 3
 
@@ -212,7 +212,7 @@ def test_a_node_that_has_just_started_may_take_longer(stage: Stage) -> None:
     assert stage.loop.ended  # with nobody left to wait for, the world runs to its end
 
 
-def test_a_node_that_ends_by_itself_is_reported_whether_waited_for_or_not(stage: Stage) -> None:
+def test_exited_node_is_reported_whether_awaited_or_not(stage: Stage) -> None:
     stage.answer("a", "b", "c")
     stage.answer("a", "c")
     stage.crew.died = [(0, "was killed by SIGKILL"), (1, "ended with exit status 1")]
@@ -222,12 +222,12 @@ def test_a_node_that_ends_by_itself_is_reported_whether_waited_for_or_not(stage:
         "a: its node was killed by SIGKILL",
         "b: its node ended with exit status 1",
     ]
-    stage.crew.died = [(0, "was killed by SIGKILL")]  # of one that is given up already
+    stage.crew.died = [(0, "was killed by SIGKILL")]  # already dropped
     stage.look()
     assert len(stage.driver.fleet.notes) == 2
 
 
-def test_a_robot_without_power_has_no_topics_and_comes_back_with_new_ones() -> None:
+def test_powered_off_robot_has_no_topics_and_restarts_with_new_ones() -> None:
     # c crashes at tick 2 and is back at tick 4
     stage = Stage(Lockstep, faults=(Fault(robot="c", crash_s=0.1, restart_s=0.2),))
     for _ in range(2):
@@ -240,8 +240,8 @@ def test_a_robot_without_power_has_no_topics_and_comes_back_with_new_ones() -> N
     stage.answer("a", "b")
     stage.command("c")
     stage.frame("c")
-    assert stage.tick == 4  # the first word of its new node is its status
-    stage.status("c", 0)  # as of one that kept its memory, and told its last status before it was cut off
+    assert stage.tick == 4  # a new node sends its status first
+    stage.status("c", 0)  # like a node that kept its memory and sent its last status before it was disconnected
     assert stage.tick == 5
 
 
@@ -257,7 +257,7 @@ def moved(stage: Stage) -> bool:
     return bool(stage.watch.records[-1].command[2].any())
 
 
-def test_at_the_clocks_pace_the_world_waits_for_all_nodes_and_then_for_nobody() -> None:
+def test_real_time_world_waits_for_nodes_only_at_the_start() -> None:
     stage = Stage(RealTime)
     stage.node.others = False
     stage.look()
@@ -269,7 +269,7 @@ def test_at_the_clocks_pace_the_world_waits_for_all_nodes_and_then_for_nobody() 
     assert stage.loop.ended
 
 
-def test_at_the_clocks_pace_nodes_that_are_not_found_in_time_are_given_up() -> None:
+def test_real_time_world_drops_nodes_that_connect_too_late() -> None:
     stage = Stage(RealTime)
     stage.node.others = False
     stage.steady.pass_s(STARTUP_S + 0.1)
@@ -296,7 +296,7 @@ def test_only_commands_keep_a_vehicle_going(paced: Stage, noise: str) -> None:
     assert moved(paced)
 
 
-def test_at_the_clocks_pace_nonsense_stops_the_vehicle_and_the_world_goes_on(paced: Stage) -> None:
+def test_real_time_invalid_command_stops_the_vehicle_and_the_world_continues(paced: Stage) -> None:
     while not paced.loop.ended:
         paced.command("c", math.nan)
         paced.frame("c", bytes(5000))
@@ -307,7 +307,7 @@ def test_at_the_clocks_pace_nonsense_stops_the_vehicle_and_the_world_goes_on(pac
     assert paced.simulation.radio_counts["sent"] == 0
 
 
-def test_at_the_clocks_pace_one_frame_a_tick_enters_the_radio(paced: Stage) -> None:
+def test_real_time_radio_transmits_one_frame_per_tick(paced: Stage) -> None:
     for number in range(1000):
         paced.frame("c", b"%d" % number)
     sent = []

@@ -1,4 +1,4 @@
-"""A ground station: what it signs, and signs again where an earlier one was ahead of its time."""
+"""The ground station: what it signs, and when it re-signs because another station's clock was ahead."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def number_of(station: GroundStation) -> int:
         (2 * AHEAD, "halt", False),
     ],
 )
-def test_it_signs_again_above_what_was_signed_at_a_station_that_was_ahead(
+def test_request_is_re_signed_above_a_station_with_a_fast_clock(
     ros: Any, monkeypatch: pytest.MonkeyPatch, ahead: int, what: str, signs_again: bool
 ) -> None:
     heard: list[Ruling] = []
@@ -68,7 +68,7 @@ def test_it_signs_again_above_what_was_signed_at_a_station_that_was_ahead(
     station.destroy_node()
 
 
-def test_a_robot_that_lies_does_not_make_it_sign_for_ever(ros: Any) -> None:
+def test_byzantine_robot_cannot_cause_endless_re_signing(ros: Any) -> None:
     side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), order("halt"))
     station = GroundStation(side, enable_rosout=False)
     signed = set()
@@ -80,7 +80,7 @@ def test_a_robot_that_lies_does_not_make_it_sign_for_ever(ros: Any) -> None:
     station.destroy_node()
 
 
-def test_a_goal_in_another_frame_than_the_worlds_is_not_signed(ros: Any) -> None:
+def test_goal_outside_the_world_frame_is_not_signed(ros: Any) -> None:
     side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), None)
     station, goal = GroundStation(side, enable_rosout=False), PoseStamped()
     for frame, number in (("base_link", 0), ("map", 1)):

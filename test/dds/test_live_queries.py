@@ -1,4 +1,4 @@
-"""Robots that are asked over DDS while they run, in lockstep: they tell all, and nothing that they do changes."""
+"""Live queries over DDS in lockstep: robots reply completely, and their behaviour does not change."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ from swarm_consensus.systems.shared_log.queries import (
 )
 from swarm_consensus.systems.shared_log.query_client import Wanted
 
-BEGIN = 160  # tick at which robots are asked first: 8 s, when orders were ruled on and reports written
+BEGIN = 160  # tick of the first query: 8 s, after the orders are decided and the reports written
 PATIENCE_S = 60.0  # of wall time, for what takes a second or two
 WORLD = """
 file_version: 1
@@ -71,7 +71,7 @@ duration_s: 600
 
 
 class Watch:
-    """Sees each tick of a simulation, and does something at each."""
+    """An observer that runs a callback on each tick."""
 
     def __init__(self) -> None:
         self.paths: list[Array] = []
@@ -142,7 +142,7 @@ def hosted(world: Path) -> Iterator[Hosted]:
 
 
 class Stranger(Node):
-    """Says rubbish where robots are asked, and answers in their name with a key of its own."""
+    """Publishes garbage on the query topics, and forges replies with its own key."""
 
     def __init__(self, robot: str) -> None:
         super().__init__("stranger", start_parameter_services=False, enable_rosout=False)
@@ -155,10 +155,10 @@ class Stranger(Node):
             self._asked.publish(frame_to_ros(data))
 
     def _forge(self, message: bytes) -> None:
-        """Answer a question, and the next one before it is asked."""
+        """Answer a query, and the next one before it is sent."""
         data = frame_from_ros(message)
         if data[:2] != b"SA" or read_question(data).robot != 0:
-            return  # its own rubbish
+            return  # its own garbage
         lie = Entries(0, (Entry(1, COMMAND, b"lie"),))
         for number in (read_question(data).number, read_question(data).number + 1):
             told = LogPage(number, 0, Known(1, 0, 1, 1, 1), lie)
@@ -166,13 +166,13 @@ class Stranger(Node):
 
 
 @pytest.mark.slow
-def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_the_bit(hosted: Hosted) -> None:
+def test_queries_succeed_despite_forger_and_partition_and_leave_trajectory_unchanged(hosted: Hosted) -> None:
     due: list[tuple[str, Wanted]] = [("a", "log"), ("c", "log"), ("a", "journal"), ("a", "log")]
     calls: list[Call] = []
     strangers: list[Stranger] = []
 
     def following() -> None:
-        if calls and not calls[-1].asker.done:  # silence, or a contradiction: the test fails below
+        if calls and not calls[-1].asker.done:  # no reply, or an inconsistent one: the test fails below
             due.clear()
         if not due:
             hosted.end()
@@ -193,7 +193,7 @@ def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_
     assert [each.asker.done for each in calls] == [True] * 4
     first, alone, journal, second = calls
 
-    # the log of one is the other's beginning, and what it knows to be settled is on the disk of the other voter
+    # one log is a prefix of the other, and its committed entries are on the other voter's disk
     entries = [log_of(each).saved["a"].entries for each in (first, second)]
     settled = first.asker.known.commit if first.asker.known else 0
     assert settled > 20
@@ -202,22 +202,22 @@ def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_
     assert other is not None
     assert tuple(other.facts.state.log.between(1, settled)) == entries[0][:settled]
 
-    # who hears nobody answers: it knows no leader, and what was settled before it was cut off
+    # an isolated robot replies too: it has no leader, and has the entries committed before the partition
     assert alone.asker.known is not None
     assert alone.asker.known.leader is None
     assert 0 < alone.asker.known.commit < settled
 
-    # the journal has both orders, and is what the robot signed
+    # the journal has both orders and carries the robot's signature
     assert len(journal.asker.lines) == 4  # a ruling and a head, twice
     assert flaw(journal) == ""
 
-    # what was forged was refused, and what was rubbish counted
+    # forged replies were rejected, and garbage was counted
     assert sum(each.asker.refused["forged"] for each in calls) > 0
     refused = dict(hosted.agents[0].refused())
     assert refused["question garbage"] > 0
     assert refused["question stranger"] > 0
 
-    # and nobody moved otherwise than without any of it
+    # the trajectory equals that of a run without queries
     quiet, watch = simulated(hosted.world, hosted.simulation.tick)
     run_in_memory(quiet)
     seen = hosted.watch.paths[: len(watch.paths)]
@@ -226,7 +226,7 @@ def test_robots_tell_all_past_a_stranger_also_one_that_is_cut_off_and_fly_on_to_
 
 
 def swarm(*arguments: str, domain: int) -> subprocess.Popen[str]:
-    """Start ``swarm`` as a user would beside a run: in its domain, and with nothing else of its environment."""
+    """Start ``swarm`` as a user would during a run: in the run's domain, without the rest of its environment."""
     environment = {key: value for key, value in os.environ.items() if key != profile_variable()}
     environment |= {"ROS_DOMAIN_ID": str(domain), "ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST", "COLUMNS": "200"}
     command = [sys.executable, "-m", "swarm_consensus.cli", *arguments]
@@ -234,7 +234,7 @@ def swarm(*arguments: str, domain: int) -> subprocess.Popen[str]:
 
 
 @pytest.mark.slow
-def test_from_a_terminal_a_robot_is_asked_by_its_name(hosted: Hosted) -> None:
+def test_robot_is_queried_by_name_from_the_command_line(hosted: Hosted) -> None:
     domain = int(os.environ["ROS_DOMAIN_ID"])
     live = ("a", "--live", str(hosted.world), "--seal", "simulated", "--wait", str(PATIENCE_S))
     verbs = [("log", *live), ("journal", *live)]
@@ -262,7 +262,7 @@ def test_from_a_terminal_a_robot_is_asked_by_its_name(hosted: Hosted) -> None:
 
 
 @pytest.mark.slow
-def test_who_is_not_there_is_a_sentence_and_status_2(world: Path) -> None:
+def test_absent_robot_gives_an_error_and_status_2(world: Path) -> None:
     with local_domain() as domain:
         process = swarm("jobs", "a", "--live", str(world), "--seal", "simulated", "--wait", "1", domain=domain)
         _, said = process.communicate(timeout=PATIENCE_S)

@@ -1,4 +1,4 @@
-"""What a frame costs on the air: one datagram, however many listen, and one packet of an ordinary network."""
+"""Network cost of a frame: one datagram for any number of subscribers, within an Ethernet MTU."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from swarm_consensus.ros.environment import AIR, PROFILE, local_domain, profile_
 
 LISTENERS, FRAMES = 3, 20
 PATIENCE_S = 60.0
-PACKET = 1500 - 28  # bytes of a datagram that is one packet, beside the headers of IP and UDP
-LAST = 700  # bytes of the frame after those that count
+PACKET = 1500 - 28  # bytes of UDP payload in one packet
+LAST = 700  # size of the frame that marks the end of the measurement
 LISTENER = """
 import sys, rclpy
 from std_msgs.msg import UInt8MultiArray
@@ -48,8 +48,8 @@ for size in sys.stdin:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("profile", "copies"), [(AIR, 1), (PROFILE, LISTENERS)])
-def test_a_frame_is_one_datagram_for_all_who_listen(profile: Path, copies: int) -> None:
-    """The second profile, of simulated swarms, shows what Fast DDS does by itself."""
+def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -> None:
+    """The second profile, for simulated swarms, shows Fast DDS's default behaviour."""
     if profile is AIR and not sends_once():
         pytest.skip("this Fast DDS sends a copy for each listener also to a multicast address")
     try:
@@ -75,7 +75,7 @@ def test_a_frame_is_one_datagram_for_all_who_listen(profile: Path, copies: int) 
             assert [each.stdout.readline() for each in listeners if each.stdout] == ["heard\n"] * LISTENERS
         finally:
             for process in (talker, *listeners):
-                process.communicate(timeout=PATIENCE_S)  # each ends at the end of its input
+                process.communicate(timeout=PATIENCE_S)  # each exits at the end of its input
     assert len(sizes) == copies * FRAMES
     assert max(sizes) <= PACKET
 
@@ -86,12 +86,12 @@ def started(program: str, environment: dict[str, str], *arguments: str) -> subpr
 
 
 def datagrams(wire: socket.socket, domain: int) -> list[int]:
-    """The sizes of the datagrams of a domain that hold a whole frame, up to the last one."""
+    """Return the sizes of a domain's datagrams that hold a whole frame, up to the end marker."""
     sizes: list[int] = []
     first = 7400 + 250 * domain
     while True:
         data, address = wire.recvfrom(65535)
-        packet = data[14:]  # behind the header of Ethernet
+        packet = data[14:]  # skip the Ethernet header
         if address[2] == socket.PACKET_OUTGOING or packet[9] != socket.IPPROTO_UDP:
             continue  # loopback shows each packet twice
         port, length = struct.unpack("!HH", packet[(packet[0] & 15) * 4 + 2 :][:4])

@@ -1,4 +1,4 @@
-"""Who joins a simulated swarm from outside: with ROS's own settings, or as our commands do where many robots are."""
+"""External clients of a simulated swarm: with ROS's default settings, and with our profile among many robots."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ print(future.result().success)
 
 @pytest.fixture
 def robot() -> Iterator[int]:
-    """A node as `swarm run` starts robots; its domain."""
+    """Start a node as `swarm run` does, and yield its domain."""
     with local_domain() as domain:
         process = subprocess.Popen([sys.executable, "-c", ROBOT], stdout=subprocess.PIPE, text=True)
         try:
@@ -54,7 +54,7 @@ def robot() -> Iterator[int]:
 
 
 def places(domain: int, count: int) -> ExitStack:
-    """Take the ports of the participants after the first, as if so many more robots were there."""
+    """Occupy the ports of further participants, as if more robots were running."""
     taken = ExitStack()
     for number in range(1, count + 1):
         for port in (7410 + 250 * domain + 2 * number, 7411 + 250 * domain + 2 * number):
@@ -67,7 +67,7 @@ def places(domain: int, count: int) -> ExitStack:
     [("SUBNET", "", 0), ("SUBNET", str(VISITOR), 60), ("LOCALHOST", str(LOCAL_VISITOR), 60)],
     ids=["as it is", "among many", "among many, from this machine only"],
 )
-def test_anybody_may_halt_a_robot(robot: int, reach: str, profile: str, robots: int) -> None:
+def test_any_client_can_halt_a_robot(robot: int, reach: str, profile: str, robots: int) -> None:
     environment = {name: value for name, value in os.environ.items() if name != profile_variable()}
     environment |= {"ROS_DOMAIN_ID": str(robot), "ROS_AUTOMATIC_DISCOVERY_RANGE": reach}
     environment |= {profile_variable(): profile} if profile else {}
