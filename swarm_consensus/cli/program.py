@@ -209,8 +209,8 @@ def _add_calibrate(parser: argparse.ArgumentParser) -> None:
 
 def _run(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options, usual_physics  # noqa: PLC0415
-    from swarm_consensus.runner import run, show  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
+    from swarm_consensus.runner import run, show  # noqa: PLC0415
 
     console = terminal()
     physics = args.physics or usual_physics()
@@ -319,10 +319,10 @@ def _report(args: argparse.Namespace) -> int:
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
     from swarm_consensus.run.progress import as_they_come  # noqa: PLC0415
-    from swarm_consensus.runner import resolve  # noqa: PLC0415
     from swarm_consensus.run.sweep import judged_runs  # noqa: PLC0415
     from swarm_consensus.run.tally import Tally  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
+    from swarm_consensus.runner import resolve  # noqa: PLC0415
 
     console, tally = terminal(), Tally()
     options = Options(world=args.world, robots=args.robots, vehicle=args.vehicle, physics=args.physics)

@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.fleet.folders import GROUND, KEYS, WORLD, people_of
+from swarm_consensus.fleet.folders import GROUND, KEYS, WORLD, operators_of
 from swarm_consensus.fleet.starter import robot_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import EPOCH, PRIVATE, PUBLIC
@@ -46,7 +46,7 @@ def _members(text: str) -> tuple[list[str], tuple[str, ...], list[str]]:
     """Return the robots, operators and devices of a world file, or raise `InputError`."""
     scenario = parse(text, WORLD)
     robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
-    return robots, people_of(scenario), devices_of(scenario)
+    return robots, operators_of(scenario), devices_of(scenario)
 
 
 def _check_folder(folder: Path, now: int) -> Iterator[str]:

@@ -37,7 +37,7 @@ class Made:
     warnings: tuple[str, ...] = ()  # about the world file; each starts with the file name
 
 
-def people_of(scenario: Scenario) -> tuple[str, ...]:
+def operators_of(scenario: Scenario) -> tuple[str, ...]:
     """Return the operators that have a role, and therefore a key."""
     return tuple(each.name for each in scenario.operators if each.role is not None)
 
@@ -70,7 +70,7 @@ def make(world: str, out: Path, how: Starting, known: Path | None = None, seed: 
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     whole = all(entry.group is None for entry in scenario.robots)
     text = read_text(path) if whole else dump(as_placed(scenario, robots))
-    names, people, devices = [robot.name for robot in robots], people_of(scenario), tuple(devices_of(scenario))
+    names, people, devices = [robot.name for robot in robots], operators_of(scenario), tuple(devices_of(scenario))
     _writable(out)
     own = dict.fromkeys(people, GROUND) | {name: name for name in (*names, *devices)}  # key owner -> folder
     public = {name: _public(out / folder / KEYS, name, known) for name, folder in own.items()}

@@ -9,14 +9,14 @@ from hashlib import blake2b
 
 import numpy as np
 
-from swarm_consensus.preflight.readiness import Ear, Readiness
+from swarm_consensus.preflight.readiness import LinkStats, Readiness
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED, astray
 from swarm_consensus.robot.state import Odometry
 
 SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
 LOW, EMPTY = 0.3, 0.15  # state of charge
-ROOM_BYTES = 50e6  # required free disk space
+MIN_FREE_BYTES = 50e6  # required free disk space
 SLOW_DISK_S = 0.1  # two ticks; a tick blocks on disk writes
 
 
@@ -40,7 +40,7 @@ def reason_to_wait(measured: Readiness, config: AgentConfig) -> str:
     This covers only what no other on-board check does. A robot without keys, neighbour data or a position does not move
     anyway, and one with a low battery goes to its dock.
     """
-    found = (problem for name in BINDING for problem in CHECKS[name](measured, config) if problem.red)
+    found = (problem for name in BLOCKING for problem in CHECKS[name](measured, config) if problem.red)
     return next((problem.words for problem in found), "")
 
 
@@ -124,7 +124,7 @@ _KEYS = {
 }
 
 
-def _timely(link: Ear, config: AgentConfig) -> bool:
+def _timely(link: LinkStats, config: AgentConfig) -> bool:
     """Return whether frames arrive within the time window in which they can be accepted."""
     return -config.period <= link.late < config.lost_after * config.period
 
@@ -162,8 +162,8 @@ def _radio(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 def _disk(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.store is None:
         yield Problem("disk", "nothing can be stored next to the world file: check permissions and free space")
-    elif measured.free < ROOM_BYTES:
-        words = f"{measured.free / 1e6:.0f} MB are free on the disk, must be at least {ROOM_BYTES / 1e6:.0f}"
+    elif measured.free < MIN_FREE_BYTES:
+        words = f"{measured.free / 1e6:.0f} MB are free on the disk, must be at least {MIN_FREE_BYTES / 1e6:.0f}"
         yield Problem("disk", f"{words}: remove old files")
     elif measured.store > SLOW_DISK_S:
         words = f"a disk write takes {measured.store:.2f} s and blocks the tick: use a faster disk"
@@ -181,7 +181,7 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
     "disk": _disk,
 }
 # Checks that must pass before the robot moves. Their errors become its status, whose opening words programs match.
-BINDING = ("odometry", "commands", "clock", "disk")
+BLOCKING = ("odometry", "commands", "clock", "disk")
 
 
 def agreed(config: AgentConfig) -> str:

@@ -12,7 +12,7 @@ import msgspec
 
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.seal import inside
-from swarm_consensus.preflight.readiness import Ear, Odometer
+from swarm_consensus.preflight.readiness import LinkStats, OdometryStats
 
 WINDOW_S = 3.0  # length of the sliding window
 
@@ -35,7 +35,7 @@ class OdometryMeter:
         x, y, z = place
         self._fixes.append(_Fix(arrived, stamp, (x, y, z)))
 
-    def measured(self, now: float) -> Odometer | None:
+    def measured(self, now: float) -> OdometryStats | None:
         """Return the statistics of the window, or None if it holds fewer than two messages."""
         while self._fixes and self._fixes[0].arrived < now - WINDOW_S:
             self._fixes.popleft()
@@ -48,7 +48,7 @@ class OdometryMeter:
             math.dist(fix.place, before.place) - self._speed * max(_between(before, fix), 0.0)
             for before, fix in pairwise(fixes)
         ]
-        return Odometer(
+        return OdometryStats(
             rate=(len(fixes) - 1) / max(length, 1e-3),
             age=median(ages) if ages else None,
             jump=max([0.0, *steps]),
@@ -60,7 +60,7 @@ def _between(before: _Fix, fix: _Fix) -> float:
     return fix.stamp - before.stamp if before.stamp > 0.0 else fix.arrived - before.arrived
 
 
-class AirMeter:
+class RadioMeter:
     """Measures packet loss and latency per sender, from the sequence numbers and ticks of its frames.
 
     `own` is this robot's index, `names` the roster and `rate` the tick rate in Hz.
@@ -80,7 +80,7 @@ class AirMeter:
             sent = (frame.tick - 1) / self._rate  # a frame holds the sender's state at the end of the period
             self._received[frame.sender].append((arrived, frame.sequence, sent))
 
-    def measured(self, now: float, believed: Collection[int]) -> dict[str, Ear]:
+    def measured(self, now: float, believed: Collection[int]) -> dict[str, LinkStats]:
         """Return the statistics of each robot received within the window that ends at Unix time `now`, in s.
 
         `believed` holds the indices of the robots whose state updates were accepted.
@@ -94,7 +94,7 @@ class AirMeter:
             arrivals, numbers, sent = zip(*received, strict=True)
             ages = [later - sent_at for later, sent_at in zip((*arrivals[1:], now), sent, strict=True)]
             distinct = len(set(numbers))
-            found[self._names[robot]] = Ear(
+            found[self._names[robot]] = LinkStats(
                 frames=distinct,
                 lost=max(max(numbers) - min(numbers) + 1 - distinct, 0),
                 late=round(min(arrived - sent_at for arrived, sent_at in zip(arrivals, sent, strict=True)), 4),

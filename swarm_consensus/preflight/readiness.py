@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 
-class Odometer(msgspec.Struct, frozen=True):
+class OdometryStats(msgspec.Struct, frozen=True):
     """Odometry statistics over the last few seconds."""
 
     rate: float  # Hz
@@ -13,7 +13,7 @@ class Odometer(msgspec.Struct, frozen=True):
     jump: float = 0.0  # m, largest step between two messages beyond what the maximum speed explains
 
 
-class Ear(msgspec.Struct, frozen=True):
+class LinkStats(msgspec.Struct, frozen=True):
     """Reception statistics for one other robot over the last few seconds, taken before authentication."""
 
     frames: int
@@ -31,7 +31,7 @@ class Readiness(msgspec.Struct, frozen=True):
     text: str  # digest of the world file
     world: str  # digest of the settings that separation depends on
     set_out: bool = False  # it has been ready before, or has rejoined a running swarm, so it may be anywhere
-    odometer: Odometer | None = None  # None: no messages received
+    odometer: OdometryStats | None = None  # None: no messages received
     blind: str = ""  # why the robot has no valid position
     place: tuple[float, float, float] | None = None  # m, world frame
     heading: float = 0.0  # rad, counter-clockwise from east
@@ -42,7 +42,7 @@ class Readiness(msgspec.Struct, frozen=True):
     driver: bool = False  # a driver reports whether the vehicle follows commands
     vehicle: str = ""  # the driver's reason why the vehicle does not follow commands
     parameters: tuple[str, ...] = ()  # wrong autopilot parameters
-    air: dict[str, Ear] = {}  # by sender
+    air: dict[str, LinkStats] = {}  # by sender
     refused: dict[str, int] = {}  # frames rejected since start-up, by cause
     free: float = 0.0  # free disk space, bytes
     store: float | None = None  # s, duration of a synchronous write; None: the write failed

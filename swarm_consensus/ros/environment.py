@@ -62,7 +62,7 @@ def local_domain(environ: MutableMapping[str, str] = os.environ) -> Iterator[int
 
 
 @contextmanager
-def visiting(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
+def client_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Set up the environment for a short-lived client, in the user's domain and compatible with simulated robots.
 
     Variables that the user has set are kept. Raises `SwarmError` if the user's domain ID is invalid.
@@ -77,7 +77,7 @@ def visiting(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
 
 
 @contextmanager
-def on_air(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
+def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Set up the environment for a robot node, so that each frame is sent as one multicast datagram.
 
     Nothing changes if the user has a profile, or has set static peers or a discovery server, which implies a network

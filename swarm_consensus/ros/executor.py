@@ -21,11 +21,11 @@ from rclpy.signals import SignalHandlerOptions
 from rclpy.task import Future
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.environment import client_environment
 
 Visitor = TypeVar("Visitor", bound=Node)
 INTERRUPTED = 130  # exit status
-ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the terminal or the ssh connection was closed
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the terminal or the ssh connection was closed
 SLICE_S = 0.25  # s, maximum delay before an idle executor handles a signal
 
 
@@ -83,7 +83,7 @@ class EventLoop:
         self._pause.set_result(None)
 
     def run(self) -> None:
-        """Run callbacks until `end` is called or one of `ENDINGS` arrives. Exceptions from callbacks propagate."""
+        """Run callbacks until `end` is called or one of `STOP_SIGNALS` arrives. Exceptions from callbacks propagate."""
         with self._signals():
             while not self._ended and rclpy.ok():
                 # Use a new future each time: the executor adds a callback to every future that it is given.
@@ -105,7 +105,7 @@ class EventLoop:
             self.end()
 
         detached = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # started with nohup
-        handled = ENDINGS[:-1] if detached else ENDINGS
+        handled = STOP_SIGNALS[:-1] if detached else STOP_SIGNALS
         before = {number: signal.signal(number, note) for number in handled}
         try:
             yield
@@ -119,7 +119,7 @@ def visit(make: Callable[[Callable[[], None]], Visitor]) -> Visitor:
 
     `make` creates the node from the function that ends the loop. Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
-    with visiting(), session([]):
+    with client_environment(), session([]):
         loop = EventLoop()
         node = make(loop.end)
         loop.add(node)

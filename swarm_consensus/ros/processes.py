@@ -26,13 +26,13 @@ def die_with_parent() -> None:
         os.kill(os.getpid(), signal.SIGKILL)
 
 
-def take_in_orphans() -> None:
+def become_subreaper() -> None:
     """Become a child subreaper, so that orphaned descendants are reparented to this process."""
     ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1)
 
 
 @contextmanager
-def only_one(robot: str, environ: Mapping[str, str] = os.environ) -> Iterator[None]:
+def single_instance(robot: str, environ: Mapping[str, str] = os.environ) -> Iterator[None]:
     """Hold a machine-wide lock on a robot's name, so that two nodes never command one vehicle.
 
     The lock is per ROS domain, which is read from `environ`. Raises `SwarmError` if another process holds it.

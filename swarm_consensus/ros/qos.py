@@ -8,7 +8,7 @@ from rclpy.qos import DurabilityPolicy, HistoryPolicy, QoSProfile, ReliabilityPo
 
 
 @dataclass(frozen=True, slots=True)
-class Qualities:
+class QosProfiles:
     """A QoS profile for each kind of topic."""
 
     control: QoSProfile  # sensor data, and the simulator's subscription to commands
@@ -33,10 +33,10 @@ _COMMAND = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=1, reliability=Reli
 _REPORT = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=10, reliability=ReliabilityPolicy.RELIABLE)
 
 # lockstep simulation
-LOCKSTEP = Qualities(control=_EXACT, command=_EXACT, air=_EXACT, report=_EXACT)
+LOCKSTEP = QosProfiles(control=_EXACT, command=_EXACT, air=_EXACT, report=_EXACT)
 # real robots and real-time simulation
-CLOCK = Qualities(control=_NEWEST, command=_COMMAND, air=_BURST, report=_REPORT)
+CLOCK = QosProfiles(control=_NEWEST, command=_COMMAND, air=_BURST, report=_REPORT)
 # published once, and delivered to late joiners
 LATCHED = _EXACT
 # Operator queries and their replies. A client that gets no reply retries.
-QUESTIONS = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=8, reliability=ReliabilityPolicy.BEST_EFFORT)
+QUERIES = QoSProfile(history=HistoryPolicy.KEEP_LAST, depth=8, reliability=ReliabilityPolicy.BEST_EFFORT)

@@ -31,7 +31,7 @@ if TYPE_CHECKING:  # a ground station shows the map without importing the simula
     from swarm_consensus.simulation.record import TickRecord
 
 
-def show_ground(node: Node, scenario: Scenario) -> None:
+def publish_map(node: Node, scenario: Scenario) -> None:
     """Publish a world's map, latched for the lifetime of the node."""
     node.create_publisher(MarkerArray, "/swarm/map", LATCHED).publish(shape_markers(ground_of(scenario), 0, 1))
 
@@ -40,7 +40,7 @@ class WorldView:
     """Publishes the map and the ground truth of a simulation, as an `Observer` of the engine."""
 
     def __init__(self, node: Node, simulation: Simulation) -> None:
-        show_ground(node, simulation.scenario)
+        publish_map(node, simulation.scenario)
         self._names = [robot.name for robot in simulation.robots]
         self._rate = simulation.scenario.control.rate_hz
         self._kind: Any = import_module("tf2_msgs.msg").TFMessage if find_spec("tf2_msgs") else None

@@ -26,7 +26,7 @@ from swarm_consensus.evaluation.verdict import Verdict, judge, table, to_json
 from swarm_consensus.evaluation.video import Film
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
-from swarm_consensus.run.folder import create_folder, logging_to, while_there_is_room
+from swarm_consensus.run.folder import create_folder, logging_to, reporting_full_disk
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Scenario
@@ -62,7 +62,7 @@ def execute(options: Options, scenario: Scenario, console: Console, drive: Drive
     try:
         folder = create_folder(options.out, scenario.name, options.seed)
         simulation = Simulation(scenario, robots, world, run_rng)
-        with while_there_is_room(folder):
+        with reporting_full_disk(folder):
             (folder / "world.yaml").write_text(dump(as_placed(scenario, robots)), encoding="utf-8")
             with logging_to(folder / "log.txt"):
                 return _run(options, simulation, folder, console, drive, disks)

@@ -46,7 +46,7 @@ def _claim(parent: Path, name: str) -> Path:
 
 
 @contextmanager
-def while_there_is_room(folder: Path) -> Iterator[None]:
+def reporting_full_disk(folder: Path) -> Iterator[None]:
     """Turn a disk-full error into a `SwarmError` that names the run folder. Files already written are kept."""
     try:
         yield

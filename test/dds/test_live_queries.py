@@ -20,7 +20,7 @@ from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.environment import local_domain, profile_variable
 from swarm_consensus.ros.executor import EventLoop, session
-from swarm_consensus.ros.qos import QUESTIONS
+from swarm_consensus.ros.qos import QUERIES
 from swarm_consensus.ros.sim.composed import Composed
 from swarm_consensus.ros.sim.hosting import host
 from swarm_consensus.ros.sim.process_manager import ProcessManager
@@ -146,9 +146,9 @@ class Stranger(Node):
 
     def __init__(self, robot: str) -> None:
         super().__init__("stranger", start_parameter_services=False, enable_rosout=False)
-        self._asked = self.create_publisher(UInt8MultiArray, f"/{robot}/asked", QUESTIONS)
-        self._told = self.create_publisher(UInt8MultiArray, f"/{robot}/told", QUESTIONS)
-        self.create_subscription(UInt8MultiArray, f"/{robot}/asked", self._forge, QUESTIONS, raw=True)
+        self._asked = self.create_publisher(UInt8MultiArray, f"/{robot}/asked", QUERIES)
+        self._told = self.create_publisher(UInt8MultiArray, f"/{robot}/told", QUERIES)
+        self.create_subscription(UInt8MultiArray, f"/{robot}/asked", self._forge, QUERIES, raw=True)
 
     def babble(self, tick: int) -> None:
         for data in (bytes([tick % 256]) * 30, pack_question(LogQuestion(tick, 200, "log", 1))):

@@ -12,11 +12,11 @@ import pytest
 from rich.console import Console
 
 from swarm_consensus.network.frame import Frame, encode
-from swarm_consensus.preflight.checks import BINDING, agreed, allowed_offset, problems, reason_to_wait
+from swarm_consensus.preflight.checks import BLOCKING, agreed, allowed_offset, problems, reason_to_wait
 from swarm_consensus.preflight.computer import free_bytes, store_time
-from swarm_consensus.preflight.meter import WINDOW_S, AirMeter, OdometryMeter
+from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.page import page
-from swarm_consensus.preflight.readiness import Ear, Odometer, Readiness, decode
+from swarm_consensus.preflight.readiness import LinkStats, OdometryStats, Readiness, decode
 from swarm_consensus.preflight.readiness import encode as told
 from swarm_consensus.preflight.together import clock_offsets, judged
 from swarm_consensus.robot.agent import Agent
@@ -48,14 +48,16 @@ def orders(**more: Any) -> tuple[AgentConfig, ...]:
 
 def healthy(index: int = 0, **changes: Any) -> Readiness:
     ears = {
-        name: Ear(frames=60, lost=1, late=0.004, oldest=0.1, believed=True) for name in NAMES if name != NAMES[index]
+        name: LinkStats(frames=60, lost=1, late=0.004, oldest=0.1, believed=True)
+        for name in NAMES
+        if name != NAMES[index]
     }
     good = Readiness(
         robot=NAMES[index],
         version="1",
         text="t",
         world=agreed(orders()[index]),
-        odometer=Odometer(rate=20.0, age=0.01),
+        odometer=OdometryStats(rate=20.0, age=0.01),
         place=(1.5 * index, 0.0, 0.0),
         commands=TWIST,
         takers=(TWIST,),
@@ -67,13 +69,13 @@ def healthy(index: int = 0, **changes: Any) -> Readiness:
     return msgspec.structs.replace(good, **changes)
 
 
-def odometer(**changes: Any) -> Odometer:
+def odometer(**changes: Any) -> OdometryStats:
     told = healthy().odometer
     assert told is not None
     return msgspec.structs.replace(told, **changes)
 
 
-def ear(**changes: Any) -> dict[str, Ear]:
+def ear(**changes: Any) -> dict[str, LinkStats]:
     return healthy().air | {"b": msgspec.structs.replace(healthy().air["b"], **changes)}
 
 
@@ -110,7 +112,7 @@ def test_each_fault_fails_exactly_its_own_check(changes: dict[str, Any], check: 
     assert problem.red
     assert problem.check == check
     assert words in problem.words
-    assert bool(reason_to_wait(healthy(**changes), orders()[0])) == (check in BINDING)
+    assert bool(reason_to_wait(healthy(**changes), orders()[0])) == (check in BLOCKING)
 
 
 @pytest.mark.parametrize(
@@ -171,7 +173,7 @@ def frame(sender: int, number: int, tick: int) -> bytes:
 
 
 def test_radio_is_measured_from_sequence_numbers_and_ticks() -> None:
-    meter = AirMeter(own=0, names=NAMES, rate=20)
+    meter = RadioMeter(own=0, names=NAMES, rate=20)
     for k in range(200, 260):
         if k % 10:  # every tenth is lost
             meter.take(frame(1, k, k + 1), k / 20 + 0.02)
@@ -194,7 +196,7 @@ def test_clocks_are_compared_over_both_directions(ahead: float) -> None:
         name: healthy(
             index,
             air={
-                other: Ear(frames=60, lost=0, late=0.01 + clocks[name] - clocks[other], oldest=0.1, believed=True)
+                other: LinkStats(frames=60, lost=0, late=0.01 + clocks[name] - clocks[other], oldest=0.1, believed=True)
                 for other in NAMES
                 if other != name
             },

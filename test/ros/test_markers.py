@@ -14,7 +14,7 @@ from swarm_consensus.robot.config import Peer
 from swarm_consensus.robot.shapes import ground
 from swarm_consensus.robot.state import Status
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers, shape_markers
-from swarm_consensus.ros.robot.robot_node import REPORTS_S, SHOWN_S, turn_of
+from swarm_consensus.ros.robot.robot_node import MARKERS_HZ, REPORTS_HZ, turn_of
 from swarm_consensus.ros.wire import WORLD_FRAME
 
 RATE = 20
@@ -98,10 +98,10 @@ def test_body_and_name_are_drawn_at_the_body_position(flies: bool, kind: int) ->
 def test_total_marker_rate_stays_within_the_rviz_limit(count: int, every_s: float, seen_s: int) -> None:
     turns = [[turn_of(robot, count, report) for robot in range(count)] for report in range(42)]
     shown = np.array([[turn for turn, _ in each] for each in turns])
-    assert max(shown[k : k + REPORTS_S].sum() for k in range(41)) <= SHOWN_S
+    assert max(shown[k : k + REPORTS_HZ].sum() for k in range(41)) <= MARKERS_HZ
     assert {seconds for each in turns for _, seconds in each} == {seen_s}
     for reports in shown.T:
-        assert set(np.diff(np.flatnonzero(reports))) == {every_s * REPORTS_S}
+        assert set(np.diff(np.flatnonzero(reports))) == {every_s * REPORTS_HZ}
 
 
 def test_marker_ids_are_unique_across_robots() -> None:

@@ -18,7 +18,7 @@ from visualization_msgs.msg import MarkerArray
 from swarm_consensus.ros import scenery
 from swarm_consensus.ros.executor import EventLoop
 from swarm_consensus.ros.qos import LATCHED
-from swarm_consensus.ros.scenery import show_ground, transforms
+from swarm_consensus.ros.scenery import publish_map, transforms
 
 CONFIG = Path(__file__).parents[2] / "config"
 SHOWN = {"/swarm/map", "/swarm/markers"}
@@ -26,7 +26,7 @@ SHOWN = {"/swarm/map", "/swarm/markers"}
 
 def test_late_subscriber_receives_the_map(ros: int) -> None:
     world, viewer, loop = Node("world", enable_rosout=False), Node("viewer", enable_rosout=False), EventLoop()
-    show_ground(world, simulation().scenario)
+    publish_map(world, simulation().scenario)
     heard: list[MarkerArray] = []
 
     def hear(message: MarkerArray) -> None:

@@ -12,10 +12,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from swarm_consensus.run.run import resolve
 
 from swarm_consensus.cli import main
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import resolve
 from swarm_consensus.run.sweep import judged_runs
 
 pytest.importorskip("distributed", reason="dask is not installed: pip install '.[cluster]'")

@@ -19,13 +19,13 @@ from swarm_consensus.ros.environment import (
     LOCAL_VISITOR,
     PROFILE,
     VISITOR,
+    client_environment,
     local_domain,
-    on_air,
     profile_variable,
+    robot_environment,
     sends_once,
-    visiting,
 )
-from swarm_consensus.ros.processes import only_one
+from swarm_consensus.ros.processes import single_instance
 
 RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 PROFILES = profile_variable()
@@ -88,12 +88,12 @@ def test_empty_variable_counts_as_unset_and_is_restored() -> None:
 
 def test_client_uses_the_users_domain_and_our_profile_unless_one_is_set() -> None:
     environ = {"ROS_DOMAIN_ID": "42"}
-    with visiting(environ):
+    with client_environment(environ):
         assert environ == {"ROS_DOMAIN_ID": "42", PROFILES: str(VISITOR)}
     assert environ == {"ROS_DOMAIN_ID": "42"}
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}):
         environ = dict(mine)
-        with visiting(environ):
+        with client_environment(environ):
             assert environ == mine
 
 
@@ -113,13 +113,13 @@ def test_fast_dds_with_duplicate_multicast_is_detected(
 @pytest.mark.skipif(not sends_once(), reason="this Fast DDS sends copies by multicast, too")
 def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> None:
     environ: dict[str, str] = {}
-    with on_air(environ):
+    with robot_environment(environ):
         assert environ == {PROFILES: str(AIR)}
     assert environ == {}
     peers = {"ROS_STATIC_PEERS": "10.0.0.2"}  # as on a network without multicast
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, peers):
         environ = dict(mine)
-        with on_air(environ):
+        with robot_environment(environ):
             assert environ == mine
 
 
@@ -134,11 +134,11 @@ def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> N
 )
 def test_client_respects_localhost_only(told: dict[str, str], profile: Path | None) -> None:
     environ = dict(told)
-    with visiting(environ):
+    with client_environment(environ):
         assert environ == told | ({} if profile is None else {PROFILES: str(profile)})
 
 
-@pytest.mark.parametrize("joins", [local_domain, visiting])
+@pytest.mark.parametrize("joins", [local_domain, client_environment])
 @pytest.mark.parametrize("wrong", ["abc", "-1", "1.5", "232", "²"])
 def test_invalid_domain_is_refused(wrong: str, joins: Callable[..., Any]) -> None:
     with pytest.raises(SwarmError) as error, joins({"ROS_DOMAIN_ID": wrong}):
@@ -190,9 +190,9 @@ def test_child_exits_at_once_if_its_parent_is_already_gone() -> None:
 
 def test_a_robot_runs_once_in_a_domain() -> None:
     here, elsewhere = {"ROS_DOMAIN_ID": "231"}, {"ROS_DOMAIN_ID": "232"}
-    with only_one("a", here), only_one("b", here), only_one("a", elsewhere):
-        again = only_one("a", here)
+    with single_instance("a", here), single_instance("b", here), single_instance("a", elsewhere):
+        again = single_instance("a", here)
         with pytest.raises(SwarmError, match="a is already running on this machine in ROS domain 231"):
             again.__enter__()
-    with only_one("a", here):
+    with single_instance("a", here):
         pass

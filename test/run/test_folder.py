@@ -12,7 +12,7 @@ import pytest
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.evaluation.recorder import Recorder
-from swarm_consensus.run.folder import create_folder, logger, logging_to, while_there_is_room
+from swarm_consensus.run.folder import create_folder, logger, logging_to, reporting_full_disk
 
 
 def test_a_folder_is_made_with_its_parents(tmp_path: Path) -> None:
@@ -78,9 +78,9 @@ def test_log_holds_only_messages_from_the_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("reason", [errno.ENOSPC, errno.EDQUOT])
 def test_full_disk_gives_a_clear_error(tmp_path: Path, reason: int) -> None:
-    with pytest.raises(SwarmError, match=r"the disk of .* is full"), while_there_is_room(tmp_path):
+    with pytest.raises(SwarmError, match=r"the disk of .* is full"), reporting_full_disk(tmp_path):
         raise OSError(reason, os.strerror(reason))
-    with pytest.raises(PermissionError), while_there_is_room(tmp_path):
+    with pytest.raises(PermissionError), reporting_full_disk(tmp_path):
         raise OSError(errno.EACCES, "what nobody foresaw keeps its traceback")
 
 

@@ -23,9 +23,9 @@ from rclpy.parameter import Parameter
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.state import STOP, VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
-from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
-from swarm_consensus.ros.processes import only_one
+from swarm_consensus.ros.processes import single_instance
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import pack_stamp, pack_texts
@@ -153,7 +153,7 @@ def calibrate(plan: Plan, tell: Callable[[str], None], wait: float) -> Ended:
     KeyboardInterrupt
         On SIGINT or SIGTERM, once the vehicle is at rest. A second signal does not wait for that.
     """
-    with visiting(), session([]), only_one(plan.robot):
+    with client_environment(), session([]), single_instance(plan.robot):
         loop = EventLoop()
         node = Calibrator(plan, loop.end, tell, wait)
         loop.add(node)

@@ -26,10 +26,10 @@ from swarm_consensus.robot.states import LifeState
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
-from swarm_consensus.ros.drivers.driver_node import DriverNode, own_multirotor, vehicle_to_ros
-from swarm_consensus.ros.executor import ENDINGS, EventLoop, run_main, session
+from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
+from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
-from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.crazyflie.pilot import OBEYS_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
 from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState
@@ -107,7 +107,7 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
 
     Raises `SwarmError` if a parameter is missing, or the world file is invalid or does not fit a Crazyflie.
     """
-    scenario, own = own_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, such as cf231")
+    scenario, own = load_multirotor(given, namespace, "the Crazyflie's name in crazyflies.yaml, such as cf231")
     crazyflie = given["connection"].strip("/")
     if crazyflie == own.name:
         raise SwarmError(
@@ -129,14 +129,14 @@ def run(arguments: list[str]) -> None:
         given, namespace = read_parameters(arguments, "crazyflie_node", TYPES)
         robot, task = load_flight(given, namespace)
         kinds = interfaces()
-        with only_one(f"the driver of {robot}"):
+        with single_instance(f"the driver of {robot}"):
             node = CrazyflieNode(CrazyfliePilot(task), given["connection"].strip("/"), robot, kinds, namespace=robot)
             loop = EventLoop()
             loop.add(node)
             try:
                 loop.run()
             finally:
-                for number in ENDINGS:  # a second signal would abort the landing, and the Crazyflie would fall
+                for number in STOP_SIGNALS:  # a second signal would abort the landing, and the Crazyflie would fall
                     signal.signal(number, signal.SIG_IGN)
                 node.leave()
                 loop.close()

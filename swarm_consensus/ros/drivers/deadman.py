@@ -28,7 +28,7 @@ from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 
 NAME = "deadman"  # lets the robot node distinguish this node from a base and from a competing controller
-LOOK_S = 0.05
+POLL_S = 0.05
 TIMEOUT_S = 0.4
 TYPES = {
     "timeout": float,
@@ -49,7 +49,7 @@ class DeadmanNode(Node):
         self._stop = kind()
         self._commands = self.create_publisher(kind, "cmd_vel", CLOCK.command)
         self.create_subscription(kind, "cmd_vel", self._on_command, CLOCK.command)
-        self.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_command(self, message: Any) -> None:
         twist = message.twist if self._stamped else message

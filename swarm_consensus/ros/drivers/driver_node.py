@@ -33,7 +33,7 @@ from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import PlacedRobot, place
 
 TICK_S = 0.05  # period of the pilot state machine
-TELL_S = 0.2  # period of the topic `vehicle`; changes are published at once
+REPORT_S = 0.2  # period of the topic `vehicle`; changes are published at once
 
 
 class VehicleReport(Protocol):
@@ -129,7 +129,7 @@ class DriverNode(Node):
         if report == before and now < self._next_report:
             return
         if now >= self._next_report:
-            self._next_report = _next(self._next_report, TELL_S, now)
+            self._next_report = _next(self._next_report, REPORT_S, now)
         self._vehicle.publish(self.state(report))
         logger = self.get_logger()
         for fault in report.wrong:
@@ -155,7 +155,7 @@ def vehicle_to_ros(robot: str, why: str, hardware: str, values: Mapping[str, str
     )
 
 
-def own_multirotor(given: Mapping[str, Any], namespace: str, connection: str) -> tuple[Scenario, PlacedRobot]:
+def load_multirotor(given: Mapping[str, Any], namespace: str, connection: str) -> tuple[Scenario, PlacedRobot]:
     """Load the world file named in a driver's parameters, and return it with the driver's robot.
 
     `connection` describes that parameter, for the error message. Raises `SwarmError` if a parameter is missing, the

@@ -27,10 +27,10 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
-from swarm_consensus.ros.drivers.driver_node import DriverNode, own_multirotor, vehicle_to_ros
+from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
-from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
 from swarm_consensus.vehicles.mavlink.link import Link, dialect
@@ -39,7 +39,7 @@ from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
 
-LOOK_S = 0.01  # polling period of the link
+POLL_S = 0.01  # polling period of the link
 TYPES = {
     "scenario": str,
     "robot": str,
@@ -59,7 +59,7 @@ class MavlinkNode(DriverNode):
     def __init__(
         self, pilot: Pilot, link: Link, robot: str, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
-        super().__init__("mavlink", pilot, steady, LOOK_S, **node)
+        super().__init__("mavlink", pilot, steady, POLL_S, **node)
         self._flight, self._link, self._robot = pilot, link, robot
         self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
 
@@ -112,7 +112,7 @@ class MavlinkNode(DriverNode):
 
 def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask]:
     """Return the robot's name and its pilot's configuration, or raise `SwarmError` for invalid parameters."""
-    scenario, own = own_multirotor(given, namespace, f"how to reach the autopilot, such as {EXAMPLES}")
+    scenario, own = load_multirotor(given, namespace, f"how to reach the autopilot, such as {EXAMPLES}")
     system = given.get("system", 0)
     if not 0 <= system <= 255:
         raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first autopilot detected")
@@ -136,7 +136,7 @@ def run(arguments: list[str]) -> None:
         given, namespace = read_parameters(arguments, "mavlink_node", TYPES)
         dialect()
         robot, task = load_task(given, namespace)
-        with only_one(f"the driver of {robot}"):
+        with single_instance(f"the driver of {robot}"):
             link = Link(connect(given["connection"]), given.get("system", 0))
             node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
             loop = EventLoop()

@@ -27,7 +27,7 @@ from swarm_consensus.ros.conversions import (
     readings_from_ros,
     vehicle_state_from_ros,
 )
-from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.odometry import OdometryReader
 from swarm_consensus.ros.robot.tf import listen
@@ -35,14 +35,14 @@ from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros
 
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
-LOOKS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
-DOUBTS_S = 5.0  # s, between two checks of the odometry covariance
+POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
+COVARIANCE_S = 5.0  # s, between two checks of the odometry covariance
 _BACKLOG = 1024  # frames buffered per tick
 _DIGITS = str.maketrans("", "", "0123456789")
 
 
 @dataclass(frozen=True, slots=True)
-class DriverFacts:
+class DriverSettings:
     """Settings that describe a robot's drivers."""
 
     world_frame: str = ""  # an additional name of the world frame in odometry messages
@@ -51,7 +51,7 @@ class DriverFacts:
     simulated: bool = False  # a lockstep simulation provides a simulated driver
 
 
-USUAL = DriverFacts()
+DEFAULT_DRIVERS = DriverSettings()
 
 
 class Source(Protocol):
@@ -83,7 +83,7 @@ class FromWorld:
         self,
         node: Node,
         rate: int,
-        qualities: Qualities,
+        qualities: QosProfiles,
         tick: Callable[[TickInput], None],
         readings: int = 0,
         battery: bool = False,
@@ -177,12 +177,12 @@ class FromClock:
         self,
         node: Node,
         rate: int,
-        qualities: Qualities,
+        qualities: QosProfiles,
         tick: Callable[[TickInput], None],
         steady: Callable[[], float] = time.monotonic,
         readings: int = 0,
         battery: bool = False,
-        drivers: DriverFacts = USUAL,
+        drivers: DriverSettings = DEFAULT_DRIVERS,
     ) -> None:
         self.tick = 0
         self._rate = rate
@@ -194,7 +194,7 @@ class FromClock:
         self._odometry: Odometry | None = None
         self._fault = ""  # why the last unusable odometry message was rejected
         self._faulty = -DEADMAN_S  # when it arrived
-        self._doubts = -DOUBTS_S  # when the covariance was last checked
+        self._doubts = -COVARIANCE_S  # when the covariance was last checked
         self._warned: set[str] = set()
         self._last_message = b""  # the last odometry message
         self._measured = -DEADMAN_S
@@ -213,7 +213,7 @@ class FromClock:
         node.create_subscription(DiagnosticStatus, "vehicle", self._on_vehicle, qualities.control)
         node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
         node.create_subscription(UInt8MultiArray, "rx", self._on_frame, qualities.air, raw=True)
-        node.create_timer(1.0 / (LOOKS * rate), self._look)
+        node.create_timer(1.0 / (POLLS * rate), self._look)
 
     def _on_odometry(self, data: bytes) -> None:
         now = self._steady()
@@ -228,7 +228,7 @@ class FromClock:
         if data != self._last_message or not self._reader.stamped:  # a repeated message is not a new measurement
             self._measured = now
         self._last_message = data
-        if now - self._doubts >= DOUBTS_S:
+        if now - self._doubts >= COVARIANCE_S:
             self._doubts = now
             self._warn(self._reader.doubt(data))
 

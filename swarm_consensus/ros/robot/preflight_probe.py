@@ -27,7 +27,7 @@ from std_msgs.msg import UInt8MultiArray
 from swarm_consensus import __version__
 from swarm_consensus.preflight.checks import CHECKS, agreed, digest, problems, reason_to_wait
 from swarm_consensus.preflight.computer import free_bytes, store_time, synchronised
-from swarm_consensus.preflight.meter import WINDOW_S, AirMeter, OdometryMeter
+from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.readiness import Readiness, encode
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER
@@ -41,8 +41,8 @@ from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import frame_from_ros
 
 TOPIC, MEASURED = "preflight", "measured"
-LOOK_S = 0.5  # period of the checks
-TELL_S = 2.0  # publishing period; with 100 robots a message is 12 kB
+POLL_S = 0.5  # period of the checks
+REPORT_S = 2.0  # publishing period; with 100 robots a message is 12 kB
 BATTERY_WAIT_S = 12.0  # for the first message of a battery publisher: a TurtleBot 4 reports every 10 s
 FIRST = "looks whether all is ready"  # status until the first result
 
@@ -78,13 +78,13 @@ class PreflightProbe:
         self._publisher = node.create_publisher(DiagnosticArray, TOPIC, CLOCK.report)
         agent.unready = FIRST
         self._subscribe()
-        node.create_timer(LOOK_S, self.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        node.create_timer(POLL_S, self.look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _subscribe(self) -> None:
         config, node = self._agent.config, self._node
         self._since = self._steady()
         self._odometry = OdometryMeter(config.roster[config.index].speed)
-        self._air = AirMeter(config.index, config.names, config.rate)
+        self._air = RadioMeter(config.index, config.names, config.rate)
         self._subscriptions = [
             node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
             node.create_subscription(UInt8MultiArray, "rx", self._on_frame, CLOCK.air, raw=True),
@@ -112,7 +112,7 @@ class PreflightProbe:
             self._ready = not reason
             self._set_out = self._set_out or self._ready
         if subscribed and not early and self._steady() >= self._next:
-            self._next = self._steady() + TELL_S
+            self._next = self._steady() + REPORT_S
             self._publish(measured)
         if self._ready and not subscribed and not early:
             self._unsubscribe()

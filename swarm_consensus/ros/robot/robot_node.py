@@ -54,14 +54,21 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.ros.conversions import status_to_ros
-from swarm_consensus.ros.environment import on_air
+from swarm_consensus.ros.environment import robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
 from swarm_consensus.ros.parameters import read_parameters
-from swarm_consensus.ros.processes import die_with_parent, only_one
-from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUESTIONS, Qualities
+from swarm_consensus.ros.processes import die_with_parent, single_instance
+from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
 from swarm_consensus.ros.robot.commands import CommandPublisher
-from swarm_consensus.ros.robot.inputs import USUAL, DriverFacts, FromClock, FromWorld, Source, without_numbers
+from swarm_consensus.ros.robot.inputs import (
+    DEFAULT_DRIVERS,
+    DriverSettings,
+    FromClock,
+    FromWorld,
+    Source,
+    without_numbers,
+)
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_parameters import (
     TYPES,
@@ -78,9 +85,9 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
-REPORTS_S = 2  # Hz, of status and markers
-SHOWN_S = 30  # Hz, maximum total rate on /swarm/markers
-UNHEARD = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
+REPORTS_HZ = 2  # Hz, of status and markers
+MARKERS_HZ = 30  # Hz, maximum total rate on /swarm/markers
+DISCOVERY_PERIODS = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
 KEY_FAULTS = {"forged", "stranger", "kind", "expired"}  # rejection causes that indicate a key problem
 SLOW = 2.0  # periods; a longer tick is logged
 _ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signature if there are operators
@@ -117,7 +124,7 @@ class RobotNode(Node):
         pace: Pace,
         stamped: bool | None = True,
         cmd_vel_frame: str = "",
-        drivers: DriverFacts = USUAL,
+        drivers: DriverSettings = DEFAULT_DRIVERS,
         **node: Any,
     ) -> None:
         super().__init__("robot", start_parameter_services=False, **node)
@@ -141,8 +148,8 @@ class RobotNode(Node):
         for name, switch in agent.switches().items():
             offer_switch(self, name, switch)
         if agent.answers:
-            self._told = self.create_publisher(UInt8MultiArray, "told", QUESTIONS)
-            self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUESTIONS, raw=True)
+            self._told = self.create_publisher(UInt8MultiArray, "told", QUERIES)
+            self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUERIES, raw=True)
         self._real, self._drivers = pace == "clock", drivers
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
         self._inputs = self._source(qualities)
@@ -152,7 +159,7 @@ class RobotNode(Node):
         if self._real:
             self.create_timer(DEADMAN_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
-    def _source(self, qualities: Qualities) -> Source:
+    def _source(self, qualities: QosProfiles) -> Source:
         """Create the source of tick inputs, with its subscriptions."""
         config = self._agent.config
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
@@ -176,7 +183,7 @@ class RobotNode(Node):
         self._seen = self._inputs.tick
         unheard = self._commands.look()
         self._unheard = self._unheard + 1 if unheard else 0
-        if self._unheard == UNHEARD:
+        if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
 
     def stop(self) -> None:
@@ -288,7 +295,7 @@ def next_report(tick: int, rate: int) -> int:
 
 def _reports_every(rate: int) -> int:
     """Return the number of ticks between two reports."""
-    return max(1, rate // REPORTS_S)
+    return max(1, rate // REPORTS_HZ)
 
 
 def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
@@ -297,15 +304,15 @@ def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
     RViz takes one message per rendered frame and drops the excess. Robots therefore take turns, and their markers
     outlive the interval between two turns.
     """
-    turns = math.ceil(count * REPORTS_S / SHOWN_S)
-    return (report + robot) % turns == 0, 3 + math.ceil(2 * turns / REPORTS_S)
+    turns = math.ceil(count * REPORTS_HZ / MARKERS_HZ)
+    return (report + robot) % turns == 0, 3 + math.ceil(2 * turns / REPORTS_HZ)
 
 
 def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
-    with on_air(), session(arguments):
+    with robot_environment(), session(arguments):
         orders = check_orders(*read_parameters(arguments, "robot", TYPES))
-        with only_one(orders.robot):  # before the epoch is incremented
+        with single_instance(orders.robot):  # before the epoch is incremented
             _serve(with_start_checks(orders))
 
 
@@ -313,7 +320,7 @@ def _serve(orders: RobotParameters) -> None:
     agent = load_agent(orders)
     model = agent.config.vehicle
     simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
-    drivers = DriverFacts(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
+    drivers = DriverSettings(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
     node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
     if orders.pace == "clock" and orders.seal != "simulated":
         PreflightProbe(node, agent, orders)

@@ -21,10 +21,10 @@ from typing import IO
 
 import swarm_consensus
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.processes import PARENT, take_in_orphans
+from swarm_consensus.ros.processes import PARENT, become_subreaper
 
 GRACE_S = 3.0  # s, between SIGTERM and SIGKILL, for all children together
-_NURSERY = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")
+_FORK_SERVER = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,12 +51,12 @@ class Children:
         self._names = tuple(names)
         self._children: dict[int, _Child] = {}
         shared = {"scenario": str(world_file.resolve()), "pace": pace, "ours": ours}
-        take_in_orphans()
+        become_subreaper()
         self._line, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self._server_output = tempfile.TemporaryFile()  # noqa: SIM115 (lives as long as the fork server)
         with theirs:
             self._server = subprocess.Popen(
-                [*_NURSERY, str(theirs.fileno()), json.dumps(shared)],
+                [*_FORK_SERVER, str(theirs.fileno()), json.dumps(shared)],
                 env=_environment(),
                 stdin=subprocess.DEVNULL,
                 stdout=self._server_output,

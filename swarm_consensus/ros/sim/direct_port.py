@@ -16,7 +16,7 @@ from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.robot.state import TickInput
-from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.sim.audience import Audience
 from swarm_consensus.ros.sim.exchange import pack_input, unpack_output
 from swarm_consensus.ros.sim.port import Port
@@ -30,7 +30,7 @@ class DirectPort(Port):
     It takes the arguments of `Port`, and also publishes the topics of `Port` while they have subscribers.
     """
 
-    def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
+    def __init__(self, node: Node, name: str, rate: int, qualities: QosProfiles, heard: Callable[[], None]) -> None:
         self._audience = Audience(rate)
         super().__init__(node, name, rate, qualities, heard)
         self._tick = node.create_publisher(UInt8MultiArray, f"/{name}/{TICK}", qualities.control)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 
 from rclpy.node import Node
 
-from swarm_consensus.ros.qos import Qualities
+from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.sim.direct_port import DirectPort
 from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.ros.sim.process_manager import ProcessManager
@@ -27,7 +27,7 @@ class Fleet:
         node: Node,
         simulation: Simulation,
         processes: ProcessManager,
-        qualities: Qualities,
+        qualities: QosProfiles,
         heard: Callable[[int], None],
     ) -> None:
         self.ports: dict[int, Port] = {}
@@ -52,7 +52,7 @@ class Fleet:
             if event.on:
                 self._open(event.robot, rejoin=not event.first)
 
-    def lose_ended(self) -> bool:
+    def drop_exited(self) -> bool:
         """Drop the robots whose nodes exited unexpectedly, and return whether there were any."""
         ended = [(robot, why) for robot, why in self._processes.ended() if robot in self.ports]
         for robot, why in ended:

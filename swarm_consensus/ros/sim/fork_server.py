@@ -1,6 +1,6 @@
 """A fork server for robot processes. It does the slow imports once, so that each robot starts quickly.
 
-The arguments are the file descriptor of a socket and the `SharedOrders` as JSON. Each request on the socket is a JSON
+The arguments are the file descriptor of a socket and the `SharedSettings` as JSON. Each request on the socket is a JSON
 list of a robot's name and its rejoin flag, with a file descriptor for the robot's output. The reply is the PID of the
 new process. That process becomes a child of the client, which can therefore wait for it, and ``ps`` and ``top`` show it
 under the robot's name. The server exits when the socket closes.
@@ -30,7 +30,7 @@ from rclpy.type_support import check_for_type_support
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry, TickInput
 from swarm_consensus.ros.executor import run_main, session
-from swarm_consensus.ros.processes import die_with_parent, only_one
+from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.robot import robot_node
 from swarm_consensus.ros.robot.robot_parameters import Pace, RobotParameters, load_agent, read_scenario
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
@@ -42,7 +42,7 @@ from swarm_consensus.scenario.placement import place
 LONGEST = 65536  # bytes, maximum size of a request
 
 
-class SharedOrders(msgspec.Struct, frozen=True):
+class SharedSettings(msgspec.Struct, frozen=True):
     """Settings shared by all robots of a run."""
 
     scenario: str  # path of the world file with placed robots
@@ -53,7 +53,7 @@ class SharedOrders(msgspec.Struct, frozen=True):
 def main() -> int:
     """Fork a robot process for each request until the socket closes."""
     die_with_parent()
-    line, shared = socket.socket(fileno=int(sys.argv[1])), msgspec.json.decode(sys.argv[2], type=SharedOrders)
+    line, shared = socket.socket(fileno=int(sys.argv[1])), msgspec.json.decode(sys.argv[2], type=SharedSettings)
     scenario = prepare(shared)
     while True:
         request, files, _, _ = socket.recv_fds(line, LONGEST, 1)
@@ -68,7 +68,7 @@ def main() -> int:
         os.close(files[0])
 
 
-def prepare(shared: SharedOrders) -> Scenario | None:
+def prepare(shared: SharedSettings) -> Scenario | None:
     """Do the start-up work common to all robots. Return the scenario if it can be loaded here."""
     scenario = None
     if shared.ours:
@@ -96,7 +96,7 @@ def _run_robot(orders: RobotParameters, scenario: Scenario | None) -> int:
     """Run a robot node until a signal arrives, and return the exit status."""
 
     def run(_: list[str]) -> None:
-        with session([orders.robot]), only_one(orders.robot):
+        with session([orders.robot]), single_instance(orders.robot):
             agent = load_agent(orders, scenario)
             robot_node.serve(simulated_node(agent, orders.pace), agent, orders)
 

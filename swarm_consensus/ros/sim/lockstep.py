@@ -119,7 +119,7 @@ class Lockstep:
     def _watch(self) -> None:
         """Drop nodes that have exited or timed out, and continue without them."""
         fleet, waiting = self.fleet, bool(self._waiting)
-        fleet.lose_ended()
+        fleet.drop_exited()
         waited = self._steady() - self._sent
         for robot in sorted(self._waiting & fleet.ports.keys()):
             limit = self._startup if robot in fleet.newcomers else self._patience

@@ -27,7 +27,7 @@ from swarm_consensus.ros.conversions import (
     vehicle_state_to_ros,
 )
 from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
-from swarm_consensus.ros.qos import LOCKSTEP, Qualities
+from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
 
@@ -44,7 +44,7 @@ class Port:
     `heard` is called after each message from the robot.
     """
 
-    def __init__(self, node: Node, name: str, rate: int, qualities: Qualities, heard: Callable[[], None]) -> None:
+    def __init__(self, node: Node, name: str, rate: int, qualities: QosProfiles, heard: Callable[[], None]) -> None:
         self.name = name
         self.command: tuple[int, VelocityCommand] | None = None  # the latest, with the tick of its stamp
         self.frames: deque[bytes] = deque(maxlen=_BACKLOG)  # not yet transmitted

@@ -62,7 +62,7 @@ class RealTime:
 
     def _step(self) -> None:
         simulation, fleet = self._simulation, self.fleet
-        fleet.lose_ended()
+        fleet.drop_exited()
         if simulation.tick == 0 and not self._all_there():
             return
         inputs = simulation.begin()

@@ -19,7 +19,7 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import TickInput, TickOutput
-from swarm_consensus.ros.qos import LOCKSTEP, Qualities
+from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import Pace
 from swarm_consensus.ros.sim.audience import Audience
@@ -29,10 +29,10 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 TICK, ANSWER = "tick", "answer"  # topics
 
 
-class Handed:
+class FromTickTopic:
     """Calls `tick` with each input from the topic ``tick``, dropping duplicates and older inputs."""
 
-    def __init__(self, node: Node, qualities: Qualities, tick: Callable[[TickInput], None]) -> None:
+    def __init__(self, node: Node, qualities: QosProfiles, tick: Callable[[TickInput], None]) -> None:
         self.tick = -1  # the last tick delivered
         self._deliver = tick
         node.create_subscription(UInt8MultiArray, TICK, self._on_tick, qualities.control, raw=True)
@@ -52,8 +52,8 @@ class SimulatedRobot(RobotNode):
         super().__init__(agent, "lockstep", **node)
         self._answer = self.create_publisher(UInt8MultiArray, ANSWER, LOCKSTEP.air)
 
-    def _source(self, qualities: Qualities) -> Handed:
-        return Handed(self, qualities, self._tick)
+    def _source(self, qualities: QosProfiles) -> FromTickTopic:
+        return FromTickTopic(self, qualities, self._tick)
 
     def _wants(self, publisher: Any) -> bool:
         return self._audience.of(publisher)

@@ -33,10 +33,10 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.ros.conversions import status_from_ros
-from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.qos import CLOCK
-from swarm_consensus.ros.scenery import show_ground
+from swarm_consensus.ros.scenery import publish_map
 from swarm_consensus.ros.station.ground_station import GroundStation
 from swarm_consensus.ros.station.journal_reader import JournalReader
 from swarm_consensus.ros.wire import WORLD_FRAME
@@ -49,7 +49,7 @@ from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.live import call as journal_call
 
 LATE_TICKS = 50  # allowed age of a frame relative to the previous one: clocks differ, and frames are reordered
-LOOK_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
+POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
 
 
 class ConsoleNode(GroundStation):
@@ -88,7 +88,7 @@ class ConsoleNode(GroundStation):
         for name in picture.names:
             report = partial(self._on_status, name)
             self.create_subscription(DiagnosticArray, f"/{name}/status", report, CLOCK.report)
-        self.create_timer(LOOK_S, self._look)
+        self.create_timer(POLL_S, self._look)
         if listen is not None:
             self.create_timer(SILENT_S, lambda: self._listen_anew(listen))
 
@@ -198,9 +198,9 @@ def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
         where = options.seal, options.keys, options.swarm
         return journal_call(robot, options.scenario, "journal", *where, int(time.time()))
 
-    with visiting(), session([]):
+    with client_environment(), session([]):
         node = ConsoleNode(side, picture, OrderBook(options.operator, len(robots)), call, listen, topics)
-        show_ground(node, scenario)
+        publish_map(node, scenario)
         console = ConsoleServer(picture.map, node, code)
         server = ServerThread(console.app(), options.address, options.port)
         loop = EventLoop()

@@ -31,7 +31,7 @@ from std_msgs.msg import String, UInt8MultiArray
 
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.network.frame import Frame, notes_of
-from swarm_consensus.ros.environment import visiting
+from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.qos import CLOCK
@@ -154,9 +154,9 @@ def _now() -> int:
 
 def run(arguments: list[str]) -> None:
     """Run a ground station until SIGINT or SIGTERM."""
-    from swarm_consensus.ros.scenery import show_ground  # noqa: PLC0415 - a halt command must not wait for this
+    from swarm_consensus.ros.scenery import publish_map  # noqa: PLC0415 - a halt command must not wait for this
 
-    with visiting(), session(arguments):
+    with client_environment(), session(arguments):
         given, _ = read_parameters(arguments, "ground_station", TYPES)
         for name in ("scenario", "operator"):
             if not given.get(name):
@@ -173,7 +173,7 @@ def run(arguments: list[str]) -> None:
         node.get_logger().warning(
             f"any goal published on /goal_pose is signed as {name}; 'swarm console' asks for confirmation"
         )
-        show_ground(node, load(Path(given["scenario"])))
+        publish_map(node, load(Path(given["scenario"])))
         node._told = lambda ruling: node.get_logger().info(said(ruling)) and None
         loop = EventLoop()
         loop.add(node)

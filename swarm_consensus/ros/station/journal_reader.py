@@ -11,7 +11,7 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.console.journal import told_journal
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.ros.qos import QUESTIONS
+from swarm_consensus.ros.qos import QUERIES
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.systems.shared_log.live import Call, believed
 
@@ -45,8 +45,8 @@ class JournalReader:
             return
         if robot not in self._topics:
             asked, told = call.topics
-            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, asked, QUESTIONS)
-            self._node.create_subscription(UInt8MultiArray, told, self._on_page, QUESTIONS, raw=True)
+            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, asked, QUERIES)
+            self._node.create_subscription(UInt8MultiArray, told, self._on_page, QUERIES, raw=True)
 
     def _on_page(self, data: bytes) -> None:
         if self._under_way is not None:

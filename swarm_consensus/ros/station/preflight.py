@@ -22,7 +22,7 @@ from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.preflight_probe import MEASURED, TOPIC
 
-LOOK_S = 0.1  # s, polling period
+POLL_S = 0.1  # s, polling period
 
 
 class PreflightNode(Node):
@@ -36,7 +36,7 @@ class PreflightNode(Node):
         for name in names:
             self.create_subscription(DiagnosticArray, f"/{name}/{TOPIC}", partial(self._on_report, name), CLOCK.report)
             self.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), CLOCK.report)
-        self.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_report(self, name: str, message: DiagnosticArray) -> None:
         values = {pair.key: pair.value for status in message.status[:1] for pair in status.values}

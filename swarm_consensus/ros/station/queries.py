@@ -18,11 +18,11 @@ from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.ros.executor import visit
-from swarm_consensus.ros.qos import QUESTIONS
+from swarm_consensus.ros.qos import QUERIES
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.systems.shared_log.live import Call, check
 
-LOOK_S = 0.1  # s, polling period
+POLL_S = 0.1  # s, polling period
 
 
 class QueryNode(Node):
@@ -40,9 +40,9 @@ class QueryNode(Node):
         self._asker, self._wait, self._end, self._steady = call.asker, wait, end, steady
         self._over = False
         asked, told = call.topics
-        self._asked = self.create_publisher(UInt8MultiArray, asked, QUESTIONS)
-        self.create_subscription(UInt8MultiArray, told, self._on_page, QUESTIONS, raw=True)
-        self.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self._asked = self.create_publisher(UInt8MultiArray, asked, QUERIES)
+        self.create_subscription(UInt8MultiArray, told, self._on_page, QUERIES, raw=True)
+        self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_page(self, data: bytes) -> None:
         self._asker.take_page(frame_from_ros(data), self._steady())

@@ -22,7 +22,7 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot import tf
 from swarm_consensus.ros.robot.battery import BatteryReader
 from swarm_consensus.ros.robot.commands import CommandPublisher
-from swarm_consensus.ros.robot.inputs import DOUBTS_S, DriverFacts, FromClock
+from swarm_consensus.ros.robot.inputs import COVARIANCE_S, DriverSettings, FromClock
 from swarm_consensus.ros.robot.odometry import OdometryReader
 from swarm_consensus.ros.robot.transforms import OLD_S, Pose, Transforms
 
@@ -122,10 +122,10 @@ def test_odometry_stamped_in_the_future_is_rejected() -> None:
 def test_large_covariance_is_logged_once() -> None:
     node, steady = FakeNode(), FakeClock()
     steady.pass_s(100.0)
-    FromClock(node, RATE, CLOCK, lambda _: None, steady, drivers=DriverFacts(bound=0.2))
+    FromClock(node, RATE, CLOCK, lambda _: None, steady, drivers=DriverSettings(bound=0.2))
     for deviation in (0.1, 0.8, 0.9):
         node.hear("odom", message(deviation=deviation))
-        steady.pass_s(DOUBTS_S)
+        steady.pass_s(COVARIANCE_S)
     assert len(node.warned) == 1
     assert "covariance implies an error of 0.80 m, but safety margins allow for 0.20 m" in node.warned[0]
 

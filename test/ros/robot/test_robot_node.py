@@ -36,7 +36,7 @@ from swarm_consensus.robot.state import Odometry, Status, TickInput
 from swarm_consensus.robot.states import LifeState
 from swarm_consensus.ros.conversions import odometry_to_ros, status_from_ros
 from swarm_consensus.ros.executor import session
-from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, Qualities
+from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot import robot_node
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent, with_start_checks
@@ -61,7 +61,7 @@ def odometry(tick: int, place: tuple[float, float, float]) -> bytes:
 class OtherEnd:
     """The peer of a robot's topics, and the event loop for both."""
 
-    def __init__(self, name: str, twist: type, qualities: Qualities) -> None:
+    def __init__(self, name: str, twist: type, qualities: QosProfiles) -> None:
         self.node = Node("tester", namespace=name, enable_rosout=False, start_parameter_services=False)
         self.executor = EventsExecutor()
         self.executor.add_node(self.node)

@@ -262,7 +262,7 @@ def test_weak_authentication_gives_a_warning() -> None:
 
 def test_even_number_of_voters_gives_a_warning(tmp_path: Path) -> None:
     for voters, said in (
-        ("[a, b]", ["2 voters stand no more crashes than 1 would, 0; take an odd number"]),
+        ("[a, b]", ["2 voters tolerate no more failures than 1 would (0); use an odd number"]),
         ("[a]", []),
     ):
         world = tmp_path / "world.yaml"

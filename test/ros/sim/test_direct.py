@@ -213,7 +213,7 @@ from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters, load_agent
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
 path = Path(sys.argv[1])
-scenario = fork_server.prepare(fork_server.SharedOrders(str(path), "lockstep", ours=True))
+scenario = fork_server.prepare(fork_server.SharedSettings(str(path), "lockstep", ours=True))
 before = set(sys.modules)
 with session(["a"]):
     agent = load_agent(RobotParameters(path, "rover", "lockstep", seal="simulated"), scenario)
