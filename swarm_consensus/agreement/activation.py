@@ -158,5 +158,4 @@ class Activations:
         return _encoder.encode((dict(sorted(self.active.items())), dict(sorted(self.coming.items()))))
 
     def restore(self, state: bytes) -> None:
-        """Restore a snapshot."""
         self.active, self.coming = _state_decoder.decode(state)

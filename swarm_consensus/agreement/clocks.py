@@ -48,5 +48,4 @@ class Clocks:
         return dict(sorted(self._stated.items())), self.now
 
     def restore(self, state: tuple[dict[int, int], int | None]) -> None:
-        """Restore a snapshot."""
         self._stated, self.now = dict(state[0]), state[1]

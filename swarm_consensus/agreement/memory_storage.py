@@ -23,7 +23,6 @@ class MemoryStorage:
         self.power_cut: Literal["before", "after"] | None = None  # relative to the next sync
 
     def load(self) -> Saved:
-        """Return the persistent state."""
         return Saved(self._vote, self._snapshot, tuple(self._entries), self._disk)
 
     def save(self, ready: Ready) -> None:
@@ -58,7 +57,6 @@ class MemoryStorage:
         self._journal += lines
 
     def journal(self) -> list[bytes]:
-        """Return the lines of the journal."""
         return list(self._journal)
 
     def close(self) -> None:

@@ -71,7 +71,6 @@ class NamedLocks(Semaphores):
         return answer
 
     def restore(self, state: bytes) -> None:
-        """Restore a snapshot."""
         _, places = msgspec.msgpack.decode(state, type=tuple[int, dict[str, msgspec.Raw]])
         self.places = {name: self.places.get(name) or Place(1) for name in {*self._given, *places}}
         super().restore(state)
@@ -81,14 +80,12 @@ class NamedJobs(Triggers):
     """Jobs created on first use."""
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Apply a request."""
         request = read_job(command)
         if request is not None:
             self.jobs.setdefault(request.job, JobState())
         return super().apply(index, command)
 
     def restore(self, state: bytes) -> None:
-        """Restore a snapshot."""
         self.jobs = {name: JobState() for name in msgspec.msgpack.decode(state, type=dict[str, msgspec.Raw])}
         super().restore(state)
 
@@ -112,11 +109,9 @@ class LineLedger:
         return _encoder.encode(len(self.lines))
 
     def snapshot(self) -> bytes:
-        """Serialise the lines."""
         return _encoder.encode(self.lines)
 
     def restore(self, state: bytes) -> None:
-        """Restore a snapshot."""
         self.lines = _lines_decoder.decode(state)
 
 
@@ -220,7 +215,6 @@ class LogParticipant:
         return output.messages
 
     def close(self) -> None:
-        """Close the storage."""
         self._storage.close()
 
     def _submit(self, machine: str, data: bytes) -> bool:

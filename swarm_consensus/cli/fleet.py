@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -64,8 +65,6 @@ def _make(args: argparse.Namespace) -> int:
 
 
 def _check(args: argparse.Namespace) -> int:
-    import time  # noqa: PLC0415
-
     from swarm_consensus.fleet.check import check  # noqa: PLC0415
 
     found = check(Path(args.folder), int(time.time()))

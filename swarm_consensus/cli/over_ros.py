@@ -6,6 +6,7 @@ import argparse
 import sys
 import time
 from collections.abc import Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from swarm_consensus.cli.parser import FAILED, HELD, seconds
@@ -116,8 +117,6 @@ def live_journal(args: argparse.Namespace) -> int:
 
 def _query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:
     """Query a robot and block until the reply is complete."""
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.systems.shared_log.live import call  # noqa: PLC0415
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 import argparse
 import gc
 import importlib.util
+import json
 import os
 import sys
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, get_args
 
 from swarm_consensus import __version__
@@ -138,7 +140,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         type=metres,
         default=0.1,
         metavar="M",
-        help="how much walls may grow when their outlines are simplified, m (default: 0.1)",
+        help="largest growth of simplified walls, m (default: 0.1)",
     )
     parser.add_argument(
         "--origin", type=float, nargs=2, metavar=("LAT", "LON"), help="world origin, degrees (default: the plan's home)"
@@ -175,7 +177,7 @@ def _add_graph(parser: argparse.ArgumentParser) -> None:
         type=part,
         default=1e-3,
         metavar="E",
-        help="fraction of the initial error at which averaging has converged (default: 1e-3)",
+        help="relative error at convergence (default: 1e-3)",
     )
     parser.add_argument("--seed", type=whole(0), default=0, metavar="S", help="seed of start positions (default: 0)")
     parser.set_defaults(command=_graph)
@@ -282,8 +284,6 @@ def _check(args: argparse.Namespace) -> int:
 
 
 def _import(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.maps.worlds import imported, origin_at  # noqa: PLC0415
 
     out = None if args.out is None else Path(args.out)
@@ -301,8 +301,6 @@ def _import(args: argparse.Namespace) -> int:
 
 
 def _schema(_: argparse.Namespace) -> int:
-    import json  # noqa: PLC0415
-
     from swarm_consensus.cli.schema import schema  # noqa: PLC0415
 
     sys.stdout.write(json.dumps(schema(), indent=1) + "\n")
@@ -334,8 +332,6 @@ def _sweep(args: argparse.Namespace) -> int:
 
 
 def _graph(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.cli.graph_report import report  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
 
@@ -346,8 +342,6 @@ def _graph(args: argparse.Namespace) -> int:
 
 
 def _calibrate(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.vehicles.calibration.plan import Plan, announced, check_file, confirm, written  # noqa: PLC0415
 

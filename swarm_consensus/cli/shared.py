@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import importlib.util
 import sys
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.over_ros import add_live, is_live, live_jobs, live_journal, live_locks, live_log
@@ -47,21 +48,26 @@ def add_shared(subcommands: Any) -> None:
 
 def _add_keys(parser: argparse.ArgumentParser) -> None:
     parser.description = "Manage the Ed25519 keys that identify robots and operators. Private keys are never printed."
-    actions = parser.add_subparsers(metavar="ACTION", required=True, parser_class=Parser)
+    actions = parser.add_subparsers(dest="action", metavar="ACTION", required=True, parser_class=Parser)
     new = actions.add_parser("new", help="create NAME.key (private, readable by its owner only) and NAME.pub")
     new.add_argument("names", nargs="+", metavar="NAME", help="robot or operator name")
     new.add_argument(
         "--expires", type=day, default=0, metavar="YYYY-MM-DD", help="first day of invalidity, UTC (default: never)"
     )
     new.add_argument("--group", action="store_true", help="create one shared secret for the swarm named NAME")
-    new.set_defaults(command=_keys_new)
     show = actions.add_parser("show", help="show public keys")
     show.add_argument("names", nargs="+", metavar="NAME", help="robot or operator name")
-    show.set_defaults(command=_keys_show)
     shown = actions.add_parser("list", help="list the keys in a folder")
-    shown.set_defaults(command=_keys_list)
     for each in (new, show, shown):
         each.add_argument("--dir", metavar="DIR", help=_KEYS)
+    parser.set_defaults(command=_keys)
+
+
+def _add_authentication(parser: argparse.ArgumentParser, simulation: str) -> None:
+    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
+    parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
+    seal = f"frame authentication; use simulated with '{simulation}' (default: identity)"
+    parser.add_argument("--seal", choices=("identity", "group", "none", "simulated"), default="identity", help=seal)
 
 
 def _add_command(parser: argparse.ArgumentParser) -> None:
@@ -78,14 +84,7 @@ def _add_command(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--scenario", required=True, metavar="WORLD", help="world file that the robots run, or a world's name"
     )
-    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
-    parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
-    parser.add_argument(
-        "--seal",
-        choices=("identity", "group", "none", "simulated"),
-        default="identity",
-        help="frame authentication; use simulated with 'swarm run' (default: identity)",
-    )
+    _add_authentication(parser, "swarm run")
     parser.add_argument("--robot", default="", metavar="NAME", help="in a simulation: use this robot's radio topics")
     parser.add_argument("--wait", type=seconds, default=15.0, metavar="S", help="reply timeout, s (default: 15)")
     parser.set_defaults(command=_command)
@@ -112,32 +111,21 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
         "robots."
     )
     parser.add_argument(
-        "world",
-        metavar="WORLD|DIR",
-        help="world file that the robots run, a world's name, or a run folder to replay",
+        "world", metavar="WORLD|DIR", help="world file that the robots run, a world's name, or a run folder to replay"
     )
     parser.add_argument("--operator", default="", metavar="NAME", help="operator whose key NAME.key signs orders")
-    parser.add_argument("--keys", metavar="DIR", help=_KEYS)
-    parser.add_argument("--swarm", default="", metavar="NAME", help="swarm name in signatures (default: the world's)")
-    parser.add_argument(
-        "--seal",
-        choices=("identity", "group", "none", "simulated"),
-        default="identity",
-        help="frame authentication; use simulated with 'swarm run --pace realtime' (default: identity)",
-    )
+    _add_authentication(parser, "swarm run --pace realtime")
     parser.add_argument("--port", type=int, default=8765, metavar="N", help="HTTP port (default: 8765)")
     parser.add_argument(
         "--address",
         default="127.0.0.1",
         metavar="IP",
-        help="address to listen on; 0.0.0.0 allows other devices (default: 127.0.0.1)",
+        help="listen address (default: 127.0.0.1; 0.0.0.0 for all)",
     )
     parser.set_defaults(command=_console)
 
 
 def _console(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
 
@@ -163,8 +151,6 @@ def _console(args: argparse.Namespace) -> int:
 
 
 def _command(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
@@ -185,8 +171,6 @@ def _command(args: argparse.Namespace) -> int:
 
 
 def _journal(args: argparse.Namespace) -> int:
-    from pathlib import Path  # noqa: PLC0415
-
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.operators.journal import check, journal_table  # noqa: PLC0415
 
@@ -253,26 +237,14 @@ def _jobs(args: argparse.Namespace) -> int:
     return HELD
 
 
-def _keys_new(args: argparse.Namespace) -> int:
+def _keys(args: argparse.Namespace) -> int:
     from swarm_consensus.cli import keys  # noqa: PLC0415
     from swarm_consensus.network import key_files  # noqa: PLC0415
 
-    make = keys.new_groups if args.group else keys.new_keys
-    sys.stdout.write(make(key_files.folder(args.dir), args.names, args.expires))
-    return HELD
-
-
-def _keys_show(args: argparse.Namespace) -> int:
-    from swarm_consensus.cli import keys  # noqa: PLC0415
-    from swarm_consensus.network import key_files  # noqa: PLC0415
-
-    sys.stdout.write(keys.show(key_files.folder(args.dir), args.names))
-    return HELD
-
-
-def _keys_list(args: argparse.Namespace) -> int:
-    from swarm_consensus.cli import keys  # noqa: PLC0415
-    from swarm_consensus.network import key_files  # noqa: PLC0415
-
-    sys.stdout.write(keys.show_all(key_files.folder(args.dir)))
+    folder = key_files.folder(args.dir)
+    if args.action == "new":
+        text = (keys.new_groups if args.group else keys.new_keys)(folder, args.names, args.expires)
+    else:
+        text = keys.show(folder, args.names) if args.action == "show" else keys.show_all(folder)
+    sys.stdout.write(text)
     return HELD

@@ -126,8 +126,6 @@ class Decider:
         self._stored = saved
         self._resume()
 
-    # queries
-
     @property
     def decided(self) -> bytes | None:
         """The decided value, or None if there is none yet."""
@@ -164,8 +162,6 @@ class Decider:
         self._stored = self._state
         out, self._out = self._out, []
         return saved, out
-
-    # events
 
     def tick(self) -> None:
         """Advance the local clock by one tick."""
@@ -310,8 +306,6 @@ class Decider:
         newest = newest_certificate(changes)
         self._propose(self._value if newest is None else newest.value, tuple(changes))
         self._advance()
-
-    # output
 
     def _prepare(self, proposal: Proposal) -> None:
         vote = self._cast("prepare", proposal.vote.digest)

@@ -11,7 +11,7 @@ from swarm_consensus.agreement.quorum import founding_quorum, has_majority
 MOST = 4  # largest back-off factor of the election timeout
 
 
-class Patience:
+class ElectionTimer:
     """A member's election timer, in local ticks.
 
     The *timer* restarts on a message from the leader or when a vote is granted; when it expires, the member campaigns.
@@ -38,7 +38,7 @@ class Patience:
         self._wait = int(self._rng.integers(least, 2 * least))
         self._deadline = now + self._wait
 
-    def stood(self) -> None:
+    def back_off(self) -> None:
         """Back off after this member has become a candidate."""
         self._backoff = min(2 * self._backoff, MOST)
 
@@ -48,7 +48,7 @@ class Patience:
             self._backoff = 1
             self.restart(now)
 
-    def heard_leader(self, now: int) -> None:
+    def record_leader(self, now: int) -> None:
         """Record a message from the leader."""
         self._contact = now
         self._deadline = now + self._wait

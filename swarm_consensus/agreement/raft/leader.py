@@ -53,8 +53,6 @@ class Leader:
         else:
             self._append(NOTHING, b"")
 
-    # requests
-
     def propose(self, data: bytes) -> bool:
         """Append a command; return False during a leadership transfer or if too many entries are uncommitted."""
         log = self._state.log
@@ -145,8 +143,6 @@ class Leader:
             self._rounds.wait(member, token, state.log.commit)
             self._heartbeat_due = state.now
 
-    # queries
-
     @property
     def is_established(self) -> bool:
         """Whether an entry of this term is committed; only then is the commit index up to date (section 6.4)."""
@@ -172,8 +168,6 @@ class Leader:
         reply takes longer than the election timeout. The only cost is that a partitioned leader steps down later.
         """
         return self._state.now - self._rounds.confirmed > self._quorum_timeout
-
-    # events
 
     def tick(self) -> None:
         """Abort a leadership transfer that has timed out, and readmit members that lost their disk."""

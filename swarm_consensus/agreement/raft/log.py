@@ -26,7 +26,6 @@ class Log:
 
     @property
     def last_term(self) -> int:
-        """Term of the last entry."""
         return self._entries[-1].term if self._entries else self.base_term
 
     def term_at(self, index: int) -> int:
@@ -65,7 +64,6 @@ class Log:
         return tuple(chosen)
 
     def append(self, entries: Sequence[Entry]) -> None:
-        """Add entries at the end."""
         self._entries.extend(entries)
         self.last += len(entries)
 

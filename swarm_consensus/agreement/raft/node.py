@@ -18,7 +18,7 @@ from numpy.random import Generator
 
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.quorum import has_majority
-from swarm_consensus.agreement.raft.election import ElectionBallot, Patience
+from swarm_consensus.agreement.raft.election import ElectionBallot, ElectionTimer
 from swarm_consensus.agreement.raft.follower import Follower
 from swarm_consensus.agreement.raft.handover import Handover
 from swarm_consensus.agreement.raft.leader import Leader
@@ -79,13 +79,11 @@ class Node:
         self._pre_ballot: ElectionBallot | None = None  # pre-votes for the next term
         self._campaign_tick = 0  # tick at which this member became a candidate in the current term
         self._alone_after = alone_after
-        self._patience = Patience(settings.election_ticks, rng)
+        self._patience = ElectionTimer(settings.election_ticks, rng)
         self._follower = self.following(self.state)
         self._handover = Handover(self.state, saved.vote)
         self._dirty = True  # an input has arrived since the last `ready`, so there may be output
         self._handlers = {kind: getattr(self, name) for kind, name in _HANDLERS.items()}
-
-    # requests
 
     def propose(self, data: bytes) -> bool:
         """Propose a command, forwarding it to the leader if necessary.
@@ -165,8 +163,6 @@ class Node:
             where = "no leader is known" if known is None else f"member {known} leads"
             raise AgreementError(f"only the leader changes {what}; {where}")
         return self.lead
-
-    # events
 
     def tick(self) -> None:
         """Advance the local clock by one tick."""
@@ -248,7 +244,7 @@ class Node:
             self._pre_ballot = ballot
         else:
             self._ballot, self._campaign_tick = ballot, state.now
-            self._patience.stood()
+            self._patience.back_off()
         term = state.term + 1 if pre else state.term
         log, config = state.log, state.members.current
         for voter in config.voters:
@@ -347,7 +343,7 @@ class Node:
             return False
         self._ballot = self._pre_ballot = None
         self.state.leader = message.sender
-        self._patience.heard_leader(self.state.now)
+        self._patience.record_leader(self.state.now)
         return True
 
     def _on_append(self, message: Append) -> None:
@@ -384,8 +380,6 @@ class Node:
         if self.lead and self.lead.is_removed():
             self.lead.send()  # so that the others learn that the removal is committed
             self._follow(self.state.term, None)
-
-    # output
 
     def ready(self) -> Ready | None:
         """Return what is to be persisted, sent and applied, or None. Call `advance` before any other method."""
