@@ -171,8 +171,6 @@ class Storage:
         """Checkpoint the write-ahead log into the database file, and close it."""
         self._base.close()
 
-    # writing
-
     def _make(self, owner: str, config: Config) -> None:
         for statement in _TABLES.strip().split(";\n"):
             self._base.execute(statement)
@@ -219,8 +217,6 @@ class Storage:
             head.disk,
         )
         return head, sums, first
-
-    # reading
 
     def _check_owner(self, owner: str) -> None:
         try:
@@ -270,8 +266,6 @@ class Storage:
         if (snapshot.index + len(entries), self._sums[-1]) != (head.last, head.last_sum):
             raise self._damaged("the end of the log")
         return Saved(head.vote, snapshot, tuple(entries), head.disk)
-
-    # errors
 
     def _damaged(self, what: str) -> StorageError:
         return StorageError(
