@@ -177,7 +177,7 @@ def test_crashes_that_lose_the_quorum_cause_a_warning() -> None:
     back = {"robot": "r_5", "crash_s": 6, "restart_s": 7}
     voters = {"voters": ["r_1", "r_2", "r_3"]}
     assert weaker(scenario(agreement=voters, faults=deaths)) == (
-        "from 5 s on no majority of the 5 robots lives: those who do stand still",
+        "from 5 s on no majority of the 5 robots lives: the survivors will stop",
         "after 2 s the scripted crashes leave no majority of the 3 voters: the log stops committing",
     )
     assert len(weaker(scenario(agreement=voters, faults=[*deaths, back]))) == 1
