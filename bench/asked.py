@@ -13,7 +13,7 @@ from swarm_consensus.agreement.raft.messages import COMMAND, Entry, Saved, Snaps
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.network.keys import PrivateKey
-from swarm_consensus.systems.shared_log.queries import LogQuestion, SystemComponent, pack_question
+from swarm_consensus.systems.shared_log.queries import LogQuestion, QueriedSection, pack_question
 from swarm_consensus.systems.shared_log.query_client import QueryClient
 from swarm_consensus.systems.shared_log.query_server import ANSWERS_S, QueryServer
 
@@ -29,7 +29,7 @@ def robot(state: int) -> QueryServer:
     return QueryServer(0, lambda: found, lambda: [bytes(150)] * 1000, KEY, b"bench")
 
 
-def answer(part: SystemComponent, place: int) -> Callable[[], object]:
+def answer(part: QueriedSection, place: int) -> Callable[[], object]:
     """Return what answers one question a second."""
     teller, question, now = robot(STATE), pack_question(LogQuestion(1, 0, part, place)), 0.0
 

@@ -11,13 +11,13 @@ from matplotlib.backends.backend_agg import FigureCanvasAgg
 from matplotlib.figure import Figure
 from matplotlib.patches import Polygon
 from PIL import Image
+from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.diagram import Curve, Dash, Diagram, Patch, Symbol, Symbols
 from swarm_consensus.evaluation.plots import Series
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 

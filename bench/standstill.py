@@ -24,11 +24,11 @@ from records import Crossed, read
 from rich.console import Console
 from rich.table import Table
 from safety import movement
+from swarm_consensus.run.run import resolve
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import resolve
 from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place

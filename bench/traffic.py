@@ -117,7 +117,7 @@ def scene(kind: str, side: int, seed: int) -> Scenario:
 
 
 @dataclass(frozen=True)
-class FilterResult:
+class TrafficResult:
     """What came of one run."""
 
     place: str
@@ -157,7 +157,7 @@ def least_time(ways: ShortestPaths, ends: Sequence[tuple[Array, Array]]) -> floa
     return found / ROVER.speed
 
 
-def passed(kind: str, side: int, seed: int, without: bool = False) -> FilterResult:
+def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficResult:
     """Run one, with the right of way or without."""
     if without:
         systems.SHIPPED.pop("right_of_way", None)
@@ -177,7 +177,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> FilterResu
     least = least_time(ways, [(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)])
     nearest = min(float(pdist(places).min()) for places in watch.places)
     time = late / rate if late < len(watch.away) else None
-    return FilterResult(kind, side, seed, time, least, nearest)
+    return TrafficResult(kind, side, seed, time, least, nearest)
 
 
 def main() -> None:

@@ -16,10 +16,10 @@ from launch.events.process import ProcessExited
 from launch.substitutions import LaunchConfiguration
 from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
+from swarm_consensus.run.run import resolve
 
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import resolve
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.loading import dump
 

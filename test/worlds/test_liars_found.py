@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
@@ -19,7 +20,6 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Agreement, Scenario, Security
 from swarm_consensus.scenario.checks import check
@@ -82,7 +82,8 @@ def test_forced_to_run_with_three_liars_the_honest_decide_two_ways_and_the_repor
     assert "decided_alike" in failed(verdict)
     (found,) = [each for each in verdict.expectations if each.name == "decided_alike"]
     assert found.value == "meeting 3.000 3.000 by 2 of 4; meeting -6.000 -3.000 by 2 of 4"
-    assert any("decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are tol" in n for n in verdict.notes)
+    unsafe = "decision 'meeting' is unsafe: 3 of 7 members are captured, 2 are tolerated"
+    assert any(unsafe in note for note in verdict.notes)
     assert "has decided" in found.detail
 
 

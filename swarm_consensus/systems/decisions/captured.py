@@ -13,7 +13,7 @@ from swarm_consensus.agreement.byzantine.messages import Prepare, Proposal, Prov
 from swarm_consensus.agreement.byzantine.votes import Conflict, SignedVote, digest_of
 from swarm_consensus.systems.decisions.replicas import (
     DecisionRequest,
-    DecodedFrame,
+    OutgoingMessage,
     ReplicaConfig,
     VotingRecord,
     Witness,
@@ -78,9 +78,9 @@ class Traitor:
         for twin in self._twins:
             twin.tick()
 
-    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
+    def ready(self) -> tuple[VotingRecord | None, list[OutgoingMessage]]:
         """Return each twin's messages to its side and to the other compromised robots."""
-        outgoing: list[DecodedFrame] = []
+        outgoing: list[OutgoingMessage] = []
         for number, twin in enumerate(self._twins):
             for letter in twin.ready()[1]:
                 to = self._roster[letter.to]

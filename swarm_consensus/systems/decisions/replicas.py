@@ -38,7 +38,7 @@ class Witness(msgspec.Struct, array_like=True, frozen=True, tag="bw"):
 
 
 Word: TypeAlias = Message | DecisionRequest | Witness
-DecodedFrame: TypeAlias = tuple[tuple[int, ...], Word]  # recipients' robot indexes, and the message
+OutgoingMessage: TypeAlias = tuple[tuple[int, ...], Word]  # recipients' robot indexes, and the message
 
 
 class VotingRecord(msgspec.Struct, array_like=True, frozen=True):
@@ -80,7 +80,7 @@ class Participant(Protocol):
     def tick(self) -> None:
         """Advance one tick."""
 
-    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
+    def ready(self) -> tuple[VotingRecord | None, list[OutgoingMessage]]:
         """Return the record to store, or None, and the messages to send afterwards."""
 
 
@@ -157,10 +157,10 @@ class VotingReplica:
         self._decider.tick()
         self._decided_for += self.decision is not None
 
-    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
+    def ready(self) -> tuple[VotingRecord | None, list[OutgoingMessage]]:
         """Return the record to store, or None, and the messages to send afterwards."""
         saved, letters = self._decider.ready()
-        outgoing: list[DecodedFrame] = [((self._roster[letter.to],), letter.message) for letter in letters]
+        outgoing: list[OutgoingMessage] = [((self._roster[letter.to],), letter.message) for letter in letters]
         if self.decision is not None and self._asked:
             outgoing.append((tuple(sorted(self._asked)), self.decision))
         self._asked = set()
@@ -212,7 +212,7 @@ class ObservingReplica:
         """Advance one tick."""
         self._wait -= 1
 
-    def ready(self) -> tuple[VotingRecord | None, list[DecodedFrame]]:
+    def ready(self) -> tuple[VotingRecord | None, list[OutgoingMessage]]:
         """Return the record to store, or None, and the messages to send afterwards."""
         ballot = VotingRecord(DecisionState(decision=self.decision)) if self._changed else None
         self._changed = False

@@ -25,7 +25,7 @@ LARGEST = 4096  # maximum bytes of a page, signature included
 ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envelope
 PURPOSE = b"swarm told"
 
-SystemComponent: TypeAlias = Literal["log", "state", "journal"]
+QueriedSection: TypeAlias = Literal["log", "state", "journal"]
 
 
 class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
@@ -33,7 +33,7 @@ class LogQuestion(msgspec.Struct, array_like=True, frozen=True):
 
     number: Count  # never reused
     robot: Member  # the robot being queried
-    part: SystemComponent
+    part: QueriedSection
     place: Count  # entry index, byte offset in the snapshot, or journal line
 
 

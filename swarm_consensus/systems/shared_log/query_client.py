@@ -22,7 +22,7 @@ from swarm_consensus.systems.shared_log.queries import (
     Lines,
     LogPage,
     LogQuestion,
-    SystemComponent,
+    QueriedSection,
     pack_question,
     read_told,
 )
@@ -66,7 +66,7 @@ class QueryClient:
         self.refused: Counter[str] = Counter()  # rejected pages, by cause
         self.sent = 0  # requests, including retransmissions
         self._robot, self._number, self._accept, self._again = robot, number, accept, again
-        self._part: SystemComponent = "journal" if wanted == "journal" else "state"
+        self._part: QueriedSection = "journal" if wanted == "journal" else "state"
         self._place = 0
         self._last_sent: float | None = None  # when the current request was last sent
         self._alive: float | None = None  # time of the latest page, or of the first request
@@ -166,7 +166,7 @@ class QueryClient:
             self.done = end >= known.last
             self._ask("log", end + 1, bool(page.entries))
 
-    def _ask(self, part: SystemComponent, place: int, progressed: bool) -> None:
+    def _ask(self, part: QueriedSection, place: int, progressed: bool) -> None:
         """Set the next request."""
         self._part, self._place = part, min(place, LAST)
         where = {"log": "entry", "state": "byte", "journal": "line"}[part]

@@ -28,7 +28,7 @@ from swarm_consensus.systems.shared_log.queries import (
     Lines,
     LogPage,
     LogQuestion,
-    SystemComponent,
+    QueriedSection,
     pack_question,
     pack_told,
     read_told,
@@ -50,7 +50,7 @@ def teller(state: State, journal: Sequence[bytes] = (), key: PrivateKey | None =
     return QueryServer(OWN, lambda: state, lambda: journal, key, SWARM)
 
 
-def asked(robot: QueryServer, part: SystemComponent, place: int, now: float = 0.0) -> Page:
+def asked(robot: QueryServer, part: QueriedSection, place: int, now: float = 0.0) -> Page:
     data = robot.answer(pack_question(LogQuestion(5, OWN, part, place)), now)
     assert data is not None
     assert len(data) <= LARGEST
@@ -76,7 +76,7 @@ def test_of_an_empty_log_there_is_a_snapshot_and_nothing_behind_it() -> None:
 @pytest.mark.parametrize(
     ("part", "place"), [("log", 0), ("log", 12), ("log", MOST), ("journal", 2), ("journal", MOST), ("state", MOST)]
 )
-def test_position_out_of_range_gives_an_empty_page(part: SystemComponent, place: int) -> None:
+def test_position_out_of_range_gives_an_empty_page(part: QueriedSection, place: int) -> None:
     page = asked(teller(standing(commands(10)), [b"line"]), part, place)
     told = page.data if isinstance(page, Chunk) else page.lines if isinstance(page, Lines) else page.entries
     assert not told
