@@ -1,4 +1,4 @@
-"""The moving picture of the README: the world `corridor`, seed 0, in PyBullet. Writes docs/images/corridor.gif."""
+"""The animation in the README: the world `corridor`, seed 0, in PyBullet. Writes docs/images/corridor.gif."""
 
 from __future__ import annotations
 
@@ -6,15 +6,12 @@ import tempfile
 from pathlib import Path
 
 import numpy as np
-from matplotlib.axes import Axes
 from matplotlib.backends.backend_agg import FigureCanvasAgg
-from matplotlib.figure import Figure
-from matplotlib.patches import Polygon
 from PIL import Image
 from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation import plots
-from swarm_consensus.evaluation.diagram import Curve, Dash, Diagram, Patch, Symbol, Symbols
+from swarm_consensus.evaluation.drawing import figure_of
 from swarm_consensus.evaluation.plots import Series
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.run.options import Options
@@ -22,41 +19,20 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 
 TARGET = Path(__file__).resolve().parents[1] / "docs" / "images" / "corridor.gif"
-STEP = 0.5  # s, of the run, from one picture to the next
-SPEED = 5.0  # of the film, to the run
-AFTER = 6.0  # s, of the run, from the last arrival to the last picture
-LAST = 3000  # ms, for which the last picture stands
+STEP = 0.5  # simulated s between two frames
+SPEED = 5.0  # playback speed relative to simulated time
+AFTER = 6.0  # simulated s from the last arrival to the last frame
+LAST = 3000  # ms for which the last frame is shown
 COLOURS = 32
-LINES: dict[Dash, str] = {"solid": "-", "dashed": "--", "dotted": ":"}
-MARKERS: dict[Symbol, str] = {"circle": "o", "square": "s", "star": "*", "cross": "X", "x": "x"}
-
-
-def draw(diagram: Diagram, axes: Axes) -> None:
-    """Draw a map on axes of matplotlib, which makes pixels of it."""
-    for part in diagram.parts:
-        if isinstance(part, Patch):
-            look = {"facecolor": part.fill, "edgecolor": part.edge, "linestyle": LINES[part.dash]}
-            axes.add_patch(Polygon(part.corners, **look))
-        elif isinstance(part, Curve):
-            line = {"linestyle": LINES[part.dash], "linewidth": 0.75 * part.width, "alpha": part.opacity}
-            axes.plot(part.x, part.y, color=part.colour, label=part.label or None, **line)
-        elif isinstance(part, Symbols):
-            inside, rim = ("white", part.colour) if part.hollow else (part.colour, "white")
-            look = {"markerfacecolor": inside, "markeredgecolor": rim, "markersize": 1.5 * part.radius}
-            axes.plot(part.x, part.y, MARKERS[part.kind], label=part.label or None, **look)
-    axes.legend(loc="lower left", bbox_to_anchor=(0.0, 1.0), fontsize=8, ncols=6, frameon=False, columnspacing=1.0)
-    axes.set(xlabel=diagram.x, ylabel=diagram.y, aspect="equal")
 
 
 def moment(scenario: Scenario, series: Series, tick: int) -> Image.Image:
     """Draw the run as if it had ended at a tick."""
-    figure = Figure(figsize=(8.0, 5.2), dpi=100, layout="constrained")
-    axes = figure.add_subplot()
-    axes.spines[["top", "right"]].set_visible(False)
-    draw(plots.ground_plan(scenario, {**series, **{key: series[key][: tick + 1] for key in ("path", "goal")}}), axes)
-    axes.set_title(f"{series['time'][tick]:.0f} s", loc="right")
-    canvas = FigureCanvasAgg(figure)
-    canvas.draw()
+    so_far = {**series, **{key: series[key][: tick + 1] for key in ("path", "goal")}}
+    with figure_of(lambda axes: plots.ground_plan(axes, scenario, so_far), 8.0, 5.2) as figure:
+        figure.axes[0].set_title(f"{series['time'][tick]:.0f} s", loc="right")
+        canvas = FigureCanvasAgg(figure)
+        canvas.draw()
     return Image.fromarray(np.asarray(canvas.buffer_rgba())).convert("RGB")
 
 

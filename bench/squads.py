@@ -20,6 +20,7 @@ import msgspec
 import numpy as np
 from campaign import carried_on, options
 from joblib import delayed
+from matplotlib.axes import Axes
 from mesh import RATE, in_range, square
 from records import Tally, fingerprint, read
 from rich.console import Console
@@ -34,8 +35,7 @@ from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.storage import NUMBERED
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.diagram import Curve, Diagram, Symbols
-from swarm_consensus.evaluation.drawing import diagram_svg
+from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.plots import BLUE, RED
 from swarm_consensus.network.frame import MTU, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
@@ -226,14 +226,15 @@ def main() -> None:
 def draw(found: Array) -> None:
     """Draw the table: squads, then rates measured and by the model, without a pause and with one."""
     squads, settled, model, paused, slower = found
-    parts = [
-        Curve(squads, model, BLUE, "dashed", label="model"),
-        Symbols(squads, settled, "circle", BLUE, label="measured"),
-        Curve(squads, slower, RED, "dashed", label="model, all pause at barriers"),
-        Symbols(squads, paused, "square", RED, label="measured"),
-    ]
-    picture = diagram_svg(Diagram("squads", "commands settled a second", parts, limits=(0.0, None)), 560, 300)
-    picture = picture.replace("currentColor", "#1f2933")  # seen by itself, on its own ground
+
+    def plot(axes: Axes) -> None:
+        axes.plot(squads, model, "--", color=BLUE, label="model")
+        axes.plot(squads, settled, "o", color=BLUE, label="measured")
+        axes.plot(squads, slower, "--", color=RED, label="model, all pause at barriers")
+        axes.plot(squads, paused, "s", color=RED, label="measured")
+        axes.set(xlabel="squads", ylabel="commands committed per second", ylim=(0.0, None), xmargin=0.03)
+
+    picture = svg(plot, 5.8, 3.1)
     head, _, rest = picture.partition(">")
     PICTURE.write_text(f'{head}><rect width="100%" height="100%" rx="8" fill="#f5f7fa"/>{rest}\n', encoding="utf-8")
 

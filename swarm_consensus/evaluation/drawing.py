@@ -1,241 +1,151 @@
-"""Pictures as SVG, written directly: text in the reader's font, in the page's colour, and no point that isn't seen."""
+"""Renders the plots of the report as inline SVG, with matplotlib.
+
+A plot is a function that draws on the axes that it is given. matplotlib is imported only when one is rendered, since
+an on-board install does not have it. Margins are fixed: automatic layout would draw each plot twice.
+"""
 
 from __future__ import annotations
 
-import html
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, pairwise
-from typing import Any, TypeAlias
+import io
+import math
+import re
+import warnings
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 import numpy as np
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.axis import Axis, LogAxis, axis_of, log_axis_of
-from swarm_consensus.evaluation.diagram import (
-    INK,
-    Bars,
-    Curve,
-    Diagram,
-    MapLabel,
-    Patch,
-    Period,
-    Ribbon,
-    Symbols,
-    SystemComponent,
-    Threshold,
-)
-from swarm_consensus.evaluation.strokes import DASHES, area, path_of, paths_of, runs, stroke, symbols
-from swarm_consensus.evaluation.thinning import thinned
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+    from matplotlib.figure import Figure
 
-_LETTER = 6.2  # px, about the width of one
-_LINE = 16.0  # px, height of a line of text
-_EDGE = 8.0  # px, free at the right and at the top
-_LEFT, _BELOW = 62.0, 38.0  # px, for the words of the axes
-_BETWEEN = 58.0  # px, between two ticks at least; upwards half of it
-_MARGIN = 0.04  # of the span of values, free beyond the highest and the lowest
-_LAST = 0.005  # of the span of time, free at its end: a run of 60 s has its last tick before, and its axis goes to 60
-_DECADES = 1e-6  # of the highest value: what lies farther below, mostly round-off, stands at the axis' end
-_Named: TypeAlias = Curve | Symbols | Threshold | Ribbon
+Plot: TypeAlias = "Callable[[Axes], object]"
 
-
-def diagram_svg(diagram: Diagram, width: float, height: float) -> str:
-    """Return a picture with two axes; width and height in px, of which a map may use less."""
-    x, y = _spans(diagram)
-    left, right = _LEFT, width - _EDGE
-    legend, rows = _legend([part for part in diagram.parts if isinstance(part, _Named) and part.label], left, right)
-    top, bottom = _EDGE + rows * _LINE, height - _BELOW
-    if diagram.plan:
-        wide, high = x[1] - x[0], y[1] - y[0]
-        scale = min((right - left) / wide, (bottom - top) / high)
-        left += (right - left - scale * wide) / 2
-        right, bottom = left + scale * wide, top + scale * high
-    across = axis_of(*x, left, right)
-    up = log_axis_of(*y, bottom, top) if diagram.logarithmic else axis_of(*y, bottom, top, whole=diagram.whole)
-    lines = _lines([part for part in diagram.parts if isinstance(part, Curve)], across, up)
-    data = "".join(chain.from_iterable(_part(part, across, up, lines) for part in diagram.parts))
-    frame = _frame(across, up, diagram)
-    return _page(width, bottom + _BELOW, [frame, f'<g transform="scale(.1)">{data}</g>', legend])
+_LEFT, _BELOW, _EDGE = 0.68, 0.42, 0.12  # inches: margins for the axis labels, and on the other two sides
+_LETTER, _ROW = 0.066, 0.17  # inches: typical width of a character, and height of a legend row
+_LOG_RANGE = 1e-6  # relative to the largest value: a logarithmic axis clips smaller values, which are mostly round-off
+_HOVER = "hover:"  # prefix of the SVG id of a line that has a tooltip
+_STYLE: Any = {
+    "svg.fonttype": "none",  # text stays text, in the reader's font
+    "svg.hashsalt": "swarm_consensus",  # the same run gives the same bytes
+    "text.parse_math": False,  # users' names and units may contain $
+    "text.usetex": False,
+    "figure.autolayout": False,
+    "figure.constrained_layout.use": False,
+    "font.size": 8.25,
+    "font.sans-serif": ["DejaVu Sans"],
+    "lines.linewidth": 1.0,
+    "axes.axisbelow": True,
+    "axes.edgecolor": "#7f7f7f",
+    "axes.spines.top": False,
+    "axes.spines.right": False,
+    "axes.titley": 1.0,  # automatic placement would lay out all tick labels again
+    "axes.xmargin": 0.0,
+    "axes.grid": True,
+    "grid.color": "#7f7f7f",
+    "grid.alpha": 0.2,
+    "xtick.bottom": False,
+    "ytick.left": False,
+    "xtick.major.size": 0.0,
+    "ytick.major.size": 0.0,
+}
 
 
-def bars_svg(bars: Bars, width: float) -> str:
-    """Return a picture with a bar below the other; width in px, as high as it needs."""
-    left = 16.0 + _LETTER * max(map(len, bars.names), default=0)
-    room = _LETTER * max((len(f"{value:,.0f}") for value in bars.values), default=0) if bars.numbers else 0.0
-    a_bar = 1.25 * _LINE
-    bottom = _EDGE + a_bar * len(bars.names) + 4.0
-    across = axis_of(min([0.0, *bars.values]), max([0.0, *bars.values]) or 1.0, left, width - _EDGE - room)
-    drawn = [_ticks(across, bottom, _EDGE), _text((left + across.end) / 2, bottom + 32.0, bars.x, "middle")]
-    zero = float(across.at(0.0))
-    for place, (name, value, colour) in enumerate(zip(bars.names, bars.values, bars.colours, strict=True)):
-        top, end = _EDGE + place * a_bar, float(across.at(value))
-        box = f'x="{min(zero, end):.1f}" y="{top:.1f}" width="{abs(end - zero):.1f}" height="{_LINE:g}"'
-        drawn += [_text(left - 6.0, top + 12.0, name, "end"), f'<rect {box} fill="{colour}"/>']
-        if bars.numbers:
-            drawn.append(_text(end + 4.0, top + 12.0, f"{value:,.0f}"))
-    return _page(width, bottom + _BELOW, drawn)
+@contextmanager
+def figure_of(plot: Plot, width: float, height: float) -> Iterator[Figure]:
+    """Draw a plot on a new figure, with its size in inches. Render it inside the context, where the style applies."""
+    import matplotlib as mpl  # noqa: PLC0415
+    from matplotlib.figure import Figure  # noqa: PLC0415
+    from matplotlib.transforms import offset_copy  # noqa: PLC0415
+
+    with mpl.rc_context(_STYLE), warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Glyph .* missing from")  # the browser has its own fonts
+        figure = Figure(figsize=(width, height))
+        figure.subplots_adjust(_LEFT / width, _BELOW / height, 1.0 - _EDGE / width, 1.0 - _EDGE / height)
+        axes = figure.add_subplot()
+        axes.locator_params(nbins=6, steps=[1, 2, 5, 10])
+        plot(axes)
+        _legend(figure, axes)
+        axes.xaxis.set_label_coords(0.5, 0.0, offset_copy(axes.transAxes, figure, y=-0.22))
+        axes.yaxis.set_label_coords(0.0, 0.5, offset_copy(axes.transAxes, figure, x=-0.5))
+        yield figure
 
 
-def _page(width: float, height: float, content: Iterable[str]) -> str:
-    size = f'viewBox="0 0 {width:g} {height:.0f}" width="{width:g}" height="{height:.0f}"'
-    font = 'font-family="system-ui, sans-serif" font-size="11" fill="currentColor"'
-    return f'<svg xmlns="http://www.w3.org/2000/svg" {size} {font}>{"".join(content)}</svg>'
+def svg(plot: Plot, width: float = 5.4, height: float = 2.8) -> str:
+    """Return a plot as an ``<svg>`` element with a transparent background; width and height in inches."""
+    from matplotlib.backends.backend_svg import FigureCanvasSVG  # noqa: PLC0415
+
+    text = io.StringIO()
+    with figure_of(plot, width, height) as figure:
+        for background in (figure.patch, *(axes.patch for axes in figure.axes)):
+            background.set_visible(False)
+        canvas: Any = FigureCanvasSVG(figure)
+        canvas.print_svg(text, metadata=dict.fromkeys(("Date", "Creator", "Format", "Type")))
+    image = text.getvalue()[text.getvalue().index("<svg") :]
+    image = re.sub(rf"""<g id=(["']){_HOVER}(.*?)\1>""", r"<g><title>\2</title>", image)
+    image = re.sub(r'<g id="[^"]*"', "<g", image)  # the plots of a page would repeat these ids
+    return re.sub(r'<path d="[^"]*"', lambda path: re.sub(r"(?<=\.\d\d)\d+|\n", "", path[0]), image)
 
 
-def _spans(diagram: Diagram) -> tuple[tuple[float, float], tuple[float, float]]:
-    """Return from where to where the axes go, so that all parts are seen."""
-    across: list[Any] = []
-    up: list[Any] = []
-    for part in diagram.parts:
-        if isinstance(part, Curve | Symbols):
-            across.append(part.x)
-            up.append(part.y)
-        elif isinstance(part, Ribbon):
-            up += [part.low, part.high]
-        elif isinstance(part, Patch):
-            across.append(part.corners[:, 0])
-            up.append(part.corners[:, 1])
-        elif isinstance(part, Threshold):
-            up.append([part.value])
-    x, y = _ends(across), _ends(up, positive=diagram.logarithmic)
-    if diagram.plan:
-        free = _MARGIN * max(x[1] - x[0], y[1] - y[0]) or 1.0
-        return (x[0] - free, x[1] + free), (y[0] - free, y[1] + free)
-    x = x[0], x[1] + _LAST * (x[1] - x[0])
-    if diagram.logarithmic:
-        bounds = [part.value for part in diagram.parts if isinstance(part, Threshold) and part.value > 0.0]
-        return x, (max(y[0], min([_DECADES * y[1], *(0.1 * bound for bound in bounds)])), y[1])
-    free = _MARGIN * ((y[1] - y[0]) or abs(y[1]))
-    low, high = diagram.limits
-    low, high = y[0] - free if low is None else low, y[1] + free if high is None else high
-    return x, (low, high if low < high else low + 1.0)
+def _legend(figure: Figure, axes: Axes) -> None:
+    """Put the legend above the axes, where it hides no data, and crop the figure to the height of a map."""
+    handles, labels = axes.get_legend_handles_labels()
+    width, height = figure.get_size_inches()
+    top = _EDGE
+    if labels:
+        columns = max(1, int((width - _LEFT) / (0.42 + _LETTER * max(map(len, labels)))))
+        top += _ROW * math.ceil(len(labels) / columns)
+        spacing: Any = {"borderaxespad": 0.0, "columnspacing": 1.0, "handletextpad": 0.5, "labelspacing": 0.4}
+        corner = (_LEFT / width, 1.0)
+        figure.legend(handles, labels, loc="upper left", bbox_to_anchor=corner, ncols=columns, frameon=False, **spacing)
+    if axes.get_aspect() == 1.0:
+        height = min(height, top + _BELOW + max(1.0, (width - _LEFT - _EDGE) * axes.get_data_ratio()))
+        figure.set_figheight(height)
+    figure.subplots_adjust(bottom=_BELOW / height, top=1.0 - top / height)
 
 
-def _ends(values: Iterable[Any], *, positive: bool = False) -> tuple[float, float]:
-    """Return the lowest and the highest of all numbers that are there; something to draw if there is none."""
-    array = np.concatenate([np.zeros(0), *values])
-    there = array[np.isfinite(array) & (array > 0.0 if positive else True)]
-    if len(there):
-        return float(there.min()), float(there.max())
-    return (1.0, 10.0) if positive else (0.0, 1.0)
+def tooltip(text: str) -> str:
+    """Return the `gid` that makes a line show a text under the mouse pointer."""
+    return _HOVER + text
 
 
-# --- axes and words
+def time_axes(axes: Axes, label: str, *, from_zero: bool = True, integer: bool = False) -> None:
+    """Label a plot over time. Call it after drawing, since it fixes the limits; `integer` is for counts."""
+    axes.set_xlabel("time, s")
+    axes.set_ylabel(label)
+    begin, end = axes.get_xlim()
+    axes.set_xlim(begin, end + 0.005 * (end - begin))  # the last tick is just before the end: show the end's label
+    if from_zero:
+        high = axes.dataLim.y1
+        axes.set_ylim(0.0, 1.05 * high if 0.0 < high < math.inf else 1.0)
+    if integer:
+        axes.locator_params(axis="y", integer=True)
 
 
-def _frame(across: Axis, up: Axis | LogAxis, diagram: Diagram) -> str:
-    """Draw both axes with their ticks, a grid, and what they show."""
-    left, right, bottom, top = across.begin, across.end, up.begin, up.end
-    marks = up.ticks(_BETWEEN if diagram.plan else _BETWEEN / 2)
-    grid = "".join(f"M{left:.1f} {at:.1f}H{right:.1f}" for at, _ in marks)
-    words = "".join(_text(left - 6.0, at + 4.0, text, "end") for at, text in marks)
-    turned = f'text-anchor="middle" transform="translate({left - 50:.0f} {(top + bottom) / 2:.0f})rotate(-90)"'
-    return (
-        f'<path d="{grid}" stroke="{INK}" stroke-opacity=".12"/>{words}<text {turned}>{html.escape(diagram.y)}</text>'
-        f"{_ticks(across, bottom, top)}{_text((left + right) / 2, bottom + 32.0, diagram.x, 'middle')}"
-        f'<path d="M{left:.1f} {top:.1f}V{bottom:.1f}H{right:.1f}" fill="none" stroke="{INK}" stroke-opacity=".6"/>'
-    )
+def log_plot(axes: Axes, time: Any, values: Any, colour: str, bounds: Sequence[float]) -> None:
+    """Plot positive values on a logarithmic axis that spans whole decades and includes the bounds."""
+    bounds = [bound for bound in bounds if bound > 0.0]
+    shown = [*values[np.isfinite(values)].tolist(), *bounds] or [1.0]
+    low = max(min(shown), min([_LOG_RANGE * max(shown), *(0.1 * bound for bound in bounds)]))
+    first = math.floor(math.log10(low))
+    last = max(first + 1, math.ceil(math.log10(max(shown))))
+    axes.set_yscale("log")
+    axes.set_ylim(10.0**first / 1.1, 10.0**last * 1.1)
+    axes.minorticks_off()
+    decades = [10.0**power for power in range(last, first - 1, -math.ceil((last - first) / 6))]
+    axes.set_yticks(decades, [f"{value:g}" for value in decades])  # the default labels are mathtext
+    axes.plot(time, np.maximum(values, 10.0**first), color=colour)
 
 
-def _ticks(across: Axis, bottom: float, top: float) -> str:
-    """Draw the ticks of the horizontal axis, and their lines of the grid."""
-    marks = across.ticks(_BETWEEN)
-    grid = "".join(f"M{at:.1f} {bottom:.1f}V{top:.1f}" for at, _ in marks)
-    words = "".join(_text(at, bottom + 16.0, text, "middle") for at, text in marks)
-    return f'<path d="{grid}" stroke="{INK}" stroke-opacity=".12"/>{words}'
-
-
-def _text(x: float, y: float, words: str, anchor: str = "start") -> str:
-    where = "" if anchor == "start" else f' text-anchor="{anchor}"'
-    return f'<text x="{x:.1f}" y="{y:.1f}"{where}>{html.escape(words, quote=False)}</text>'
-
-
-def _legend(parts: Sequence[_Named], left: float, right: float) -> tuple[str, int]:
-    """Return the legend, which stands above the picture and hides nothing, and how many lines it has."""
-    drawn, at, row = [], left, 0
-    for part in parts:
-        width = 36.0 + _LETTER * len(part.label)
-        if at + width > right and at > left:
-            at, row = left, row + 1
-        middle = _EDGE + row * _LINE + 2.0
-        drawn.append(f'<g transform="scale(.1)">{_sample(part, at, middle)}</g>')
-        drawn.append(_text(at + 23.0, middle + 4.0, part.label))
-        at += width
-    return "".join(drawn), row + 1 if parts else 0
-
-
-def _sample(part: _Named, left: float, middle: float) -> str:
-    """Show what a part looks like, in a place 18 px wide."""
-    ends = np.array([[left, middle], [left + 18.0, middle]])
-    if isinstance(part, Symbols):
-        return symbols(ends.mean(axis=0, keepdims=True), part)
-    if isinstance(part, Ribbon):
-        corners = np.repeat(ends, 2, axis=0) + np.array([[0.0, 4.0], [0.0, -4.0], [0.0, -4.0], [0.0, 4.0]])
-        return area(corners, part.colour, 0.3)
-    return stroke(path_of(ends), part if isinstance(part, Curve) else _line_of(part))
-
-
-# --- data
-
-
-def _part(part: SystemComponent, across: Axis, up: Axis | LogAxis, lines: Iterator[str]) -> Iterator[str]:
-    """Draw a part, in tenths of a pixel; the paths of all curves come in their order."""
-    if isinstance(part, Curve):
-        yield stroke(next(lines), part)
-    elif isinstance(part, Symbols):
-        yield symbols(np.stack([across.at(part.x), up.at(part.y)], axis=1), part) if len(part.x) else ""
-    elif isinstance(part, Threshold):
-        level = float(up.at(part.value))
-        yield stroke(path_of(np.array([[across.begin, level], [across.end, level]])), _line_of(part))
-    elif isinstance(part, Ribbon):
-        for run in runs(np.isfinite(part.low) & np.isfinite(part.high)):
-            x, y = np.tile(part.x[run], 2), np.concatenate([part.low[run], part.high[run]])
-            points, sizes = thinned(np.stack([across.at(x), up.at(y)], axis=1), np.repeat(len(x) // 2, 2))
-            there, back = np.split(points, sizes[:1])
-            yield area(np.concatenate([there, back[::-1]]), part.colour, 0.3)
-    elif isinstance(part, Period):
-        yield from _period(part, across, up)
-    elif isinstance(part, MapLabel):
-        place = f'x="{10.0 * float(across.at(part.x)) + 70:.0f}" y="{10.0 * float(up.at(part.y)) - 50:.0f}"'
-        yield f'<text {place} font-size="100">{html.escape(part.text, quote=False)}</text>'
-    else:
-        corners = np.stack([across.at(part.corners[:, 0]), up.at(part.corners[:, 1])], axis=1)
-        look = f'fill="{part.fill}" stroke="{part.edge}" stroke-width="10"{DASHES[part.dash]}'
-        yield f'<path d="{path_of(corners)}z" {look}/>'
-
-
-def _line_of(threshold: Threshold) -> Curve:
-    return Curve((), (), threshold.colour, threshold.dash, 1.2, label=threshold.label)
-
-
-def _lines(curves: Sequence[Curve], across: Axis, up: Axis | LogAxis) -> Iterator[str]:
-    """Yield the path of each curve. All are thinned together: a call of numpy costs more than its work for one."""
-    if not curves:
-        return
-    corners = [_corners(curve) for curve in curves]
-    x, y = np.concatenate(corners, axis=1)
-    curve = np.repeat(np.arange(len(curves)), [each.shape[1] for each in corners])
-    there = np.isfinite(x) & np.isfinite(y)
-    if isinstance(up, LogAxis):
-        there &= y > 0.0
-    follows = np.append(False, there[:-1] & (curve[1:] == curve[:-1]))  # the point before it on its line
-    begins = np.flatnonzero(~follows[there])
-    points, sizes = np.stack([across.at(x[there]), up.at(y[there])], axis=1), np.diff(begins, append=there.sum())
-    paths = paths_of(*thinned(points, sizes))
-    ends = np.searchsorted(curve[there][begins], np.arange(len(curves) + 1)).tolist()
-    yield from ("".join(paths[begin:end]) for begin, end in pairwise(ends))
-
-
-def _corners(curve: Curve) -> Array:
-    """Return the points that a curve goes through, (2, n)."""
-    points = np.array([curve.x, curve.y], dtype=float)
-    return np.stack([points[0].repeat(2)[1:], points[1].repeat(2)[:-1]]) if curve.steps else points
-
-
-def _period(period: Period, across: Axis, up: Axis | LogAxis) -> Iterator[str]:
-    begin, end = (10.0 * float(across.at(value)) for value in (period.begin, period.end))
-    top, bottom = 10.0 * up.end, 10.0 * up.begin
-    box = f'x="{begin:.0f}" y="{top:.0f}" width="{end - begin:.0f}" height="{bottom - top:.0f}"'
-    yield f'<rect {box} fill="{period.colour}" fill-opacity=".12"/>'
-    for line, words in enumerate(period.words):
-        place = f'x="{begin + 20:.0f}" y="{top + 110 + 120 * line:.0f}" font-size="100"'
-        yield f"<text {place}>{html.escape(words, quote=False)}</text>"
+def bars(axes: Axes, label: str, values: dict[str, float], colours: Sequence[str]) -> Any:
+    """Draw a horizontal bar for each name, resize the figure to fit, and return the bars."""
+    figure: Any = axes.figure
+    figure.set_figheight(_EDGE + _BELOW + 0.21 * max(1, len(values)))
+    longest = max(map(len, values), default=0)
+    figure.subplots_adjust(left=min(0.6, (0.2 + _LETTER * longest) / figure.get_figwidth()))
+    drawn = axes.barh(range(len(values)), [*values.values()], color=colours)
+    axes.set_yticks(range(len(values)), [*values])
+    axes.set(xlabel=label, ylim=(max(1, len(values)) - 0.5, -0.5), xmargin=0.15)
+    axes.yaxis.grid(visible=False)
+    return drawn

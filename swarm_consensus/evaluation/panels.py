@@ -1,43 +1,55 @@
-"""Pictures of the report that show several values of the network or the motion together."""
+"""Plots of the report that combine several series of the network or the motion."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.diagram import Curve, Diagram, Period, Ribbon, SystemComponent
+from swarm_consensus.evaluation.drawing import time_axes
 from swarm_consensus.evaluation.plots import BLUE, GREEN, GREY, ORANGE, RED, Series
 
-_MOST_SPLITS = 3  # labelled; all are shaded
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+_MOST_SPLITS = 3  # partitions that get a label; all are shaded
+_BAND_POINTS = 500  # matplotlib simplifies lines, but not filled areas
 
 
-def connectivity(series: Series) -> Diagram:
-    """Algebraic connectivity: true by radio, true by held links, and as robots tell it; shaded where there are parts.
+def connectivity(axes: Axes, series: Series) -> None:
+    """Draw the algebraic connectivity of the radio graph and of the maintained links, with the robots' estimates.
 
-    Those by range and sight are red, and grey those between which frames did not pass all the same. What robots
-    estimate is of the held links, so the two lines over each other are of one graph.
+    The robots estimate it for the maintained links. Partitions of the radio graph are shaded red. Periods in which
+    that graph is connected but frames do not get through are shaded grey.
     """
     time = series["time"]
-    low, middle, high = spread(series["estimated"])
-    parts: list[SystemComponent] = [
-        Period(begin, end, RED, (f"{count} parts", f"C {share:.2f}") if number < _MOST_SPLITS else ())
+    periods = [
+        (begin, end, RED, f"{count} parts\nC {share:.2f}" if number < _MOST_SPLITS else "")
         for number, (begin, end, count, share) in enumerate(splits(series))
     ]
-    parts += [Period(begin, end, GREY, ("frames", f"in {count} parts")) for begin, end, count in unheard(series)]
-    parts += [
-        Ribbon(time, low, high, ORANGE, label="range over robots"),
-        Curve(time, series["lambda2"], GREY, "dotted", label="radio graph, true"),
-        Curve(time, series["lambda2_held"], BLUE, label="held links, true"),
-        Curve(time, middle, ORANGE, "dashed", label="held links, robots' median"),
-    ]
-    return Diagram("time, s", "lambda2", parts, limits=(0.0, None))
+    periods += [(begin, end, GREY, f"frames\nin {count} parts") for begin, end, count in unheard(series)]
+    full_height = axes.get_xaxis_transform()
+    for colour in dict.fromkeys(period[2] for period in periods):
+        spans = [(begin, end - begin) for begin, end, each, _ in periods if each == colour]
+        axes.broken_barh(spans, (0.0, 1.0), transform=full_height, facecolor=colour, alpha=0.12)
+    for begin, _, _, text in periods:
+        if text:
+            axes.text(begin, 0.98, text, transform=full_height, fontsize=7.5, va="top")
+    low, middle, high = spread(series["estimated"])
+    bins = np.arange(0, len(time), -(-len(time) // _BAND_POINTS))
+    band = np.fmin.reduceat(low, bins), np.fmax.reduceat(high, bins)
+    axes.fill_between(time[bins], *band, color=ORANGE, alpha=0.3, linewidth=0, label="range of estimates")
+    axes.plot(time, series["lambda2"], ":", color=GREY, label="radio graph, true")
+    axes.plot(time, series["lambda2_held"], color=BLUE, label="maintained links, true")
+    axes.plot(time, middle, "--", color=ORANGE, label="median estimate")
+    time_axes(axes, "lambda2")
 
 
 def spread(estimated: Array) -> tuple[Array, Array, Array]:
-    """Lowest, median and highest (t,) of the numbers that are there in each row of (t, n); NaN where none is."""
-    ordered = np.sort(estimated, axis=1)  # NaN comes last
+    """Return the minimum, median and maximum of each row of a (t, n) array, ignoring NaN; NaN for an empty row."""
+    ordered = np.sort(estimated, axis=1)  # NaN sorts last
     count = np.isfinite(estimated).sum(axis=1)
     rows, last = np.arange(len(ordered)), np.maximum(count - 1, 0)
     middle = (ordered[rows, last // 2] + ordered[rows, (last + 1) // 2]) / 2.0
@@ -45,45 +57,42 @@ def spread(estimated: Array) -> tuple[Array, Array, Array]:
 
 
 def splits(series: Series) -> Iterator[tuple[float, float, int, float]]:
-    """Yield the times in which the living are no network: begin and end, s, parts, relative connectivity C."""
+    """Yield each partition of the radio graph: begin and end in s, components, and relative connectivity C."""
     time, parts = series["time"], series["parts"]
-    for begin, end in _torn(parts):
+    for begin, end in _partitions(parts):
         yield float(time[begin]), float(time[end]), int(parts[begin]), float(series["connectivity"][begin])
 
 
 def unheard(series: Series) -> Iterator[tuple[float, float, int]]:
-    """Yield the times in which frames do not pass between all of one network: begin and end, s, and parts."""
+    """Yield each period in which only frame loss partitions the network: begin and end in s, and components."""
     time, heard = series["time"], series.get("heard_parts")  # runs of 0.1.0 have none
     if heard is None:
         return
     parts = np.where(series["parts"] > 1, 1, heard)
-    for begin, end in _torn(parts):
+    for begin, end in _partitions(parts):
         yield float(time[begin]), float(time[end]), int(parts[begin])
 
 
-def _torn(parts: Array) -> Iterator[tuple[int, int]]:
-    """Yield first row, and that after the last, of each time with one number of parts above 1."""
-    turns = [0, *(np.flatnonzero(np.diff(parts)) + 1).tolist()]
-    for begin, end in zip(turns, [*turns[1:], len(parts) - 1], strict=True):
+def _partitions(parts: Array) -> Iterator[tuple[int, int]]:
+    """Yield the first row and the end row of each period with a constant number of components above 1."""
+    changes = [0, *(np.flatnonzero(np.diff(parts)) + 1).tolist()]
+    for begin, end in zip(changes, [*changes[1:], len(parts) - 1], strict=True):
         if parts[begin] > 1:
             yield begin, end
 
 
-def links(series: Series) -> Diagram:
-    """Links that both ends hold, and how many were formed and let go since the start."""
+def links(axes: Axes, series: Series) -> None:
+    """Draw the number of maintained links, and the running totals of links formed and pruned."""
     time = series["time"]
-    lines = [
-        Curve(time, series["links"], BLUE, label="held by both ends"),
-        Curve(time, np.cumsum(series["formed"]), GREEN, "dashed", label="formed so far"),
-        Curve(time, np.cumsum(series["let_go"]), RED, "dotted", label="let go so far"),
-    ]
-    return Diagram("time, s", "links", lines, limits=(0.0, None), whole=True)
+    axes.plot(time, series["links"], color=BLUE, label="maintained")
+    axes.plot(time, np.cumsum(series["formed"]), "--", color=GREEN, label="formed, total")
+    axes.plot(time, np.cumsum(series["let_go"]), ":", color=RED, label="pruned, total")
+    time_axes(axes, "links", integer=True)
 
 
-def order(series: Series) -> Diagram:
-    """Mean pairwise cosine of the velocities of those who move, and the length of their mean heading."""
-    lines = [
-        Curve(series["time"], series["order"], BLUE, label="order: mean pairwise cosine"),
-        Curve(series["time"], series["polarisation"], ORANGE, "dashed", label="polarisation"),
-    ]
-    return Diagram("time, s", "without unit", lines, limits=(-1.05, 1.05))
+def order(axes: Axes, series: Series) -> None:
+    """Draw the mean pairwise cosine of the moving robots' velocities, and the length of their mean heading."""
+    axes.plot(series["time"], series["order"], color=BLUE, label="order: mean pairwise cosine")
+    axes.plot(series["time"], series["polarisation"], "--", color=ORANGE, label="polarisation")
+    axes.set_ylim(-1.05, 1.05)
+    time_axes(axes, "dimensionless", from_zero=False)

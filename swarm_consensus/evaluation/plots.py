@@ -1,28 +1,14 @@
-"""The pictures of the report, drawn from what lies in a run folder."""
+"""The plots of the report. Each function draws on matplotlib axes, from the series of a run folder."""
 
 from __future__ import annotations
 
-import io
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeAlias
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.diagram import (
-    Bars,
-    Curve,
-    Dash,
-    Diagram,
-    MapLabel,
-    Patch,
-    Symbol,
-    Symbols,
-    SystemComponent,
-    Threshold,
-)
-from swarm_consensus.evaluation.drawing import bars_svg, diagram_svg
+from swarm_consensus.evaluation.drawing import bars, time_axes, tooltip
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.scenario import Scenario
@@ -32,74 +18,50 @@ from swarm_consensus.scenario.placement import blocking, distances
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
-# Okabe and Ito's palette: told apart also by the colour blind
+# Okabe and Ito's palette, which colour-blind readers can distinguish. page/report.css maps some for dark mode.
 BLUE, ORANGE, GREEN, RED, GREY = "#0072B2", "#E69F00", "#009E73", "#D55E00", "#7f7f7f"
 BLACK = "#1a1a1a"
 PALETTE = (BLUE, ORANGE, GREEN, RED, "#CC79A7", "#56B4E9", BLACK)
-MARKERS: Mapping[str, Symbol] = {"multirotor": "circle", "rover": "square"}  # no meaning by colour alone
+MARKERS = {"multirotor": "o", "rover": "s"}  # so that colour is not the only cue
 MOST_NAMED = 12  # robots in a legend
-MOST_ON_MAP = 30  # robots whose names stand at the ends of their paths
+MOST_ON_MAP = 30  # robots that are labelled at the ends of their paths
 Series = Mapping[str, Any]
-Picture: TypeAlias = "Diagram | Bars | Callable[[Axes], None]"
-"""A diagram, bars, or a function that draws on axes of matplotlib."""
-
 _WALL, _DOCK = "#d9d9d9", "#d7efe6"
-_BOUNDS: tuple[Dash, ...] = ("dashed", "dotted")
-_INCH = 100.0  # px
-# text stays text, in the reader's font; the salt makes two drawings of one run equal to the byte
-_SVG: Any = {"svg.fonttype": "none", "svg.hashsalt": "swarm_consensus", "text.parse_math": False}  # units may have $
 
 
-def svg(picture: Picture, width: float = 5.2, height: float = 2.7) -> str:
-    """Return a picture as SVG; width and height in inches."""
-    if isinstance(picture, Diagram):
-        return diagram_svg(picture, _INCH * width, _INCH * height)
-    if isinstance(picture, Bars):
-        return bars_svg(picture, _INCH * width)
-    return _by_matplotlib(picture, width, height)
-
-
-def _by_matplotlib(draw: Callable[[Axes], None], width: float, height: float) -> str:
-    import matplotlib as mpl  # noqa: PLC0415 - takes longer to load than all other pictures to draw
-    from matplotlib.figure import Figure  # noqa: PLC0415
-
-    text = io.StringIO()
-    with mpl.rc_context(_SVG):
-        figure = Figure(figsize=(width, height), layout="constrained")
-        axes = figure.add_subplot()
-        axes.spines[["top", "right"]].set_visible(False)
-        axes.grid(alpha=0.25)
-        draw(axes)
-        figure.savefig(text, format="svg", metadata={"Date": None})
-    return text.getvalue()[text.getvalue().index("<svg") :]
-
-
-def ground_plan(scenario: Scenario, series: Series) -> Diagram:
-    """Paths over the map: starts hollow, ends filled, the dead crossed out, goals as stars, radio links at the end."""
+def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
+    """Draw the map with the paths, the goals and the final radio links."""
+    axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
+    for obstacle in scenario.obstacles:
+        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, facecolor=_WALL, edgecolor=GREY)
+    angle = np.linspace(0.0, 2.0 * np.pi, 48)
+    for dock in scenario.docks:
+        x, y = dock.position_m[0] + dock.reach_m * np.cos(angle), dock.position_m[1] + dock.reach_m * np.sin(angle)
+        axes.fill(x, y, facecolor=_DOCK, edgecolor=GREEN, linestyle=":")
+    ends = series["path"][-1][np.array(final_links(scenario, series), dtype=int).reshape(-1, 2)]
+    x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
+    axes.plot(x, y, color=GREY, linewidth=0.5, alpha=0.5, label="radio link")  # one line with gaps
+    _paths(axes, scenario, series)
     mission = scenario.mission
     goals = [*mission.goals_m.values(), *([mission.goal_m] if mission.goal_m else [])]
-    goals += [place for route in mission.routes_m.values() for place in route]
+    goals += [waypoint for route in mission.routes_m.values() for waypoint in route]
     goals += [[x, y] for _, _, x, y in series.get("sent", ()) if np.isfinite(x)]
-    parts: list[SystemComponent] = [Patch(fence_corners(scenario.bounds_m), GREY, dash="dashed")]
-    parts += [Patch(np.array([c[:2] for c in each.polygon_m]), GREY, _WALL) for each in scenario.obstacles]
-    parts += [Patch(_circle(dock.position_m, dock.reach_m), GREEN, _DOCK, "dotted") for dock in scenario.docks]
-    parts.append(_links(scenario, series))
-    parts += _paths(scenario, series)
     if goals:
-        x, y = np.array([goal[:2] for goal in goals]).T
-        parts.append(Symbols(x, y, "star", RED, 6.0, label="goal"))
-    return Diagram("x, m", "y, m", parts, plan=True)
+        axes.plot(*np.array([goal[:2] for goal in goals]).T, "*", color=RED, markersize=9, label="goal")
+    axes.margins(0.03)
+    axes.locator_params(nbins=10)
+    axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
 
 
-def _dead(series: Series) -> Any:
-    """Who had no power at the last tick, (n,)."""
+def _failed(series: Series) -> Any:
+    """Return which robots had no power at the last tick, shape (n,)."""
     return np.isnan(series["goal"][-1])
 
 
 def final_links(scenario: Scenario, series: Series) -> list[tuple[int, int]]:
-    """Pairs of living robots in reach of each other at the last tick, in sight where walls block the radio."""
+    """Return the pairs of live robots in radio range at the last tick, with line of sight if walls block the radio."""
     position: Array = series["path"][-1]
-    alive = ~_dead(series)
+    alive = ~_failed(series)
     linked = np.triu((distances(position) <= scenario.radio.range_m) & alive & alive[:, None], 1)
     first, second = np.nonzero(linked)
     walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
@@ -107,122 +69,98 @@ def final_links(scenario: Scenario, series: Series) -> list[tuple[int, int]]:
     return list(zip(first[seen].tolist(), second[seen].tolist(), strict=True))
 
 
-def looks_of(scenario: Scenario) -> dict[str, tuple[str, Symbol]]:
-    """Return colour and marker of each vehicle that takes part; the two that need no description keep theirs."""
+def looks_of(scenario: Scenario) -> dict[str, tuple[str, str]]:
+    """Return the colour and marker of each vehicle type in a scenario. The two built-in types have fixed colours."""
     names = sorted({robot.vehicle for robot in scenario.robots})
     colours = {"multirotor": BLUE, "rover": ORANGE}
-    left = [colour for colour in PALETTE if colour not in (*(colours[name] for name in names if name in colours), RED)]
+    free = [colour for colour in PALETTE if colour not in (*(colours[name] for name in names if name in colours), RED)]
     others = [name for name in names if name not in colours]
-    colours |= {name: left[place % len(left)] for place, name in enumerate(others)}
+    colours |= {name: free[index % len(free)] for index, name in enumerate(others)}
     return {name: (colours[name], MARKERS[model_of(scenario, name).kind]) for name in names}
 
 
-def _links(scenario: Scenario, series: Series) -> Curve:
-    """Radio links at the end, as one line with gaps."""
-    ends = series["path"][-1][np.array(final_links(scenario, series), dtype=int).reshape(-1, 2)]
-    x, y = (np.column_stack([ends[..., axis], np.full(len(ends), np.nan)]).ravel() for axis in (0, 1))
-    return Curve(x, y, GREY, width=0.7, opacity=0.5, label="radio link")
-
-
-def _paths(scenario: Scenario, series: Series) -> Iterator[SystemComponent]:
-    kinds = {robot.name: robot.vehicle for robot in scenario.robots}
-    dead, looks = _dead(series), looks_of(scenario)
-    robots = [looks[kinds[str(name)]] for name in series["names"]]
+def _paths(axes: Axes, scenario: Scenario, series: Series) -> None:
+    """Draw each path from a hollow marker to a filled one, or to a cross if the robot failed."""
+    vehicle_of = {robot.name: robot.vehicle for robot in scenario.robots}
+    names, failed = series["names"].tolist(), _failed(series)
     x, y = series["path"][..., 0], series["path"][..., 1]
-    for index, (name, (colour, _)) in enumerate(zip(series["names"], robots, strict=True)):
-        yield Curve(x[:, index], y[:, index], colour, opacity=0.65, title=str(name))
-    for look in dict.fromkeys(robots):
-        alike = np.array([each == look for each in robots])
-        yield Symbols(x[0, alike], y[0, alike], look[1], look[0], 3.5, hollow=True)
-        alive = alike & ~dead
-        yield Symbols(x[-1, alive], y[-1, alive], look[1], look[0], 4.5)
-    if len(robots) <= MOST_ON_MAP:
-        for east, north, name in zip(x[-1].tolist(), y[-1].tolist(), series["names"].tolist(), strict=True):
-            yield MapLabel(east, north, name)
-    for vehicle, (colour, marker) in looks.items():
-        yield Symbols((), (), marker, colour, label=vehicle)
-    yield Symbols((), (), "circle", GREY, hollow=True, label="start")
-    if dead.any():
-        yield Symbols(x[-1, dead], y[-1, dead], "cross", BLACK, 5.0, label="dead")
-
-
-def _circle(centre: Sequence[float], radius: float) -> Array:
-    turn = np.linspace(0.0, 2.0 * np.pi, 48, endpoint=False)
-    return np.array(centre[:2]) + radius * np.stack([np.cos(turn), np.sin(turn)], axis=1)
-
-
-def of_each_robot(series: Series, values: Array) -> list[SystemComponent]:
-    """Return a line for each robot of values (t, n), named in the legend if there are few, else under the pointer."""
-    named = len(series["names"]) <= MOST_NAMED
-    return [
-        Curve(
-            series["time"],
-            values[:, index],
-            PALETTE[index % len(PALETTE)],
-            "solid" if index < len(PALETTE) else "dashed",
-            label=str(name) if named else "",
-            title=str(name),
+    for vehicle, (colour, marker) in looks_of(scenario).items():
+        own = np.array([vehicle_of[name] == vehicle for name in names])
+        for index in np.flatnonzero(own):
+            axes.plot(x[:, index], y[:, index], color=colour, alpha=0.65, gid=tooltip(names[index]))
+        axes.plot(x[0, own], y[0, own], marker, color=colour, markerfacecolor="white", markersize=5, zorder=3)
+        alive = own & ~failed
+        axes.plot(
+            x[-1, alive], y[-1, alive], marker, color=colour, markeredgecolor="white", ms=7, zorder=3, label=vehicle
         )
-        for index, name in enumerate(series["names"])
-    ]
+    axes.plot([], [], "o", color=GREY, markerfacecolor="white", label="start")
+    if failed.any():
+        axes.plot(x[-1, failed], y[-1, failed], "X", color=BLACK, markersize=7, zorder=3, label="failed")
+    if len(names) <= MOST_ON_MAP:
+        for name, *end in zip(names, x[-1], y[-1], strict=True):
+            axes.text(end[0], end[1], f"\N{NO-BREAK SPACE}\N{NO-BREAK SPACE}{name}", fontsize=7.5, va="bottom")
 
 
-def over_time(series: Series, key: str, label: str, bounds: Sequence[tuple[float, str]] = ()) -> Diagram:
-    """One value over time, with the bounds it must keep, each a value and what it is.
+def _style(index: int) -> dict[str, Any]:
+    return {"color": PALETTE[index % len(PALETTE)], "linestyle": "-" if index < len(PALETTE) else "--"}
 
-    Where there is nothing to measure (no pair: infinite; no held link: 0 m) there is no line.
+
+def per_robot(axes: Axes, series: Series, values: Array) -> None:
+    """Draw one line per robot from values of shape (t, n). Each has a tooltip, and a legend entry if there are few."""
+    names = series["names"].tolist()
+    for index, name in enumerate(names):
+        label = name if len(names) <= MOST_NAMED else None
+        axes.plot(series["time"], values[:, index], label=label, gid=tooltip(name), **_style(index))
+
+
+def threshold(axes: Axes, value: float, label: str, linestyle: str = "--") -> None:
+    """Draw a bound across the plot."""
+    axes.axhline(value, color=RED, linestyle=linestyle, label=label)
+
+
+def over_time(axes: Axes, series: Series, key: str, label: str, bounds: Sequence[tuple[float, str]] = ()) -> None:
+    """Draw one series with up to two bounds, each a distance in m and its name.
+
+    The line has a gap where there is nothing to measure: no pair (infinite) or no maintained link (0 m).
     """
     values = np.asarray(series[key], dtype=float)
-    values = np.where(values == 0.0, np.nan, values) if key == "link" else values
-    kept: list[SystemComponent] = [
-        Threshold(bound, RED, dash, f"{what}, {bound:g} m")
-        for (bound, what), dash in zip(bounds, _BOUNDS, strict=False)
-    ]
-    return Diagram("time, s", label, [Curve(series["time"], values, BLUE), *kept], limits=(0.0, None))
+    axes.plot(series["time"], np.where(values == 0.0, np.nan, values) if key == "link" else values, color=BLUE)
+    for (bound, name), linestyle in zip(bounds, ("--", ":"), strict=False):
+        threshold(axes, bound, f"{name}, {bound:g} m", linestyle)
+    time_axes(axes, label)
 
 
-def separation(series: Series, bounds: Sequence[tuple[float, str]]) -> Diagram:
-    """Smallest distance of two living robots, with a cross for each contact, also with what is no robot."""
-    diagram, times = over_time(series, "separation", "m", bounds), series["contact"]
-    if not len(times):
-        return diagram
-    return replace(diagram, parts=[*diagram.parts, Symbols(times, np.zeros(len(times)), "x", RED, label="contact")])
+def separation(axes: Axes, series: Series, bounds: Sequence[tuple[float, str]]) -> None:
+    """Draw the smallest distance between two live robots, and a cross for each contact with anything."""
+    if len(times := series["contact"]):
+        axes.plot(times, np.zeros(len(times)), "x", color=RED, clip_on=False, label="contact")
+    over_time(axes, series, "separation", "m", bounds)
 
 
-def goal_distance(series: Series) -> Diagram:
-    """Distance to the goal, a line for each robot."""
-    return Diagram("time, s", "distance to goal, m", of_each_robot(series, series["goal"]), limits=(0.0, None))
+def goal_distance(axes: Axes, series: Series) -> None:
+    """Draw each robot's distance to its goal."""
+    per_robot(axes, series, series["goal"])
+    time_axes(axes, "distance to goal, m")
 
 
-def altitudes(series: Series, floor: float) -> Diagram:
-    """True altitude, a line for each robot, with the lower end of the altitude band, m."""
-    band = Threshold(floor, RED, "dashed", f"lowest flight altitude, {floor:g} m")
-    return Diagram("time, s", "altitude, m", [*of_each_robot(series, series["path"][..., 2]), band], limits=(0.0, None))
+def altitudes(axes: Axes, series: Series, floor: float) -> None:
+    """Draw each robot's true altitude and the lower end of the altitude band, m."""
+    per_robot(axes, series, series["path"][..., 2])
+    threshold(axes, floor, f"lowest flight altitude, {floor:g} m")
+    time_axes(axes, "altitude, m")
 
 
-def frames(counts: Mapping[str, int]) -> Bars:
-    """Frames by what became of them."""
-    shown = {cause: number for cause, number in counts.items() if cause != "sent" and number}
-    return Bars(
-        f"frames, of {counts.get('sent', 0):,} sent to one robot each",
-        [cause.replace("_", " ") for cause in shown],
-        [*shown.values()],
-        [GREEN if cause == "delivered" else ORANGE for cause in shown],
-        numbers=True,
-    )
+def frames(axes: Axes, counts: Mapping[str, int]) -> None:
+    """Draw the number of frames that were delivered, and of those dropped for each cause."""
+    shown = {cause.replace("_", " "): float(number) for cause, number in counts.items() if cause != "sent" and number}
+    colours = [GREEN if cause == "delivered" else ORANGE for cause in shown]
+    drawn = bars(axes, f"frames, of {counts.get('sent', 0):,} sent (counted per receiver)", shown, colours)
+    axes.bar_label(drawn, fmt="{:,.0f}", padding=3)
 
 
-def held_back(series: Series) -> Diagram:
-    """How many robots each kind of limit holds back."""
+def active_constraints(axes: Axes, series: Series) -> None:
+    """Draw for how many robots each kind of constraint is active."""
     kinds = [key for key in series if key.startswith("active_") and series[key].any()]
-    lines = [
-        Curve(
-            series["time"],
-            series[kind],
-            PALETTE[index % len(PALETTE)],
-            "solid" if index < len(PALETTE) else "dashed",
-            label=kind.removeprefix("active_"),
-        )
-        for index, kind in enumerate(kinds)
-    ]
-    return Diagram("time, s", "robots held back", lines, limits=(0.0, None), whole=True)
+    for index, kind in enumerate(kinds):
+        axes.plot(series["time"], series[kind], label=kind.removeprefix("active_"), **_style(index))
+    time_axes(axes, "robots", integer=True)

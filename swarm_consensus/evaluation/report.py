@@ -5,11 +5,13 @@ from __future__ import annotations
 import base64
 import html
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
+from swarm_consensus.evaluation.drawing import Plot, svg
 from swarm_consensus.evaluation.ground_map import page_file
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.panels import connectivity, links, order
@@ -151,30 +153,31 @@ def _sheet(sheet: Sheet) -> str:
 def _pictures(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
     if not len(series["time"]):
         return "<p>No tick was recorded.</p>"
-    reach = [(scenario.radio.range_m, "radio range")]
-    safety: list[tuple[str, plots.Picture]] = [
-        ("Smallest separation of two living robots", plots.separation(series, _touching(scenario))),
-        ("Longest held link", plots.over_time(series, "link", "m", reach)),
+
+    def plot(draw: Callable[..., None], *arguments: object) -> Plot:
+        return lambda axes: draw(axes, series, *arguments)
+
+    safety = [
+        ("Smallest separation", plot(plots.separation, _touching(scenario))),
+        ("Longest maintained link", plot(plots.over_time, "link", "m", [(scenario.radio.range_m, "radio range")])),
     ]
-    network: list[tuple[str, plots.Picture]] = [
-        ("Links held, formed and let go", links(series)),
-        ("Frames", plots.frames(verdict.metrics.get("frames", {}))),
+    network: list[tuple[str, Plot]] = [
+        ("Links maintained, formed and pruned", plot(links)),
+        ("Frames", partial(plots.frames, counts=verdict.metrics.get("frames", {}))),
     ]
-    motion: list[tuple[str, plots.Picture]] = [
-        ("Distance to the goal", plots.goal_distance(series)),
-        ("What holds robots back", plots.held_back(series)),
-        ("Order and polarisation", order(series)),
-        ("Cohesion radius", plots.over_time(series, "cohesion", "m")),
-        ("Velocity mismatch", plots.over_time(series, "mismatch", "m²/s²")),
+    motion = [
+        ("Distance to the goal", plot(plots.goal_distance)),
+        ("Active constraints", plot(plots.active_constraints)),
+        ("Order and polarisation", plot(order)),
+        ("Cohesion radius", plot(plots.over_time, "cohesion", "m")),
+        ("Velocity mismatch", plot(plots.over_time, "mismatch", "m²/s²")),
     ]
     if "drones" in verdict.metrics:
-        motion.insert(0, ("Altitude", plots.altitudes(series, scenario.altitude_m[0])))
+        motion.insert(0, ("Altitude", plot(plots.altitudes, scenario.altitude_m[0])))
     if len(series["energy"]):
-        motion.append(("Deviation energy from the lattice", plots.over_time(series, "energy", "energy / d²")))
-    paths = _figure("Paths", plots.svg(plots.ground_plan(scenario, series), 8.0, 5.2), wide=True)
-    lambda2 = _figure(
-        "Algebraic connectivity, true and estimated", plots.svg(connectivity(series), 10.4, 2.7), wide=True
-    )
+        motion.append(("Deviation energy from the lattice", plot(plots.over_time, "energy", "energy / d²")))
+    paths = _figure("Paths", svg(partial(plots.ground_plan, scenario=scenario, series=series), 8.4, 5.4), wide=True)
+    lambda2 = _figure("Algebraic connectivity, true and estimated", svg(plot(connectivity), 10.8, 2.8), wide=True)
     return (
         f'<div class="grid">{paths}{_still(folder)}</div>'
         f'<h3>Safety</h3><div class="grid">{_panels(safety)}</div>'
@@ -190,8 +193,8 @@ def _systems(scenario: Scenario, series: plots.Series) -> str:
     return "".join(f'<h3>{heading}</h3><div class="grid">{_panels(drawn)}</div>' for heading, drawn in found if drawn)
 
 
-def _panels(drawn: Sequence[tuple[str, plots.Picture]]) -> str:
-    return "".join(_figure(name, plots.svg(draw)) for name, draw in drawn)
+def _panels(drawn: Sequence[tuple[str, Plot]]) -> str:
+    return "".join(_figure(name, svg(draw)) for name, draw in drawn)
 
 
 def _touching(scenario: Scenario) -> list[tuple[float, str]]:

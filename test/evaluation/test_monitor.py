@@ -13,9 +13,9 @@ from rich.console import Console
 from scipy.sparse import csr_array
 from scipy.sparse.csgraph import connected_components, minimum_spanning_tree
 
+from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
 from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.plots import svg
 from swarm_consensus.evaluation.radio_graph import shortest_trees
 from swarm_consensus.evaluation.stretch import all_pairs
 from swarm_consensus.evaluation.verdict import Expectation, Verdict, from_json, judge, table, to_json
@@ -236,7 +236,7 @@ def test_units_are_shown_as_they_are_written() -> None:
     )
     assert "at most 1 [/h]" in page.getvalue()
     assert "2 [m]" in page.getvalue()
-    assert "speed, $_$" in svg(lambda axes: axes.set_ylabel("speed, $_$") and None)
+    assert "speed, $_$" in svg(lambda axes: axes.set_ylabel("speed, $_$"))
 
 
 @drawn(st.integers(0, 2**32), st.integers(1, 9), st.floats(0.5, 4.0))

@@ -13,6 +13,7 @@ import pytest
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
+from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.panels import connectivity
 from swarm_consensus.evaluation.report import summary, write_report
 from swarm_consensus.evaluation.series import load_series
@@ -76,13 +77,13 @@ def test_the_page_shows_each_expectation_event_and_picture_and_escapes_what_file
     labels = re.findall(r'role="img" aria-label="([^"]+)"', page)
     assert labels[0] == "Paths"
     assert labels[1:] == [
-        "Smallest separation of two living robots",
-        "Longest held link",
+        "Smallest separation",
+        "Longest maintained link",
         "Algebraic connectivity, true and estimated",
-        "Links held, formed and let go",
+        "Links maintained, formed and pruned",
         "Frames",
         "Distance to the goal",
-        "What holds robots back",
+        "Active constraints",
         "Order and polarisation",
         "Cohesion radius",
         "Velocity mismatch",
@@ -101,8 +102,8 @@ def test_what_robots_estimate_is_drawn_beside_the_truth(folder: Path) -> None:
     assert np.isnan(series["estimated"][0]).all()
     np.testing.assert_allclose(series["estimated"][-1, alive], 3.0)
     assert np.isnan(series["estimated"][-1, ~alive]).all()
-    picture = plots.svg(connectivity(series))
-    for label in ("radio graph, true", "held links, true", "held links, robots' median", "range over robots"):
+    picture = svg(lambda axes: connectivity(axes, series))
+    for label in ("radio graph, true", "maintained links, true", "median estimate", "range of estimates"):
         assert f">{label}<" in picture
 
 
@@ -165,10 +166,10 @@ def test_no_link_is_drawn_through_a_wall_that_blocks_the_radio() -> None:
 
 def test_the_dead_are_marked_and_nobody_else(folder: Path) -> None:
     scenario, series = load(folder / "world.yaml"), load_series(folder)
-    picture = plots.svg(plots.ground_plan(scenario, series))
-    assert ">dead<" in picture
+    picture = svg(lambda axes: plots.ground_plan(axes, scenario, series))
+    assert ">failed<" in picture
     alive = series | {"goal": np.nan_to_num(series["goal"])}
-    assert ">dead<" not in plots.svg(plots.ground_plan(scenario, alive))
+    assert ">failed<" not in svg(lambda axes: plots.ground_plan(axes, scenario, alive))
 
 
 def test_a_summary_counts_kinds_and_names_the_radio_and_the_faults() -> None:

@@ -9,6 +9,7 @@ import pytest
 from msgspec import structs
 
 from swarm_consensus.evaluation import plots
+from swarm_consensus.evaluation.drawing import svg
 from swarm_consensus.evaluation.measures import measures
 from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.panels import connectivity, splits, spread, unheard
@@ -181,15 +182,15 @@ def test_each_time_in_parts_is_shaded_and_labelled() -> None:
         "estimated": np.full((6, 5), np.nan),
     }
     assert list(splits(series)) == [(0.05, 0.15, 2, 0.75), (0.15, 0.2, 3, 0.5), (0.25, 0.25, 2, 0.75)]
-    picture = plots.svg(connectivity(series))
+    picture = svg(lambda axes: connectivity(axes, series))
     assert "2 parts" in picture
     assert "C 0.50" in picture
 
 
 def test_a_contact_is_marked() -> None:
     series = {"time": np.arange(3.0), "separation": np.ones(3), "contact": np.array([1.5])}
-    assert ">contact<" in plots.svg(plots.separation(series, []))
-    assert ">contact<" not in plots.svg(plots.separation(series | {"contact": np.zeros(0)}, []))
+    assert ">contact<" in svg(lambda axes: plots.separation(axes, series, []))
+    assert ">contact<" not in svg(lambda axes: plots.separation(axes, series | {"contact": np.zeros(0)}, []))
 
 
 def test_where_frames_do_not_pass_is_told_apart_from_where_range_and_sight_end() -> None:

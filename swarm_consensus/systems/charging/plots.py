@@ -1,23 +1,36 @@
-"""The report's pictures of energy: how full batteries are, and how many robots stand on each dock."""
+"""Plots of the battery charge and the occupancy of each dock."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
+from typing import TYPE_CHECKING
 
-from swarm_consensus.evaluation.diagram import Curve, Diagram, Threshold
-from swarm_consensus.evaluation.plots import BLUE, RED, Series, of_each_robot
+from swarm_consensus.evaluation.drawing import Plot, time_axes
+from swarm_consensus.evaluation.plots import BLUE, Series, per_robot, threshold
 from swarm_consensus.scenario import Scenario
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
 
 HEADING = "Energy"
 
 
-def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Diagram]]:
-    """Yield caption and diagram of each picture; none for a run folder that has no such series."""
+def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
+    """Yield each caption and plot whose series the run folder has."""
     if "charge" in series:
-        lines = of_each_robot(series, 100.0 * series["charge"])
-        yield "Charge of the batteries", Diagram("time, s", "charge, %", lines, limits=(0.0, None))
+        yield "Battery charge", partial(_charge, series)
     if "dock_on" in series:
-        for number, dock in enumerate(scenario.docks):
-            on = Curve(series["time"], series["dock_on"][:, number], BLUE, steps=True)
-            places = Threshold(dock.places, RED, label=f"places, {dock.places}")
-            yield f"Dock {dock.name}", Diagram("time, s", "robots on it", [on, places], limits=(0.0, None), whole=True)
+        for index, dock in enumerate(scenario.docks):
+            yield f"Dock {dock.name}", partial(_occupancy, series, index, dock.places)
+
+
+def _charge(series: Series, axes: Axes) -> None:
+    per_robot(axes, series, 100.0 * series["charge"])
+    time_axes(axes, "charge, %")
+
+
+def _occupancy(series: Series, index: int, capacity: int, axes: Axes) -> None:
+    axes.step(series["time"], series["dock_on"][:, index], where="post", color=BLUE)
+    threshold(axes, capacity, f"capacity, {capacity}")
+    time_axes(axes, "robots on the dock", integer=True)

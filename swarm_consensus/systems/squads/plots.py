@@ -1,29 +1,34 @@
-"""The report's picture of squads: by the state of which barrier each one goes."""
+"""The plot of the barrier whose global state each squad uses."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
+from typing import TYPE_CHECKING
 
 import numpy as np
 
-from swarm_consensus.evaluation.diagram import Curve, Diagram
+from swarm_consensus.evaluation.drawing import Plot, time_axes
 from swarm_consensus.evaluation.plots import PALETTE, Series
 from swarm_consensus.scenario import Scenario
 
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
 HEADING = "Squads"
-APART = 0.06  # barriers, between two lines that would lie upon each other
+APART = 0.06  # vertical offset between lines that would otherwise coincide
 
 
-def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Diagram]]:
-    """Yield the caption and the diagram; none for a run folder that has no such series."""
-    if "squad" not in series:
-        return
-    squads = np.unique(series["squad"][series["squad"] >= 0]).tolist()
-    lines = []
-    for place, squad in enumerate(squads):
+def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
+    """Yield the caption and the plot, if the run folder has the series."""
+    if "squad" in series:
+        yield "Latest barrier of each squad (a squad that lags was absent)", partial(_barriers, series)
+
+
+def _barriers(series: Series, axes: Axes) -> None:
+    for index, squad in enumerate(np.unique(series["squad"][series["squad"] >= 0]).tolist()):
         newest = np.where(series["squad"] == squad, series["barrier"], -1.0).max(axis=1)
-        newest = np.where(newest < 0.0, np.nan, newest) + APART * place  # nobody is left in it
-        colour = PALETTE[place % len(PALETTE)]
-        lines.append(Curve(series["time"], newest, colour, label=f"squad {squad + 1:g}", steps=True))
-    what = "The barrier whose global state each squad goes by: one that is behind was absent"
-    yield what, Diagram("time, s", "barrier", lines)
+        newest = np.where(newest < 0.0, np.nan, newest) + APART * index  # NaN: the squad is empty
+        colour = PALETTE[index % len(PALETTE)]
+        axes.step(series["time"], newest, where="post", color=colour, label=f"squad {squad + 1:g}")
+    time_axes(axes, "barrier", from_zero=False, integer=True)
