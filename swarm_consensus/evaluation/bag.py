@@ -5,8 +5,10 @@ Import this module only when a recording is written: an on-board install has no 
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -31,6 +33,7 @@ _Point, _Quaternion, _Vector3, _Pose, _Twist = (
 _UNKNOWN = np.zeros(36)  # a covariance of zeros means unknown
 _KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "text": 9, "triangles": 11}  # as in Marker.msg
 _ADD, _DELETE = 0, 2
+_PROBE = [(number + 1) * np.pi for number in range(13)]  # placeholders that occur nowhere else in a message
 
 
 class Bag:
@@ -46,9 +49,9 @@ class Bag:
         self._topics[topic] = self._writer.add_connection(topic, kind, typestore=_STORE, offered_qos_profiles=qos)
 
     def write(self, topic: str, now: int, message: Any) -> None:
-        """Write a message on a declared topic at a time, ns."""
+        """Write a message, or its serialised bytes, on a declared topic at a time, ns."""
         connection = self._topics[topic]
-        self._writer.write(connection, now, _STORE.serialize_cdr(message, connection.msgtype))
+        self._writer.write(connection, now, message if isinstance(message, bytes) else _serialised(message))
 
 
 @contextmanager
@@ -62,6 +65,31 @@ def create(folder: Path) -> Iterator[Bag]:
             yield Bag(writer)
         for name in ("recording.mcap", "metadata.yaml"):
             (path / name).rename(folder / name)
+
+
+def _serialised(message: Any) -> bytes:
+    return bytes(_STORE.serialize_cdr(message, message.__msgtype__))
+
+
+def _template(message: Any, *runs: Sequence[float]) -> list[bytes]:
+    """Serialise a message and return the constant bytes before, between and after the given runs of float64.
+
+    Most messages of a run differ only in such numbers. Filling them in is much faster than serialising each message.
+    """
+    parts = [_serialised(message)]
+    for run in runs:
+        before, after = parts.pop().split(_doubles(run))
+        parts += [before, after]
+    return parts
+
+
+def _doubles(values: Sequence[float]) -> bytes:
+    return struct.pack(f"={len(values)}d", *values)
+
+
+def _stamped(head: bytes, now: int) -> bytes:
+    """Set the time, ns, of a serialised message that starts with a header, after the 4 bytes of CDR encapsulation."""
+    return head[:4] + struct.pack("=iI", *divmod(now, 1_000_000_000)) + head[12:]
 
 
 def _stamp(now: int) -> Any:
@@ -78,22 +106,35 @@ def clock(now: int) -> Any:
     return _TYPES["rosgraph_msgs/msg/Clock"](_stamp(now))
 
 
-def odometry(now: int, name: str, state: Sequence[float]) -> Any:
+def odometry(now: int, name: str, state: Sequence[float]) -> bytes:
     """Return a nav_msgs/Odometry from 13 numbers: position, orientation, and body-frame linear and angular velocity."""
-    pose = _Pose(_Point(*state[:3]), _Quaternion(*state[3:7]))
-    twist = _Twist(_Vector3(*state[7:10]), _Vector3(*state[10:]))
-    return _TYPES["nav_msgs/msg/Odometry"](
-        _header(now, WORLD),
+    head, middle, tail = _odometry_template(name)
+    return b"".join((_stamped(head, now), _doubles(state[:7]), middle, _doubles(state[7:]), tail))
+
+
+@lru_cache(maxsize=4096)
+def _odometry_template(name: str) -> list[bytes]:
+    pose = _Pose(_Point(*_PROBE[:3]), _Quaternion(*_PROBE[3:7]))
+    twist = _Twist(_Vector3(*_PROBE[7:10]), _Vector3(*_PROBE[10:]))
+    message = _TYPES["nav_msgs/msg/Odometry"](
+        _header(0, WORLD),
         f"{name}/base_link",
         _TYPES["geometry_msgs/msg/PoseWithCovariance"](pose, _UNKNOWN),
         _TYPES["geometry_msgs/msg/TwistWithCovariance"](twist, _UNKNOWN),
     )
+    return _template(message, _PROBE[:7], _PROBE[7:])
 
 
-def command(now: int, name: str, values: Sequence[float]) -> Any:
+def command(now: int, name: str, values: Sequence[float]) -> bytes:
     """Return a geometry_msgs/TwistStamped from 4 numbers: velocity and yaw rate."""
-    twist = _Twist(_Vector3(*values[:3]), _Vector3(0.0, 0.0, values[3]))
-    return _TYPES["geometry_msgs/msg/TwistStamped"](_header(now, f"{name}/base_link"), twist)
+    head, tail = _command_template(name)
+    return _stamped(head, now) + _doubles((*values[:3], 0.0, 0.0, values[3])) + tail
+
+
+@lru_cache(maxsize=4096)
+def _command_template(name: str) -> list[bytes]:
+    twist = _Twist(_Vector3(*_PROBE[:3]), _Vector3(*_PROBE[3:6]))
+    return _template(_TYPES["geometry_msgs/msg/TwistStamped"](_header(0, f"{name}/base_link"), twist), _PROBE[:6])
 
 
 def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> Any:
@@ -140,6 +181,20 @@ def battery(now: int, name: str, charge: float) -> Any:
 def markers(items: Sequence[Any]) -> Any:
     """Return a visualization_msgs/MarkerArray."""
     return _TYPES["visualization_msgs/msg/MarkerArray"](items)
+
+
+def swarm_markers(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape) -> bytes:
+    """Return the MarkerArray of the robots' bodies, each a shape, its frame and whether it is gone, and the links."""
+    head, *tail = _markers_template(bodies, replace(links, points=()), len(links.points))
+    return head + _doubles([each for point in links.points for each in point]) + b"".join(tail)
+
+
+@lru_cache(maxsize=32)
+def _markers_template(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape, count: int) -> list[bytes]:
+    probe = np.pi * np.arange(1, 3 * count + 1)
+    last = marker(replace(links, points=probe.reshape(-1, 3).tolist()))
+    message = markers([*(marker(shape, frame, gone=gone) for shape, frame, gone in bodies), last])
+    return _template(message, probe.tolist()) if count else _template(message)
 
 
 def marker(shape: DrawnShape, frame: str = WORLD, *, gone: bool = False) -> Any:

@@ -149,12 +149,12 @@ def _marker_messages(markers: MarkerRecord, record: TickRecord) -> Iterator[tupl
 
     if record.tick == 0:
         yield "/swarm/map", bag.markers([bag.marker(shape) for shape in markers.ground])
-    bodies = [
-        bag.marker(shape, frame, gone=not alive)
+    bodies = tuple(
+        (shape, frame, not alive)
         for (frame, shapes), alive in zip(markers.bodies.items(), record.alive, strict=True)
         for shape in shapes
-    ]
-    yield "/swarm/markers", bag.markers([*bodies, bag.marker(markers.links(record.tick, record.truth.position))])
+    )
+    yield "/swarm/markers", bag.swarm_markers(bodies, markers.links(record.tick, record.truth.position))
 
 
 def _states(truth: Truth) -> Array:
