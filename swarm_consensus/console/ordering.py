@@ -73,7 +73,7 @@ class OrderBook:
         """Queue an order; return the reason for refusing it, or ''."""
         halts = isinstance(body, Order) and body.action == ALWAYS
         if len(self._waiting) >= WAITING and not halts:
-            return f"{WAITING} orders wait for an answer already"
+            return f"{WAITING} orders are already pending"
         order = GivenOrder(self._next, words, body, now)
         self._next += 1
         self._given.append(order)

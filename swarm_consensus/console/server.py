@@ -107,7 +107,7 @@ class ConsoleServer:
     async def _live(self, request: web.Request) -> web.WebSocketResponse:
         origin = request.headers.get("Origin", "")
         if not _is_ours(request.host) or origin.partition("://")[2] != request.host:
-            raise web.HTTPForbidden(text=f"pages of {origin or 'no origin'} get nothing here")
+            raise web.HTTPForbidden(text=f"requests from origin {origin or '(none)'} are not allowed")
         page = web.WebSocketResponse(max_msg_size=LONGEST, heartbeat=10.0)
         await page.prepare(request)
         played = {} if self._run is None else {"run": self._run}
@@ -131,7 +131,9 @@ class ConsoleServer:
                 if not known:
                     tries += 1
                     await asyncio.sleep(TRY_S)
-                await page.send_json({"known": known, "why": "" if known else "this is not the code in the terminal"})
+                await page.send_json(
+                    {"known": known, "why": "" if known else "wrong code: type the one shown in the terminal"}
+                )
                 if tries >= TRIES:
                     await page.close(code=WSCloseCode.POLICY_VIOLATION)
             elif "order" in asked:
@@ -146,9 +148,9 @@ class ConsoleServer:
         words, to = asked["order"], asked.get("to", [])
         for each in (words, to):
             if not (isinstance(each, list) and all(isinstance(word, str) for word in each)):
-                return "an order is a list of words"
+                return "an order must be a list of strings"
         if self._station is None or not words:
-            return "nobody can give orders here" if words else "an order needs words"
+            return "this console is read-only" if words else "the order is empty"
         return self._station.give(words, to)
 
     async def _sending(self, _: web.Application) -> Any:

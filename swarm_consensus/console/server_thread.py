@@ -30,7 +30,7 @@ class ServerThread:
         except OSError as error:
             why = os.strerror(error.errno).lower() if error.errno else str(error)
             raise SwarmError(
-                f"can't listen at {self._address}, port {self._port}: {why}; take another --port"
+                f"cannot listen on {self._address}, port {self._port}: {why}; choose another --port"
             ) from None
 
     async def _listen(self) -> int:

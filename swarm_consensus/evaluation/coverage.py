@@ -45,7 +45,7 @@ class CoverageJudge(Judge):
         for name, bound, value in measured:
             if bound is not None:
                 yield Expectation(
-                    name, f"at most {bound:g} m", f"{value:.3f} m" if found else "nobody lives", value <= bound
+                    name, f"at most {bound:g} m", f"{value:.3f} m" if found else "no robot alive", value <= bound
                 )
 
 

@@ -79,10 +79,10 @@ class FrameNetwork(Judge):
         if len(sizes) != self._parts and len(sizes) > 1:
             away = np.flatnonzero(record.alive)[labels != sizes.argmax()]
             names = ", ".join([self._names[robot] for robot in away])
-            self._tell(record.time, f"frames pass only within {len(sizes)} parts, cut off: {names}")
+            self._tell(record.time, f"packet loss splits the network into {len(sizes)} parts, cut off: {names}")
             self.first = self.first or f"{record.time:.2f} s: {names}"
         elif len(sizes) < 2 <= self._parts:
-            self._tell(record.time, "frames pass between all again")
+            self._tell(record.time, "frames connect all robots again")
         self._parts = len(sizes)
 
     def metrics(self) -> Mapping[str, Any]:

@@ -1,4 +1,4 @@
-"""The map of a scenario as pages draw it, live and of a run: what does not change while a mission lasts."""
+"""The static map of a scenario, for the live console and for replays."""
 
 from __future__ import annotations
 
@@ -15,17 +15,18 @@ from swarm_consensus.scenario import Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
 
-PAGE = {"map.css": "text/css", "map.js": "text/javascript", "player.js": "text/javascript"}  # files that draw it
-_PART = 1e-3  # of a degree: about a hundred metres, as far as a swarm goes
+# files that draw the map, and their media types
+PAGE = {"map.css": "text/css", "map.js": "text/javascript", "player.js": "text/javascript"}
+_STEP_DEG = 1e-3  # degrees: about 100 m, the typical extent of a swarm
 
 
 def page_file(name: str) -> str:
-    """Return the text of one of the files that draw a map."""
+    """Return the text of a file in ``page/``."""
     return resources.files(__package__).joinpath("page", name).read_text(encoding="utf-8")
 
 
 def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, Any]:
-    """Return fence, walls, docks, goals and robots, in m, and where on earth that is, if the scenario says so."""
+    """Return the geofence, walls, docks, goals and robots, in m, and the geodetic origin if the scenario has one."""
     mission = scenario.mission
     goals = [*(goal_of(mission, robot) for robot in robots), *mission.points_m]
     return {
@@ -40,21 +41,21 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             {"name": robot.name, "flies": robot.model.dims == 3, "radius": robot.model.radius} for robot in robots
         ],
         "orders": bool(scenario.operators),
-        "origin": None if scenario.origin is None else _on_earth(scenario.origin),
+        "origin": None if scenario.origin is None else _geodetic(scenario.origin),
     }
 
 
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
-    """Return fence, walls and docks for RViz and Foxglove."""
+    """Return the geofence, walls and docks for RViz and Foxglove."""
     walls = [(np.array([corner[:2] for corner in each.polygon_m]), each.height_m) for each in scenario.obstacles]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
     return list(ground(fence_corners(scenario.bounds_m), walls, docks))
 
 
-def _on_earth(origin: Origin) -> Mapping[str, Sequence[float]]:
-    """Return latitude and longitude of the world's zero, and how many metres a degree of each has there."""
+def _geodetic(origin: Origin) -> Mapping[str, Sequence[float]]:
+    """Return the latitude and longitude of the world's origin, and the metres per degree of each at that point."""
     latitude, longitude = origin.latitude_deg, origin.longitude_deg
     place = GeoPlace(latitude, longitude, origin.altitude_m)
-    _, north = from_origin(place, latitude + _PART, longitude)
-    east, _ = from_origin(place, latitude, longitude + _PART)
-    return {"at": [latitude, longitude], "degree": [north / _PART, east / _PART]}
+    _, north = from_origin(place, latitude + _STEP_DEG, longitude)
+    east, _ = from_origin(place, latitude, longitude + _STEP_DEG)
+    return {"at": [latitude, longitude], "degree": [north / _STEP_DEG, east / _STEP_DEG]}

@@ -1,7 +1,7 @@
-"""The monitor: what really happened, measured on the ground truth at every physics step.
+"""The monitor measures a run on the ground truth, at every physics step.
 
-It knows nothing of what controllers believe. It takes one thing from robots, which links they say they hold, since
-a link is held by saying so; how long it is, it measures itself.
+It does not rely on the controllers' estimates. It takes from the robots only which links they maintain, since a link is
+maintained by advertising it, and measures the length of each link itself.
 """
 
 from __future__ import annotations
@@ -36,12 +36,12 @@ from swarm_consensus.scenario.roster import base_of
 from swarm_consensus.simulation.physics.takeoff import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
-_MOST = 40  # ticks that are looked at together: of more, robots come too far for what is near to stay so
+_BATCH = 40  # ticks per batch; in a longer batch robots move so far that few pairs can be ruled out
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """Something that a reader of the run should know of."""
+    """An entry of the run's event list."""
 
     time: float  # s
     what: str
@@ -49,37 +49,28 @@ class Event:
 
 @dataclass(slots=True)
 class Series:
-    """Values tick by tick, for the report."""
+    """Values per tick, for the report."""
 
     time: list[float] = field(default_factory=list)  # s
-    lambda2: list[float] = field(default_factory=list)  # of the radio graph of the living
-    lambda2_held: list[float] = field(default_factory=list)  # of the living by the links that both ends hold
-    estimated: list[Array] = field(default_factory=list)  # (n,) the same as each robot tells it; NaN: it does not know
-    separation: list[float] = field(default_factory=list)  # m, smallest in the period before
-    link: list[float] = field(default_factory=list)  # m, longest held one in the period before
-    links: list[int] = field(default_factory=list)  # held by both ends
+    lambda2: list[float] = field(default_factory=list)  # of the radio graph of the live robots
+    lambda2_held: list[float] = field(default_factory=list)  # of the graph of maintained links between live robots
+    estimated: list[Array] = field(default_factory=list)  # (n,) each robot's estimate of it; NaN if unknown
+    separation: list[float] = field(default_factory=list)  # m, minimum over the preceding period
+    link: list[float] = field(default_factory=list)  # m, longest maintained link in the preceding period
+    links: list[int] = field(default_factory=list)  # maintained by both ends
     formed: list[int] = field(default_factory=list)  # links new in this tick
-    let_go: list[int] = field(default_factory=list)  # links that are no more, though both ends live
-    parts: list[int] = field(default_factory=list)  # connected parts of the living, by radio
+    let_go: list[int] = field(default_factory=list)  # links pruned while both ends are alive
+    parts: list[int] = field(default_factory=list)  # connected components of the radio graph
     connectivity: list[float] = field(default_factory=list)  # relative, rank(L) / (n - 1), of the same graph
     formation: list[float] = field(default_factory=list)  # m, largest distance from a slot; 0 where there are none
-    goal: list[Array] = field(default_factory=list)  # (n,) m, distance to the goal; NaN for the dead
-    active: list[dict[str, int]] = field(default_factory=list)  # robots held back, by kind of limit
+    goal: list[Array] = field(default_factory=list)  # (n,) m, distance to the goal; NaN for failed robots
+    active: list[dict[str, int]] = field(default_factory=list)  # robots per kind of active constraint
 
 
 class Monitor:
-    """Watches a run; an `Observer` of the engine.
+    """An `Observer` of the engine that measures a run, with `substeps` physics steps per control period.
 
-    It looks at several ticks at once: whoever reads what it found calls `settle` first.
-
-    Parameters
-    ----------
-    scenario
-        Checked.
-    robots
-        The roster.
-    substeps
-        Physics steps in one control period.
+    Ticks are processed in batches, so call `settle` before reading any result.
     """
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], substeps: int) -> None:
@@ -89,26 +80,26 @@ class Monitor:
         self.names = tuple(robot.name for robot in robots)
         self.series = Series()
         self.motion = MotionRecord(scenario.mission.spacing_m)
-        self.events: list[Event] = []  # deaths, returns, robots given up by others
+        self.events: list[Event] = []  # crashes, restarts, and robots marked as lost
         least = scenario.expect.min_separation_m
-        self.separation = PairBound(self.names, self._step, least, longer=False)  # of two living robots
-        self.link = PairBound(self.names, self._step, reach, longer=True)  # of held links
-        self.hidden: Extreme | None = None  # first time a wall that blocks the radio cut a held link
-        self.split: Extreme | None = None  # first time the living were no network
-        self.outside: Extreme | None = None  # first time a living robot left the fence or the band
+        self.separation = PairBound(self.names, self._step, least, longer=False)  # between two live robots
+        self.link = PairBound(self.names, self._step, reach, longer=True)  # of maintained links
+        self.hidden: Extreme | None = None  # first time a wall blocked a maintained link
+        self.split: Extreme | None = None  # first partition of the radio graph
+        self.outside: Extreme | None = None  # first time a live robot left the geofence or the altitude band
         self.steps = 0  # physics steps seen
         self.connected_steps = 0
         self.alive: NDArray[np.bool_] = np.ones(count, dtype=bool)
         self.radio: Mapping[str, int] = {}
         self.path_length: Array = np.zeros(count)  # m
         self.last: Array = np.array([robot.position for robot in robots]).reshape(count, 3)
-        self.status: tuple[Status | None, ...] = (None,) * count  # the newest
-        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self._tell)
-        self.judges = (self.frames, *judges_of(scenario, robots, self._tell))
+        self.status: tuple[Status | None, ...] = (None,) * count  # latest per robot
+        self.frames = FrameNetwork(self.names, round(control.max_age_s * control.rate_hz), self._add_event)
+        self.judges = (self.frames, *judges_of(scenario, robots, self._add_event))
         self._sight = SightLines([(wall.polygon, wall.height) for wall in blocking(scenario)])
         self._graph = RadioGraph(count, reach, self._sight)
         self._pairs = all_pairs(self._graph.living)
-        self._goals, self._homeless = _goals(scenario, robots)
+        self._goals, self._goalless = _goals(scenario, robots)
         self._base = base_of(scenario)
         self._moves: NDArray[np.bool_] = np.arange(count) != (-1 if self._base is None else self._base)
         self._formation = FormationJudge(scenario, robots)
@@ -119,14 +110,14 @@ class Monitor:
         self._take_off = TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
         self._links = MaintainedLinks(count)
-        self._late = {index for index, robot in enumerate(robots) if robot.joins}  # and were not switched on so far
-        self._given_up: list[tuple[str, ...]] = [()] * count  # whom each robot presumes dead
-        self._untold: list[TickRecord | Array] = []  # ticks, and the paths after them
-        self._steps_each = substeps  # in each of those paths
+        self._late = {index for index, robot in enumerate(robots) if robot.joins}  # late joiners that are still off
+        self._lost_by: list[tuple[str, ...]] = [()] * count  # the robots that each robot has marked as lost
+        self._queued: list[TickRecord | Array] = []  # unprocessed ticks, each followed by its path
+        self._steps_each = substeps  # physics steps in each of those paths
         self._worst = (np.inf, 0.0)  # m, separation and link since the last tick
 
     def record(self, record: TickRecord) -> None:
-        """Take one tick: who lives, which links are held from now on, and the values that need no finer grid."""
+        """Queue one tick. A change in which robots are alive or may land ends the batch."""
         if record.may_land != self._may_land:
             self.settle()
             for robot in self._may_land - record.may_land:
@@ -139,18 +130,18 @@ class Monitor:
             self._note_power(record)
             self._graph.keep(record.alive)
             self._pairs = all_pairs(self._graph.living)
-        elif len(self._untold) >= 2 * _MOST:
+        elif len(self._queued) >= 2 * _BATCH:
             self.settle()
         self.alive = record.alive
-        self._untold.append(record)
+        self._queued.append(record)
 
     def observe(self, path: Array) -> None:
-        """Take the true positions after each physics step of a period, (s, n, 3) m.
+        """Queue the true positions after each physics step of a period, shape (s, n, 3), m.
 
         Raises
         ------
         SwarmError
-            If the physics gave a position that is no number: nothing can be judged from there on.
+            If a position is not finite, since nothing can be evaluated from then on.
         """
         if not math.isfinite(path.sum()):
             self.settle()
@@ -158,16 +149,16 @@ class Monitor:
         if len(path) != self._steps_each:
             self.settle()
             self._steps_each = len(path)
-        self._untold.append(path)
+        self._queued.append(path)
 
     def settle(self) -> None:
-        """Look at all that was taken so far."""
-        untold, self._untold = self._untold, []
+        """Process all queued ticks and paths."""
+        queued, self._queued = self._queued, []
         records, paths = [], []
-        held, holding, sent = [], [], []  # links with each record, and in each period; where people sent whom
-        for each in untold:
+        held, holding, sent = [], [], []  # links per record, links per period, and operators' goals
+        for each in queued:
             if isinstance(each, TickRecord):
-                self._note_given_up(each)
+                self._note_lost(each)
                 self._links.look(each)
                 records.append(each)
                 held.append((self._links.ends, self._links.formed, self._links.let_go))
@@ -182,8 +173,8 @@ class Monitor:
                     judge.observe(each, time)
         if records:
             self._measure(records, held, sent)
-        worst = self._follow(paths, holding) if paths else iter(())
-        for each in untold:
+        worst = self._check_steps(paths, holding) if paths else iter(())
+        for each in queued:
             if isinstance(each, TickRecord):
                 self.series.separation.append(self._worst[0])
                 self.series.link.append(self._worst[1])
@@ -203,7 +194,7 @@ class Monitor:
         held: Sequence[tuple[Ends, int, int]],
         sent: Sequence[Mapping[int, tuple[float, float] | None]],
     ) -> None:
-        """Take what is asked once a tick, from ticks in which the same robots live."""
+        """Compute the per-tick series for a batch in which the same robots are alive."""
         series, living = self.series, self._graph.living
         position = np.array([record.truth.position for record in records])
         seen = moments(position)
@@ -224,50 +215,50 @@ class Monitor:
         self.motion.look(position[:, living], np.array([record.truth.velocity for record in records])[:, living])
         self.status, self.radio = records[-1].status, dict(records[-1].radio)
 
-    def _follow(self, paths: Sequence[Array], holding: Sequence[Ends]) -> Iterator[tuple[float, float]]:
-        """Follow all through some periods; return smallest separation and longest held link of each, m."""
-        moves, ways = stretch(self.last, paths)
+    def _check_steps(self, paths: Sequence[Array], holding: Sequence[Ends]) -> Iterator[tuple[float, float]]:
+        """Check every physics step of a batch; return each period's smallest separation and longest link, m."""
+        moves, travelled = stretch(self.last, paths)
         near = near_pairs(self._pairs, moves, self.scenario.radio.range_m)
         since = self.steps
         apart = self.separation.look(moves, *moves.closest(near), since)
         period = np.repeat(np.arange(len(paths)), [ends.shape[1] for ends in holding])
         held = np.concatenate(holding, axis=1)
         links = self.link.look(moves, period, held, since)
-        self._see_sight(moves, period, held)
+        self._check_sight(moves, period, held)
         whole, split = self._graph.watch(moves, near)
         self.connected_steps += whole
         if self.split is None and split is not None:
             step, parts, cut_off = split
             self.split = Extreme(float(parts), self._at(step), tuple(self.names[i] for i in cut_off))
-        self._see_fence(moves.path.reshape(-1, *self.last.shape))
-        self.path_length += ways
+        self._check_fence(moves.path.reshape(-1, *self.last.shape))
+        self.path_length += travelled
         self.last = moves.path[-1, -1]
         self.steps += len(paths) * self._steps_each
         return zip(apart, links, strict=True)
 
     @property
     def sent(self) -> Mapping[int, tuple[float, float] | None]:
-        """Where robots are to be by orders, as `Judge.goals` has it."""
+        """The goals set by operators' orders; see `Judge.goals`."""
         return {robot: place for judge in self.judges for robot, place in judge.goals().items()}
 
     @property
     def held_changes(self) -> Sequence[tuple[int, int, int]]:
-        """Ticks at which both ends began or ceased to hold a link, with its ends."""
+        """Each tick at which a maintained link began or ended, with its two robots."""
         return self._links.changes
 
     def goal_distance(self, position: Array) -> Array:
-        """Distance of each robot to its goal in the plane, (n,) m; NaN for the dead.
+        """Return each robot's horizontal distance to its goal, shape (n,), m; NaN for failed robots.
 
-        Of one that has none to the base, or without a base to the middle of the living; of the base to its start. Where
-        people sent a robot is its goal; who was told to stand has arrived.
+        A robot without a goal is measured to the base, or else to the centroid of the live robots. The base is measured
+        to its start. An operator's order replaces the goal, and a robot ordered to halt has arrived.
         """
         return np.asarray(self._goal_distances(position[None], [self.sent])[0])
 
     def _goal_distances(self, position: Array, sent: Sequence[Mapping[int, tuple[float, float] | None]]) -> Array:
-        """Return the same for some moments, (t, n)."""
+        """Return `goal_distance` for several ticks, shape (t, n)."""
         goals = np.repeat(self._goals[None], len(position), axis=0)
-        if self._homeless.any():
-            goals[:, self._homeless] = self._middle(position)[:, None]
+        if self._goalless.any():
+            goals[:, self._goalless] = self._middle(position)[:, None]
         for moment, orders in enumerate(sent):
             for robot, place in orders.items():
                 goals[moment, robot] = position[moment, robot, :2] if place is None else place
@@ -276,22 +267,22 @@ class Monitor:
         return distance
 
     def _middle(self, position: Array) -> Array:
-        """Where those gather who have no goal, at some moments, (t, 2) m."""
+        """Return the gathering point of the robots without a goal, shape (t, 2), m."""
         if self._base is not None:
             return np.asarray(position[:, self._base, :2])
         living = position[:, self.alive, :2]
         return np.asarray(living.mean(axis=1)) if living.size else np.zeros((len(position), 2))
 
     def formation_error(self, position: Array, time: float) -> float:
-        """Largest distance of a living robot from its slot at a time, s, as `FormationJudge` has it, m; 0 without."""
+        """Return the largest distance of a live robot from its formation slot at a time in s, m; 0 without slots."""
         return self._formation.error(position, self.alive & self._moves, time) if self.scenario.mission.slots_m else 0.0
 
     def _at(self, step: int) -> float:
-        """Time after a step of those that are looked at, s."""
+        """Return the time after a physics step of the current batch, s."""
         return (self.steps + step + 1) * self._step
 
-    def _see_sight(self, moves: Stretch, period: NDArray[np.intp], held: Ends) -> None:
-        """Look for a wall between two that hold their link, each pair in a period of its own."""
+    def _check_sight(self, moves: Stretch, period: NDArray[np.intp], held: Ends) -> None:
+        """Record the first time that a wall blocks a maintained link; `period` has the period of each link."""
         if self.hidden is not None or not self._sight.walls:
             return
         pair, step = np.nonzero(self._sight.cut(moves, period, held))
@@ -301,7 +292,7 @@ class Monitor:
             ends = tuple(self.names[robot] for robot in held[:, pair[first]].tolist())
             self.hidden = Extreme(0.0, self._at(int(steps[first])), ends)
 
-    def _see_fence(self, path: Array) -> None:
+    def _check_fence(self, path: Array) -> None:
         if self.outside is not None:
             return
         within = (path >= self._low) & (path <= self._high)
@@ -322,39 +313,39 @@ class Monitor:
         broken: NDArray[np.bool_] = np.asarray(~np.isfinite(path).all(axis=-1))
         step = int(broken.any(axis=1).argmax())
         names = ", ".join(self.names[i] for i in np.flatnonzero(broken[step]))
-        raise SwarmError(f"the physics gave no position at {self._at(step):.3f} s for {names}")
+        raise SwarmError(f"the physics engine returned a non-finite position at {self._at(step):.3f} s for {names}")
 
-    def _tell(self, time: float, what: str) -> None:
+    def _add_event(self, time: float, what: str) -> None:
         self.events.append(Event(time, what))
 
     def _note_power(self, record: TickRecord) -> None:
         for index in np.flatnonzero(self.alive != record.alive).tolist():
-            what = "is back" if record.alive[index] else "is dead"
+            what = "restarts" if record.alive[index] else "has failed"
             if index in self._late:  # off at the start, then on
-                what = "joins" if record.alive[index] else "is off so far"
+                what = "joins" if record.alive[index] else "has not joined yet"
                 if record.alive[index]:
                     self._late.remove(index)
             self.events.append(Event(record.time, f"{self.names[index]} {what}"))
-            self._given_up[index] = ()
+            self._lost_by[index] = ()
             if record.alive[index]:
                 self._take_off.begin(index)
 
-    def _note_given_up(self, record: TickRecord) -> None:
-        """Note who is presumed dead by anybody, once, and whether that is wrong."""
+    def _note_lost(self, record: TickRecord) -> None:
+        """Record an event when a robot is first marked as lost by any other, and whether it is in fact alive."""
         for index, status in enumerate(record.status):
-            if status is None or status.lost == self._given_up[index]:
+            if status is None or status.lost == self._lost_by[index]:
                 continue
-            before = {name for lost in self._given_up for name in lost}
-            self._given_up[index] = status.lost
+            before = {name for lost in self._lost_by for name in lost}
+            self._lost_by[index] = status.lost
             for name in status.lost:
                 if name not in before:
                     wrong = name in self.names and bool(record.alive[self.names.index(name)])
-                    what = f"{self.names[index]} presumes {name} dead{', which is alive' if wrong else ''}"
+                    what = f"{self.names[index]} marks {name} as lost{', although it is alive' if wrong else ''}"
                     self.events.append(Event(record.time, what))
 
 
 def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, NDArray[np.bool_]]:
-    """Goals in the plane, (n, 2) m, and who has none, (n,); the base is to be where it starts."""
+    """Return the goals, (n, 2) m, and which robots have none, (n,). The goal of the base is its start."""
     mission = scenario.mission
     goals = [robot.position if robot.name == mission.base else goal_of(mission, robot) for robot in robots]
     known = np.array([np.zeros(2) if goal is None else goal[:2] for goal in goals]).reshape(-1, 2)
@@ -362,7 +353,7 @@ def _goals(scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, ND
 
 
 def _bounds(fence: shapely.Polygon, scenario: Scenario, robots: Sequence[PlacedRobot]) -> tuple[Array, Array]:
-    """Lowest and highest coordinates allowed to each robot, (n, 3) m: the fence's box, and the band for multirotors."""
+    """Return each robot's lower and upper bounds, (n, 3) m: the geofence's box and, if it flies, the altitude band."""
     west, south, east, north = shapely.bounds(fence)
     floor, ceiling = scenario.altitude_m
     flies = np.array([robot.model.dims == 3 for robot in robots], dtype=bool)
@@ -373,13 +364,13 @@ def _bounds(fence: shapely.Polygon, scenario: Scenario, robots: Sequence[PlacedR
 
 
 def _estimates(records: Sequence[TickRecord]) -> Array:
-    """Algebraic connectivity as each robot tells it, (t, n); NaN where one does not know or does not tell."""
-    told = [[status.lambda2 if status else None for status in record.status] for record in records]
-    return np.array(told, dtype=float)  # of None is NaN
+    """Return each robot's reported algebraic connectivity, shape (t, n); NaN if unknown or not reported."""
+    reported = [[status.lambda2 if status else None for status in record.status] for record in records]
+    return np.array(reported, dtype=float)  # None becomes NaN
 
 
 def _kinds(record: TickRecord) -> dict[str, int]:
-    """Count robots by the kinds of limits that hold them back."""
+    """Count the robots for each kind of active constraint."""
     counts: dict[str, int] = {}
     for status in record.status:
         for kind in {kind_said(words) for words in status.active} if status and status.active else ():

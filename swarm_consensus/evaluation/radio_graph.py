@@ -1,4 +1,4 @@
-"""The true radio graph of the living: who is in reach of whom, looked at anew only where it may have changed."""
+"""The true radio graph of the live robots, recomputed only when it may have changed."""
 
 from __future__ import annotations
 
@@ -14,39 +14,24 @@ _Split = tuple[int, int, NDArray[np.intp]]
 
 
 class RadioGraph:
-    """Within range, and in sight where walls block.
-
-    Parameters
-    ----------
-    count
-        Number of robots n.
-    reach
-        Radio range, m.
-    sight
-        Past the walls that block.
-    """
+    """Links two of `count` robots if they are within the radio range `reach`, m, and have line of sight."""
 
     def __init__(self, count: int, reach: float, sight: SightLines) -> None:
         self._count, self._reach, self._sight = count, reach, sight
         self.keep(np.ones(count, dtype=bool))
 
     def keep(self, alive: NDArray[np.bool_]) -> None:
-        """Restrict the graph to the robots that live from now on, (n,)."""
+        """Restrict the graph to the robots that are alive from now on, shape (n,)."""
         self.living = np.flatnonzero(alive)
-        self._linked: NDArray[np.intp] | None = None  # pairs at the last `look`, each as one number
+        self._linked: NDArray[np.intp] | None = None  # linked pairs at the last `look`, each encoded as one integer
         self._lambda2, self._parts = 0.0, 0
-        self._tree: Ends | None = None  # a spanning tree that held when last looked at; None: none is known
-        self._part: NDArray[np.intp] | None = None  # of each robot, when they were last seen to be split
+        self._tree: Ends | None = None  # spanning tree that was intact at the last check, if one is known
+        self._part: NDArray[np.intp] | None = None  # component of each robot, if the last check found a partition
 
     def look(self, seen: Stretch, near: Ends) -> tuple[Array, NDArray[np.int_]]:
-        """Return the algebraic connectivity and the number of connected parts at some moments, (k,) each.
+        """Return the algebraic connectivity and the number of components at k instants, shape (k,) each.
 
-        Parameters
-        ----------
-        seen
-            Moments of which the graph is asked.
-        near
-            All living pairs that may then be in reach.
+        `near` must contain every pair of live robots that may be in range at one of them.
         """
         linked = seen.apart_at_start(near) <= self._reach
         if self._sight.walls:
@@ -65,20 +50,11 @@ class RadioGraph:
         return found
 
     def watch(self, moves: Stretch, near: Ends) -> tuple[int, _Split | None]:
-        """Return the steps of a stretch after which all living are one network, and when they first were not.
+        """Check connectivity after each physics step of a stretch in which the same robots are alive.
 
-        Parameters
-        ----------
-        moves
-            In which the same robots live.
-        near
-            All living pairs that may be in reach in it.
-
-        Returns
-        -------
-        tuple
-            The number of steps; and None or the first step, counted through, into how many parts they fell there, and
-            who was not in the part of the first of them.
+        `near` must contain every pair of live robots that may be in range. Returns the number of connected steps, and
+        the first partition or None. A partition is its step within the stretch, the number of components, and the
+        robots outside the first robot's component.
         """
         periods, steps = moves.path.shape[:2]
         whole, split, period = 0, None, 0
@@ -97,8 +73,8 @@ class RadioGraph:
         return whole, split
 
     def _lasts(self, moves: Stretch, near: Ends, since: int) -> int:
-        """Return for how many periods what was found last surely holds."""
-        start, both = moves.start[since:], 2.0 * moves.moved[since:]  # m, by which two can get nearer or farther
+        """Return for how many periods the last result certainly stays valid."""
+        start, both = moves.start[since:], 2.0 * moves.moved[since:]  # m, bound on the change of any distance
         if self._part is not None:
             across = near[:, self._part[near[0]] != self._part[near[1]]]
             sure = length(start[:, across[0]] - start[:, across[1]]).min(axis=1, initial=np.inf) - both > self._reach
@@ -116,7 +92,7 @@ class RadioGraph:
         return len(sure) if sure.all() else int(sure.argmin())
 
     def _hidden(self, moves: Stretch, since: int) -> NDArray[np.bool_]:
-        """Tell in which periods a wall cuts a side of the tree."""
+        """Return in which periods a wall blocks an edge of the spanning tree."""
         assert self._tree is not None
         periods, sides = len(moves.start) - since, self._tree.shape[1]
         period = np.repeat(np.arange(since, since + periods), sides)
@@ -124,7 +100,7 @@ class RadioGraph:
         return np.asarray(cut.any(axis=1).reshape(periods, sides).any(axis=1))
 
     def _parts_at(self, position: Array, near: Ends) -> int:
-        """Return the number of parts of the living; keep a tree that joins them, or who is in which part."""
+        """Return the number of components, and cache a spanning tree or the component of each robot."""
         here = moments(position[None])
         if self._tree is not None and (here.apart_at_start(self._tree) <= self._reach).all():
             sides = np.zeros(self._tree.shape[1], dtype=np.intp)
@@ -140,24 +116,15 @@ class RadioGraph:
 
 
 def shortest_trees(robots: NDArray[np.intp], ends: Ends, apart: Array) -> tuple[Ends, NDArray[np.intp]]:
-    """Span each part of a network with links whose longest is as short as can be, by Prim's algorithm.
+    """Return a minimum spanning forest (Prim's algorithm), which minimises the longest link of each tree.
 
-    Parameters
-    ----------
-    robots
-        All of them, in order.
-    ends, apart
-        Of each link, and its length, m.
-
-    Returns
-    -------
-    tuple
-        The links of the trees, and the part of each robot up to the last, numbered by their first robots.
+    `robots` are sorted indices, and `ends` and `apart` are the links and their lengths, m. Returns the forest's links,
+    and the component of each index up to the largest. Components are numbered in order of their first robots.
     """
     count = int(robots.max(initial=-1)) + 1
     length_of = np.full((count, count), np.inf)
     length_of[ends[0], ends[1]] = length_of[ends[1], ends[0]] = apart
-    near, by = np.full(count, np.inf), np.full(count, -1)  # m, from each robot to the tree, and to whom there
+    near, by = np.full(count, np.inf), np.full(count, -1)  # distance to the tree, m, and the nearest robot in it
     part, parts, tree = np.full(count, -1), -1, []
     outside = np.isin(np.arange(count), robots)
     while outside.any():

@@ -1,4 +1,4 @@
-"""A run as a page plays it on the map: where robots went, links, parts of the radio, orders and events."""
+"""The data for replaying a run in the browser: paths, links, network partitions, orders and events."""
 
 from __future__ import annotations
 
@@ -18,30 +18,25 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 
-STEP_S = 0.25  # s, between two places of a robot at least; a page draws what is between them
+STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
 SCRIPTS = ("map.js", "player.js", "report.js")
-MOST = 60_000  # places of all robots together
-_MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # as judges tell it
-_ASIDE = re.compile(r"^//.*|^import .*|^export |(?<=[;{},]) // .*")  # what one script without imports can spare
+MOST = 60_000  # position samples of all robots together
+_MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # a time in an evaluator's text
+_STRIPPED = re.compile(r"^//.*|^import .*|^export |(?<=[;{},]) // .*")  # dropped when the scripts are joined into one
 
 
 def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a run for a page.
+    """Return the replay data of a run; `scenario` has the robots placed as they were run.
 
-    Parameters
-    ----------
-    scenario
-        Placed, as it was run.
-    verdict, series
-        Of the run; series of 0.1.0 lack links and parts, and so does the page then.
+    Series written by version 0.1.0 have no links and components, so the replay shows none.
 
     Returns
     -------
     dict
-        ``map``; ``end`` and ``step``, s; ``x`` and ``y``, of each robot its first place and then its steps, cm;
-        ``off``, robot and from when until when, s, it had no power; ``links``, ``parts`` and ``sent``, each a time, s,
-        and what changes then; ``events``, a time, s, and what happened; ``verdict``, of each expectation its name, what
-        was measured, what came of it, where, and the first time, s, that this names.
+        ``map``; ``end`` and ``step``, s; ``x`` and ``y``: each robot's first position and then its increments, cm;
+        ``off``: robot, begin and end of each period without power; ``links``, ``parts``, ``sent`` and ``events``: a
+        time and what changes or happens then; ``verdict``: each expectation's name, measured value, result, detail,
+        and the first time in that detail. Times are in s.
     """
     time, path = series["time"], series["path"][..., :2]
     tick = 1.0 / scenario.control.rate_hz
@@ -74,12 +69,12 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
 
 
 def linked(words: str) -> str:
-    """Return words for an HTML page, in which each time leads to its moment of the replay."""
+    """Return a text as HTML in which each time links to that moment of the replay."""
     return _MOMENT.sub(r'at <a href="#replay" data-at="\1">\1 s</a>', html.escape(words))
 
 
 def moment_in(words: str) -> float | None:
-    """Return the first time, s, that a judge names."""
+    """Return the first time in an evaluator's text, s."""
     found = _MOMENT.search(words)
     return None if found is None else float(found[1])
 
@@ -87,8 +82,8 @@ def moment_in(words: str) -> float | None:
 def _off(time: Array, dead: Array) -> Iterator[list[float]]:
     """Yield robot, begin and end, s, of each time without power."""
     for robot, column in enumerate(dead.T):
-        turns = np.flatnonzero(np.diff(np.concatenate([[False], column, [False]])))
-        for begin, end in turns.reshape(-1, 2).tolist():
+        edges = np.flatnonzero(np.diff(np.concatenate([[False], column, [False]])))
+        for begin, end in edges.reshape(-1, 2).tolist():
             yield [robot, round(float(time[begin]), 2), round(float(time[min(end, len(time) - 1)]), 2)]
 
 
@@ -98,6 +93,6 @@ def packed_run(run: Mapping[str, Any]) -> str:
 
 
 def one_script() -> str:
-    """Return what draws and plays as one script without imports, for a page that is a single file."""
-    lines = [_ASIDE.sub("", line.strip()) for name in SCRIPTS for line in page_file(name).splitlines()]
+    """Return the map and player scripts joined into one without imports, for a single-file page."""
+    lines = [_STRIPPED.sub("", line.strip()) for name in SCRIPTS for line in page_file(name).splitlines()]
     return "\n".join(filter(None, lines))

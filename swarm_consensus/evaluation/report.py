@@ -1,4 +1,4 @@
-"""The report: one HTML file with everything in it, made from a run folder alone."""
+"""The report: one self-contained HTML file, made from a run folder alone."""
 
 from __future__ import annotations
 
@@ -28,24 +28,19 @@ _MOST_FAULTS = 3  # named in the summary
 
 
 def write_report(folder: str | Path, run: tuple[Scenario, Verdict, plots.Series] | None = None) -> Path:
-    """Write ``report.html`` into a run folder.
+    """Write ``report.html`` into a run folder and return its path.
 
     Parameters
     ----------
     folder
-        With ``verdict.json``, ``world.yaml`` and ``series.npz``; ``world.png`` is shown if it is there.
+        Contains ``verdict.json``, ``world.yaml`` and ``series.npz``. ``world.png`` is shown if it exists.
     run
-        What these say, from who has it in hand; None: they are read.
-
-    Returns
-    -------
-    Path
-        Of the report.
+        The content of those files, if the caller already has it.
 
     Raises
     ------
     InputError
-        If the folder is no run folder.
+        If one of the three files is missing or damaged.
     """
     folder = Path(folder)
     page = _page(folder, *(run or read_run(folder)))
@@ -55,13 +50,7 @@ def write_report(folder: str | Path, run: tuple[Scenario, Verdict, plots.Series]
 
 
 def read_run(folder: Path) -> tuple[Scenario, Verdict, plots.Series]:
-    """Read what a report or a replay is made from.
-
-    Raises
-    ------
-    InputError
-        If the folder is no run folder.
-    """
+    """Read the scenario, verdict and series of a run folder; raise `InputError` if one is missing or damaged."""
     for name in ("verdict.json", "world.yaml", "series.npz"):
         if not (folder / name).is_file():
             raise InputError([f"{folder}: no run folder, {name} is missing"])
@@ -76,9 +65,9 @@ def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Seri
         *(f'<p class="note">{html.escape(note)}</p>' for note in verdict.notes),
         "<h2>Verdict</h2>" + _verdict_table(verdict) + _sheets(scenario, verdict),
         _replay(verdict, scenario, series),
-        "<h2>Pictures</h2>" + _pictures(folder, verdict, scenario, series),
+        "<h2>Plots</h2>" + _plots(folder, verdict, scenario, series),
         "<h2>Events</h2>" + _events(verdict),
-        "<h2>Numbers</h2>" + _numbers(verdict),
+        "<h2>Metrics</h2>" + _numbers(verdict),
     ]
     style = page_file("map.css") + page_file("report.css")
     return (
@@ -89,7 +78,7 @@ def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Seri
 
 
 def summary(scenario: Scenario) -> str:
-    """Say in one line what was run: who, with which radio, to do what, for how long, with which faults."""
+    """Summarise the robots, radio, mission, duration and faults in one line."""
     kinds = Counter(robot.vehicle for robot in scenario.robots)
     radio = scenario.radio
     parts = [
@@ -119,7 +108,7 @@ def _verdict_table(verdict: Verdict) -> str:
     whole = "held" if verdict.held else "failed"
     words = "Every expectation held." if verdict.held else "Not every expectation held."
     if not verdict.complete:
-        words = "The run did not come to its end."
+        words = "The run ended early."
     head = "<tr><th>expectation<th>bound<th>measured<th><th>where"
     return (
         f'<p class="{whole}">{words}</p><div class="scroll"><table class="verdict">{head}{"".join(rows)}</table></div>'
@@ -127,7 +116,7 @@ def _verdict_table(verdict: Verdict) -> str:
 
 
 def _replay(verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
-    """Play the run on the map; a browser without scripts shows nothing of it."""
+    """Return the replay section, which stays hidden in a browser without JavaScript."""
     if not len(series["time"]):
         return ""
     run = packed_run(replay(scenario, verdict, series))
@@ -139,7 +128,7 @@ def _replay(verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
 
 
 def _sheets(scenario: Scenario, verdict: Verdict) -> str:
-    """Show the tables of systems."""
+    """Return the systems' tables."""
     found = [sheet for system in systems_of(scenario) for sheet in system.sheets(verdict.metrics)]
     return "".join(_sheet(sheet) for sheet in found)
 
@@ -150,7 +139,7 @@ def _sheet(sheet: Sheet) -> str:
     return f'<h3>{html.escape(sheet.title)}</h3><div class="scroll"><table>{head}{body}</table></div>'
 
 
-def _pictures(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
+def _plots(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
     if not len(series["time"]):
         return "<p>No tick was recorded.</p>"
 
@@ -188,7 +177,7 @@ def _pictures(folder: Path, verdict: Verdict, scenario: Scenario, series: plots.
 
 
 def _systems(scenario: Scenario, series: plots.Series) -> str:
-    """Show the pictures of systems, each under its heading."""
+    """Return each system's plots under its heading."""
     found = [system.pictures(scenario, series) for system in systems_of(scenario)]
     return "".join(f'<h3>{heading}</h3><div class="grid">{_panels(drawn)}</div>' for heading, drawn in found if drawn)
 
@@ -198,14 +187,14 @@ def _panels(drawn: Sequence[tuple[str, Plot]]) -> str:
 
 
 def _touching(scenario: Scenario) -> list[tuple[float, str]]:
-    """Distances between centres at which two robots of one kind touch: each kind's own, in m."""
+    """Return for each vehicle type the centre distance at which two such robots touch, m, and a label."""
     kinds = Counter(robot.vehicle for robot in scenario.robots)
     several = sorted(kind for kind, count in kinds.items() if count > 1)
     return [(2 * model_of(scenario, kind).radius, f"two {kind}s touch") for kind in several]
 
 
 def _figure(name: str, picture: str, *, wide: bool = False) -> str:
-    """Return a captioned picture that screen readers name."""
+    """Return a figure with a caption and a label for screen readers."""
     named = picture.replace("<svg ", f'<svg role="img" aria-label="{html.escape(name)}" ', 1)
     return f"<figure{' class=wide' if wide else ''}><figcaption>{html.escape(name)}</figcaption>{named}</figure>"
 
@@ -221,7 +210,7 @@ def _still(folder: Path) -> str:
 
 def _events(verdict: Verdict) -> str:
     if not verdict.events:
-        return "<p>None: nobody died, nothing touched, no promise was broken."
+        return "<p>None: no robot failed, and there was no contact or violation."
     rows = "".join(
         f'<tr><td><a href="#replay" data-at="{event.time:.2f}">{event.time:.2f} s</a><td>{html.escape(event.what)}'
         for event in verdict.events[:_MOST_EVENTS]

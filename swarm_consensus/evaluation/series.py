@@ -1,4 +1,4 @@
-"""The values of a run tick by tick, as a file that the report is made from."""
+"""``series.npz``: the per-tick values of a run, from which the report is made."""
 
 from __future__ import annotations
 
@@ -17,28 +17,31 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.motion.safety.limits import Kind
 from swarm_consensus.simulation.physics.world import Contact
 
-FORMAT = 2  # of the file; to be raised when an array comes or changes
-# of limits that hold robots back
+FORMAT = 2  # file format version; increase it when an array is added or changed
+# kinds of constraint
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")
 
 
 def save_series(
     folder: Path, monitor: Monitor, paths: Array, contacts: Sequence[Contact]
 ) -> dict[str, NDArray[np.generic]]:
-    """Write ``series.npz``, and return what `load_series` reads of it.
+    """Write ``series.npz`` and return the arrays as `load_series` would.
 
-    Arrays: ``format`` of the file; ``names`` (n,), ``time`` (t,) s, ``path`` (t, n, 3) m, ``goal`` (t, n) m with NaN
-    for the dead, ``estimated`` (t, n), each robot's estimate of ``lambda2_held``, NaN where it has none; ``lambda2``,
-    ``lambda2_held``, ``separation`` m, ``link`` m, ``links``, ``formed``, ``let_go``, ``parts``, ``connectivity``,
-    ``order``, ``polarisation``, ``mismatch`` m^2/s^2, ``cohesion`` m (t,), ``energy`` (t,), or (0,) without a lattice;
-    ``active_<kind>`` (t,), robots held back by that kind; ``contact`` (c,) s, when bodies touched.
-    For each quantity also ``value_<name>`` (t, n, d), ``spread_<name>`` (t,), ``mean_<name>`` (t, d), mean of the true
-    inputs, and ``honest_<name>`` (n,), 1 or 0. Where there are batteries ``charge`` (t, n), a share of the capacity;
-    where there are docks ``dock_on`` (t, docks), robots on each. ``heard_parts`` (t,), parts between which no frames
-    pass; ``heard_part`` (k, 1 + n), a tick and the part of each robot from then on, 0 the largest, -1 without power.
-    ``held`` (k, 3), a tick and the ends of a link that is held from then on, or no more. Where people give orders
-    ``sent`` (k, 4), a tick, a robot and the place x, y in m that is its goal from then on, NaN
-    for that of the mission.
+    For n robots and t ticks the file has:
+
+    - ``format``, ``names`` (n,), ``time`` (t,) s, ``path`` (t, n, 3) m, and ``goal`` (t, n) m, NaN for failed robots.
+    - ``lambda2``, ``lambda2_held``, ``separation`` m, ``link`` m, ``links``, ``formed``, ``let_go``, ``parts``,
+      ``connectivity``, ``order``, ``polarisation``, ``mismatch`` m^2/s^2 and ``cohesion`` m, each (t,).
+    - ``estimated`` (t, n): each robot's estimate of ``lambda2_held``, NaN if it has none.
+    - ``energy`` (t,), or (0,) without a lattice, and ``contact`` (c,): the times of contacts, s.
+    - ``active_<kind>`` (t,): the number of robots for which that kind of constraint is active.
+    - ``heard_parts`` (t,): the number of components between which no frames are delivered.
+    - ``heard_part`` (k, 1 + n): a tick and each robot's component from then on; 0 is the largest, -1 without power.
+    - ``held`` (k, 3): a tick and the two ends of a maintained link that begins or ends then.
+    - Per quantity: ``value_<name>`` (t, n, d), ``spread_<name>`` (t,), ``mean_<name>`` (t, d) of the true inputs, and
+      ``honest_<name>`` (n,), 1 or 0.
+    - With batteries: ``charge`` (t, n), 0 to 1. With docks: ``dock_on`` (t, docks), the robots on each.
+    - With operators: ``sent`` (k, 4): a tick, a robot and its new goal x, y in m; NaN restores the mission's goal.
     """
     monitor.settle()
     series, motion, count = monitor.series, monitor.motion, len(monitor.names)
@@ -64,7 +67,7 @@ def save_series(
 
 
 def _write(path: Path, arrays: Mapping[str, NDArray[np.generic]]) -> None:
-    """Write what `numpy.savez_compressed` does, in half the time: more effort hardly shrinks digits of measurements."""
+    """Like `numpy.savez_compressed` in half the time; stronger compression hardly shrinks measured data."""
     with ZipFile(path, "w", ZIP_DEFLATED, compresslevel=1) as archive:
         for name, array in arrays.items():
             with archive.open(f"{name}.npy", "w", force_zip64=True) as file:
@@ -72,13 +75,7 @@ def _write(path: Path, arrays: Mapping[str, NDArray[np.generic]]) -> None:
 
 
 def load_series(folder: Path) -> dict[str, NDArray[np.generic]]:
-    """Read ``series.npz``.
-
-    Raises
-    ------
-    InputError
-        If it is damaged, or of another version.
-    """
+    """Read ``series.npz``; raise `InputError` if it is damaged or has another format version."""
     path = folder / "series.npz"
     try:
         with np.load(path, allow_pickle=False) as stored:

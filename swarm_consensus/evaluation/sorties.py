@@ -1,4 +1,4 @@
-"""Take-offs, landings and the life cycle of multirotors, judged by the ground truth."""
+"""Evaluates the take-offs, landings and life cycle of multirotors on the ground truth."""
 
 from __future__ import annotations
 
@@ -15,14 +15,12 @@ from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
 from swarm_consensus.simulation.record import TickRecord
 
-ALOFT = 0.2  # m above its resting height, from which a drone has taken off
-_ROUTINE = (LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY, LifeState.IN_SWARM)  # of a start in the air
+ALOFT = 0.2  # m above its resting height at which a drone counts as airborne
+_ROUTINE = (LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY, LifeState.IN_SWARM)  # states of a start in the air
 
 
 @dataclass(slots=True)
 class _FlightLog:
-    """What is known of one multirotor."""
-
     name: str
     ground: float  # m, altitude below which it is on the ground
     aloft: bool
@@ -31,7 +29,7 @@ class _FlightLog:
 
 
 class SortieJudge(Judge):
-    """Counts flights, tells changes of the life cycle, and judges where the multirotors are at the end."""
+    """Counts flights, records life-cycle changes as events, and evaluates where the multirotors end up."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
         self._scenario, self._tell = scenario, tell
@@ -45,7 +43,6 @@ class SortieJudge(Judge):
         self._last: TickRecord | None = None
 
     def look(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._first, self._last = self._first or record, record
         for row, log in self._logs.items():
             status = record.status[row]
@@ -64,7 +61,7 @@ class SortieJudge(Judge):
                     log.aloft = True
 
     def findings(self) -> Iterator[Expectation]:
-        """Judge `landed`, `home_within_m` and `flights_at_least`."""
+        """Evaluate `landed`, `home_within_m` and `flights_at_least`."""
         expect = self._scenario.expect
         if expect.landed is not None:
             up = self._not_landed()
@@ -91,7 +88,7 @@ class SortieJudge(Judge):
         return {"drones": drones}
 
     def notes(self) -> Iterator[str]:
-        """Say why a drone of a sortie has never taken off."""
+        """Explain each drone of a sortie that never took off."""
         for row, log in self._logs.items():
             status = None if self._last is None else self._last.status[row]
             if self._scenario.sortie is not None and status is not None and not (log.aloft or log.flights):

@@ -1,4 +1,4 @@
-"""Several control periods of a run at once: a call of numpy costs far more than what it does for one of them."""
+"""Batches of control periods. The overhead of a NumPy call far exceeds its work for a single period."""
 
 from __future__ import annotations
 
@@ -10,31 +10,31 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 
-Ends = NDArray[np.intp]  # (2, p), two robots each, the first the lower
+Ends = NDArray[np.intp]  # (2, p) pairs of robot indices, the lower index first
 
 
 @dataclass(frozen=True, slots=True)
 class Stretch:
-    """The true ways of n robots over k periods of s physics steps each."""
+    """The true paths of n robots over k periods of s physics steps each."""
 
     start: Array  # (k, n, 3) m, before the first step of each period
     path: Array  # (k, s, n, 3) m, after each step
-    moved: Array  # (k,) m, nobody is ever farther from its start in that period
-    strayed: Array  # (k,) m, nobody is ever farther from its start in the first period
+    moved: Array  # (k,) m, bound on any robot's displacement within each period
+    strayed: Array  # (k,) m, bound on any robot's displacement since the start of the first period
 
     def apart(self, period: NDArray[np.intp], ends: Ends) -> Array:
-        """Return the distances of e pairs, each in a period of its own, after each step of it, (e, s) m."""
+        """Return the distances of e pairs after each step of the period given for each, (e, s) m."""
         return length(self.path[period, :, ends[0]] - self.path[period, :, ends[1]])
 
     def apart_before(self, period: NDArray[np.intp], ends: Ends) -> Array:
-        """Return the distances of e pairs, each before the first step of a period of its own, (e,) m."""
+        """Return the distances of e pairs at the start of the period given for each, (e,) m."""
         places, row = self.start.reshape(-1, 3), period * self.start.shape[1]
         return length(places.take(row + ends[0], axis=0) - places.take(row + ends[1], axis=0))
 
     def apart_at_start(self, ends: Ends) -> Array:
         """Return the distances of p pairs before the first step of each period, (k, p) m."""
         squares = np.zeros((ends.shape[1], len(self.start)))
-        for along in np.ascontiguousarray(self.start.T):  # one coordinate, (n, k): of all periods beside each other
+        for along in np.ascontiguousarray(self.start.T):  # one coordinate, (n, k), contiguous over the periods
             offset = along.take(ends[0], axis=0)
             offset -= along.take(ends[1], axis=0)
             offset *= offset
@@ -42,30 +42,24 @@ class Stretch:
         return np.sqrt(squares).T
 
     def closest(self, ends: Ends) -> tuple[NDArray[np.intp], Ends]:
-        """Return which of p pairs may be the closest in each period: e periods, (e,), and a pair in each, (2, e)."""
+        """Return the candidates for the closest pair of each period: their periods, (e,), and pairs, (2, e)."""
         apart = self.apart_at_start(ends)
-        least = apart.min(axis=1, initial=np.inf) + 4.0 * self.moved  # two pairs, whose ends go so far at most
+        least = apart.min(axis=1, initial=np.inf) + 4.0 * self.moved  # two pairs, with two moving ends each
         period, pair = np.nonzero(apart <= least[:, None])
         return period, ends[:, pair]
 
 
 def stretch(before: Array, paths: Sequence[Array]) -> tuple[Stretch, Array]:
-    """Put paths (s, n, 3) together, one after the other, from where all were before, (n, 3) m.
-
-    Returns
-    -------
-    tuple
-        The stretch, and how far each robot went in it, (n,) m.
-    """
+    """Join paths (s, n, 3) that start at `before` (n, 3), m; also return each robot's path length, (n,) m."""
     path = np.array(paths)
     start = np.concatenate((before[None], path[:-1, -1]))
-    ways = length(np.diff(path, axis=1, prepend=start[:, None]))
-    moved = ways.max(axis=2, initial=0.0).sum(axis=1)
-    return Stretch(start, path, moved, _strayed(path, before)), ways.sum(axis=(0, 1))
+    lengths = length(np.diff(path, axis=1, prepend=start[:, None]))
+    moved = lengths.max(axis=2, initial=0.0).sum(axis=1)
+    return Stretch(start, path, moved, _strayed(path, before)), lengths.sum(axis=(0, 1))
 
 
 def moments(position: Array) -> Stretch:
-    """Return single moments, (k, n, 3) m, as periods in which nobody moves."""
+    """Return k instants, (k, n, 3) m, as periods without motion."""
     return Stretch(position, position[:, None], np.zeros(len(position)), _strayed(position[:, None], position[0]))
 
 
@@ -74,13 +68,13 @@ def _strayed(path: Array, before: Array) -> Array:
 
 
 def all_pairs(robots: NDArray[np.intp]) -> Ends:
-    """Return all pairs of some robots, in order."""
+    """Return all pairs of the given robots, in lexicographic order."""
     first, second = np.triu_indices(len(robots), 1)
     return np.stack((robots[first], robots[second]))
 
 
 def near_pairs(pairs: Ends, moves: Stretch, reach: float) -> Ends:
-    """Return those of some pairs that may come within reach, m, or be the nearest of all, in a stretch."""
+    """Return the pairs that may come within `reach`, m, or be the closest of all, during a stretch."""
     position, strayed = moves.start[0], float(moves.strayed.max())
     apart = length(position[pairs[0]] - position[pairs[1]])
     return pairs[:, apart <= max(reach, apart.min(initial=np.inf) + 2.0 * strayed) + 2.0 * strayed]

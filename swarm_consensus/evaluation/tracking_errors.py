@@ -50,7 +50,7 @@ class TrackingErrorJudge(Judge):
             if beyond > ROUND_OFF:
                 if robot.name not in self._most:
                     why = "" if status.mode == "moving" else f" ({status.mode})"
-                    self._tell(time, f"{robot.name} strays farther than its data say{why}")
+                    self._tell(time, f"{robot.name} exceeds its tracking error bound{why}")
                 self._most[robot.name] = max(beyond, self._most.get(robot.name, 0.0))
 
     def metrics(self) -> dict[str, Any]:

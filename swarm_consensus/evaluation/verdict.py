@@ -1,4 +1,4 @@
-"""The verdict: every expectation of the scenario with its bound, the value measured, and whether it held."""
+"""The verdict: each expectation of the scenario with its bound, the measured value, and whether it was met."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.world import Contact
 
-# what is judged at the end or from some time on, so that a run that ended before says nothing of it
+# Expectations that are evaluated at the end or after some time, so that an interrupted run leaves them open.
 _LATER = frozenset(
     {
         "arrived_within_m",
@@ -52,40 +52,34 @@ _LATER = frozenset(
         "flights_at_least",
     }
 )
-_MOST_EVENTS = 200  # kept in the verdict; a swarm that rubs along a wall makes thousands of contacts
+_MOST_EVENTS = 200  # kept in the verdict; a swarm that scrapes along a wall makes thousands of contacts
 
 
 class Verdict(msgspec.Struct, frozen=True):
-    """What came of a run."""
+    """The result of a run."""
 
     scenario: str
     seed: int
     expectations: tuple[Expectation, ...]
     metrics: dict[str, Any]
-    notes: tuple[str, ...] = ()  # what a person should know beside: a process that died, a weaker setting, an abort
-    complete: bool = True  # False: the run ended before its time
-    events: tuple[Event, ...] = ()  # deaths, returns, contacts, broken promises, in order of time
+    notes: tuple[str, ...] = ()  # caveats, such as a crashed process, a weakened guarantee or an interruption
+    complete: bool = True  # False if the run ended early
+    events: tuple[Event, ...] = ()  # crashes, restarts, contacts and violations, in time order
 
     @property
     def held(self) -> bool:
-        """True if the run came to its end and every expectation held."""
+        """True if the run is complete and every expectation was met."""
         return self.complete and all(expectation.held for expectation in self.expectations)
 
 
 def to_json(verdict: Verdict) -> bytes:
-    """Return ``verdict.json``: the fields of the verdict, and whether all of it held."""
+    """Return the content of ``verdict.json``: the verdict's fields and `Verdict.held`."""
     content = msgspec.to_builtins(verdict) | {"held": verdict.held}
     return msgspec.json.format(msgspec.json.encode(content), indent=2) + b"\n"
 
 
 def from_json(data: bytes) -> Verdict:
-    """Read ``verdict.json``.
-
-    Raises
-    ------
-    InputError
-        If it is none.
-    """
+    """Parse ``verdict.json``; raise `InputError` if it is malformed."""
     try:
         return msgspec.json.decode(data, type=Verdict)
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
@@ -101,22 +95,10 @@ def judge(
     *,
     complete: bool = True,
 ) -> Verdict:
-    """Judge a run.
+    """Evaluate a run after its last tick.
 
-    Parameters
-    ----------
-    monitor
-        After the last tick.
-    contacts
-        Those that the world counted.
-    seed
-        Of the run.
-    metrics
-        What the runner measured beside: wall time, digest and the like.
-    notes
-        Sentences for the reader.
-    complete
-        False for a run that was interrupted or given up: it is not held, whatever it showed until then.
+    `metrics` and `notes` are added to those of the monitor. A run that is not `complete`, because it was interrupted or
+    aborted, fails whatever it showed until then.
     """
     monitor.settle()
     scenario = monitor.scenario
@@ -158,10 +140,10 @@ def _yes(name: str, wanted: bool, found: bool, detail: str) -> Expectation:
 
 
 def _connected(wanted: bool, monitor: Monitor) -> Expectation:
-    """Judge range and sight, which robots can see to, and say beside it where frames did not pass all the same."""
+    """Evaluate connectivity by range and line of sight, which robots control, and note partitions by packet loss."""
     where = [_when(monitor.split, "cut off: ")] if monitor.split else ["by range and sight"]
     if monitor.frames.first:
-        where.append(f"but frames did not pass between all, first at {monitor.frames.first}")
+        where.append(f"but packet loss partitioned the network, first at {monitor.frames.first}")
     return _yes("connected", wanted, monitor.split is None, "; ".join(where))
 
 
@@ -170,7 +152,7 @@ def _when(extreme: Extreme | None, what: str = "") -> str:
 
 
 def _worst(bound: PairBound) -> str:
-    """Say when a bound was first broken, if it was, and when and between whom the worst was."""
+    """Describe the first violation of a bound, if any, and the time and pair of the worst value."""
     first, worst = bound.broken, bound.worst
     if not worst.robots:
         return ""
@@ -181,10 +163,10 @@ def _worst(bound: PairBound) -> str:
 def _links(scenario: Scenario, monitor: Monitor) -> Expectation:
     longest, most = monitor.link.worst, scenario.radio.range_m
     found = longest.value <= most + ROUND_OFF and monitor.hidden is None
-    detail = _worst(monitor.link) or "no link was held"
+    detail = _worst(monitor.link) or "no link was maintained"
     if monitor.hidden is not None:
         detail = f"behind a wall {_when(monitor.hidden)}; longest {detail}"
-    bound = f"held links at most {most:g} m" if scenario.expect.links_kept else f"a held link beyond {most:g} m"
+    bound = f"links at most {most:g} m" if scenario.expect.links_kept else f"a link longer than {most:g} m"
     return Expectation("links_kept", bound, f"{longest.value:.3f} m", found == scenario.expect.links_kept, detail)
 
 
@@ -196,22 +178,22 @@ def _separation(least: float, monitor: Monitor) -> Expectation:
 
 
 def _arrived(scenario: Scenario, monitor: Monitor) -> Expectation:
-    """Every living robot within the bound from `by_s` on, or at the end; at goals that people gave, at the end."""
+    """Require every live robot within the bound from `by_s` on, or else at the end."""
     within = scenario.expect.arrived_within_m
     assert within is not None
     by = scenario.expect.by_s
     times, distance = _goal_distances(monitor)
     late = _judged(scenario, times)
-    distance[:-1, list(monitor.sent)] = np.nan  # who was sent elsewhere is to be there at the end
+    distance[:-1, list(monitor.sent)] = np.nan  # a goal set by an operator is evaluated only at the end
     judged, when = distance[late], times[late]
     bound = f"at most {within:g} m" + ("" if by is None else f" from {by:g} s on")
     if not np.isfinite(judged).any():
-        return Expectation("arrived_within_m", bound, "nobody lives", False)
+        return Expectation("arrived_within_m", bound, "no robot alive", False)
     worst = np.unravel_index(np.nanargmax(judged), judged.shape)
     value = f"{judged[worst]:.3f} m"
     ordered = ", sent there by an order," if monitor.sent.get(int(worst[1])) else ""
     detail = f"{monitor.names[worst[1]]}{ordered} at {when[worst[0]]:.2f} s"
-    away = judged > within + ROUND_OFF  # the dead (NaN) are not asked to arrive
+    away = judged > within + ROUND_OFF  # failed robots (NaN) need not arrive
     if not away.any():
         return Expectation("arrived_within_m", bound, value, True, detail)
     first = int(away.any(axis=1).argmax())
@@ -221,12 +203,12 @@ def _arrived(scenario: Scenario, monitor: Monitor) -> Expectation:
 
 
 def _held_up(status: Status | None) -> str:
-    """Say what holds a robot up at the end, by its own account."""
+    """Return what blocks a robot at the end, according to its status."""
     return f", held up by: {status.held_up_by}" if status is not None and status.held_up_by else ""
 
 
 def _judged(scenario: Scenario, times: Array) -> NDArray[np.bool_]:
-    """Tell the times at which arrival is judged: from `by_s` on, and the last one."""
+    """Return a mask of the times at which arrival is evaluated: from `by_s` on, and the last one."""
     by = scenario.expect.by_s
     late = times >= (scenario.duration_s if by is None else by) - 1e-9
     late[-1] = True
@@ -234,7 +216,7 @@ def _judged(scenario: Scenario, times: Array) -> NDArray[np.bool_]:
 
 
 def _formation(most: float, monitor: Monitor) -> Expectation:
-    """Every living robot at its slot from `by_s` on, or at the end, of each shape."""
+    """Require every live robot at its slot from `by_s` on, or else at the end, for each shape."""
     by = monitor.scenario.expect.by_s
     times = np.array([*monitor.series.time, monitor.time])
     late = judged_times(monitor.scenario, times)
@@ -243,7 +225,7 @@ def _formation(most: float, monitor: Monitor) -> Expectation:
     each = " of each shape" if monitor.scenario.mission.shapes else ""
     bound = f"at most {most:g} m" + ("" if by is None else f" from {by:g} s{each} on")
     if not monitor.alive.any():
-        return Expectation("formation_error_m", bound, "nobody lives", False)
+        return Expectation("formation_error_m", bound, "no robot alive", False)
     held = bool(error[worst] <= most + ROUND_OFF)
     detail = f"worst at {times[late][worst]:.2f} s"
     return Expectation("formation_error_m", bound, f"{error[worst]:.3f} m", held, detail)
@@ -256,13 +238,13 @@ def _goal_distances(monitor: Monitor) -> tuple[Array, Array]:
 
 
 def _arrivals(monitor: Monitor) -> dict[str, float | None]:
-    """Time from which on each robot stayed within the bound to the end, s; None if it did not, or lives no more."""
+    """Return the time from which each robot stayed within the bound, s; None if it did not arrive or has failed."""
     within = monitor.scenario.expect.arrived_within_m
     if within is None:
         return dict.fromkeys(monitor.names)
     times, distance = _goal_distances(monitor)
     away = ~(distance <= within + ROUND_OFF)
-    since = len(away) - away[::-1].argmax(axis=0)  # the row after the last one away
+    since = len(away) - away[::-1].argmax(axis=0)  # the row after the last one outside the bound
     since[~away.any(axis=0)] = 0
     return {
         name: None if row == len(times) else round(float(times[row]), 6)
@@ -271,17 +253,17 @@ def _arrivals(monitor: Monitor) -> dict[str, float | None]:
 
 
 def _events(monitor: Monitor, contacts: Sequence[Contact]) -> tuple[Event, ...]:
-    """Return everything that happened at one moment, in order of time."""
+    """Return the events of a run in time order."""
     firsts = (
         (monitor.split, "the network splits, cut off: "),
-        (monitor.link.broken, "a held link is longer than the range: "),
-        (monitor.hidden, "a wall cuts a held link: "),
-        (monitor.separation.broken, "nearer than the smallest separation: "),
-        (monitor.outside, "outside the fence or the altitude band: "),
+        (monitor.link.broken, "a maintained link exceeds the radio range: "),
+        (monitor.hidden, "a wall blocks a maintained link: "),
+        (monitor.separation.broken, "closer than the minimum separation: "),
+        (monitor.outside, "outside the geofence or the altitude band: "),
     )
     found = [*(Event(first.time, what + ", ".join(first.robots)) for first, what in firsts if first), *monitor.events]
-    room = max(_MOST_EVENTS - len(found), 0)  # contacts come last: there may be thousands
-    found += [Event(c.time, f"{c.first} touches {c.second}") for c in contacts[:room]]
+    remaining = max(_MOST_EVENTS - len(found), 0)  # contacts come last: there may be thousands
+    found += [Event(c.time, f"{c.first} touches {c.second}") for c in contacts[:remaining]]
     return tuple(sorted(found, key=lambda event: event.time)[:_MOST_EVENTS])
 
 
@@ -311,6 +293,6 @@ def table(verdict: Verdict) -> Table:
     )
     for each in verdict.expectations:
         colour = "green" if each.held else "yellow" if each.open else "bold red"
-        mark = f"[{colour}]{each.mark(verdict.complete)}[/]"  # words beside the colours
+        mark = f"[{colour}]{each.mark(verdict.complete)}[/]"  # colour is not the only cue
         shown.add_row(escape(each.name), escape(each.bound), escape(each.value), mark, escape(each.detail))
     return shown

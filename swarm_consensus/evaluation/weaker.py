@@ -16,7 +16,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
     control = scenario.control
     for index, each in enumerate(scenario.radio.partitions):
         if control.redundancy and each.until_s - each.from_s > control.lost_after_s:
-            what = "who is cut off for so long is given up, and that the swarm stays one network is not guaranteed"
+            what = "robots that are cut off for that long are marked as lost, so connectivity is not guaranteed"
             notes.append(f"radio.partitions[{index}] lasts longer than control.lost_after_s: {what}")
     notes.append(weakness(scenario))
     notes += losses(scenario)

@@ -1,4 +1,4 @@
-"""A headless Chromium, driven by its own debugging protocol, for tests of pages."""
+"""A headless Chromium for page tests, driven over the DevTools protocol."""
 
 from __future__ import annotations
 

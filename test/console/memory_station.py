@@ -1,4 +1,4 @@
-"""A ground station behind the page whose robots run in memory: which tick a touch fell into is known to the tick."""
+"""A ground station with in-memory robots, so that tests know the exact tick of each click."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Twelve robots that are commanded from the page, in a real browser; and operators whom they do not obey."""
+"""Twelve robots commanded from the console in a real browser, and operators whose orders are denied."""
 
 from __future__ import annotations
 

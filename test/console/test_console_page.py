@@ -1,4 +1,4 @@
-"""The page as a person has it, in a real browser, with a station that is made up."""
+"""The console page in a real browser, with a fake ground station."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A hundred robots on the page, ten pictures a second: neither the page nor the server grows."""
+"""A hundred robots at ten updates per second: memory use of the page and the server stays bounded."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Orders from the map: one at a time, a halt before all others, and what came of each on each robot."""
+"""Orders from the console: sent one at a time, halt first, with each robot's response."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_of_each_robot_it_is_told_whether_it_obeyed_refused_or_did_not_say() -> 
 def test_who_does_not_let_orders_be_answered_can_always_halt() -> None:
     book = OrderBook("alice", 3)
     found = [book.give("land", order("land"), 0.0) for _ in range(WAITING + 1)]
-    assert found == [""] * WAITING + [f"{WAITING} orders wait for an answer already"]
+    assert found == [""] * WAITING + [f"{WAITING} orders are already pending"]
     assert not book.give("halt", order("halt"), 0.0)
 
 

@@ -1,4 +1,4 @@
-"""What the map knows: what was said, how old that is, and into which parts the radio has fallen."""
+"""The console's view of the swarm: the latest states, their age, and the network's components."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Runs that are played in a real browser: from the file of the report, and by `swarm console`."""
+"""Replays in a real browser, from the report file and from `swarm console`."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_the_report_plays_the_run_offline_and_a_failed_expectation_leads_to_its_
             assert await browser.value(f"{failed}.closest('tr').cells[0].textContent") == "arrived_within_m"
             await browser.value(f"{failed}.click()")
             assert await browser.value(CLOCK) == "3.0 of 3 s"
-            assert "b is dead" in await browser.value("document.querySelector('.player p').textContent")
+            assert "b has failed" in await browser.value("document.querySelector('.player p').textContent")
             await browser.value("document.querySelector('.player [title*=before]').click()")
             assert await browser.value(CLOCK) == "1.5 of 3 s"
             await browser.value("document.querySelector('.player button').click()")  # plays to the end

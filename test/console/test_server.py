@@ -1,4 +1,4 @@
-"""The page's server: who gets in, and who may command."""
+"""The console's server: which requests are accepted, and which clients may give orders."""
 
 from __future__ import annotations
 

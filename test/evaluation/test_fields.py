@@ -1,4 +1,4 @@
-"""What is judged of coverage and exploration, on areas whose numbers are known."""
+"""Coverage and exploration metrics on areas with known values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The formation judged on the ground truth: whoever took which slot, wherever it stands."""
+"""Formation error on the ground truth, for any slot assignment and any position of the formation."""
 
 from __future__ import annotations
 

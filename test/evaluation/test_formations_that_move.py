@@ -1,4 +1,4 @@
-"""Formations about a leader, upright ones, and those that change: whole runs, judged by where robots truly are."""
+"""Leader-relative, vertical and changing formations in whole runs, evaluated on the ground truth."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whether frames pass is told beside range and sight, which say nothing of a radio that is jammed."""
+"""Connectivity by delivered frames, which detects jamming that range and line of sight do not."""
 
 from __future__ import annotations
 
@@ -50,8 +50,8 @@ def test_who_is_jammed_is_a_part_of_its_own_until_it_is_heard_again() -> None:
     air.pass_([(0, 1), (1, 0)], 10)
     air.pass_(EACH, 10)
     assert air.events == [
-        (1.5, "frames pass only within 2 parts, cut off: c"),
-        (2.0, "frames pass between all again"),
+        (1.5, "packet loss splits the network into 2 parts, cut off: c"),
+        (2.0, "frames connect all robots again"),
     ]
     assert air.network.metrics() == {"heard_share": pytest.approx(25 / 30), "heard_parts_max": 2}
     assert air.network.series()["heard_parts"].tolist() == [1] * 15 + [2] * 5 + [1] * 10
@@ -69,7 +69,7 @@ def test_the_dead_are_no_part_and_who_is_back_has_time_to_be_heard() -> None:
     air.pass_([(0, 1), (1, 0)], AGE)
     assert not air.events
     air.pass_([(0, 1), (1, 0)], AGE)
-    assert air.events == [(2.6, "frames pass only within 2 parts, cut off: c")]
+    assert air.events == [(2.6, "packet loss splits the network into 2 parts, cut off: c")]
 
 
 def test_the_channel_tells_whose_frames_came_and_to_whom() -> None:

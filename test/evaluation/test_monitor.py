@@ -1,4 +1,4 @@
-"""The monitor and the verdict: a promise broken for one physics step between two ticks is seen."""
+"""The monitor and the verdict detect a violation that lasts one physics step between two ticks."""
 
 from __future__ import annotations
 

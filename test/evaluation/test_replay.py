@@ -1,4 +1,4 @@
-"""A run as the map plays it: where robots were, when they had power, who was cut off, and what happened when."""
+"""Replay data: positions, periods without power, partitions and events."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def test_a_death_a_cut_and_links_are_told_with_their_times(played: dict[str, Any
     assert (1, 0, 0) in parts.values()  # a alone, while c lives
     assert list(parts.values())[-1] == (0, 0, -1)  # healed, and c has no power
     assert played["links"][:3] == [[0.0, 0, 1], [0.0, 0, 2], [0.0, 1, 2]]
-    assert [1.5, "c is dead"] in played["events"]
+    assert [1.5, "c has failed"] in played["events"]
 
 
 def test_an_expectation_names_its_moment(played: dict[str, Any]) -> None:

@@ -1,4 +1,4 @@
-"""The report: everything of the run folder in one page, drawn from the truth, whatever a file says."""
+"""The report shows the whole run folder in one page and escapes users' text."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def test_what_is_no_run_folder_is_refused_by_the_name_of_what_is_missing(tmp_pat
 def test_the_page_shows_each_expectation_event_and_picture_and_escapes_what_files_say(folder: Path) -> None:
     page = (folder / "report.html").read_text()
     assert "Three &lt;b&gt;bold&lt;/b&gt; rovers &amp; a wall." in page
-    assert "c is dead" in page
+    assert "c has failed" in page
     assert re.search(r"contacts<td>at most 0<td>0<td class=\"held\">held", page)
     labels = re.findall(r'role="img" aria-label="([^"]+)"', page)
     assert labels[0] == "Paths"
@@ -120,7 +120,7 @@ def test_a_failed_or_cut_short_run_says_so_in_words(folder: Path) -> None:
     try:
         content = to_json(verdict).replace(b'"complete": true', b'"complete": false')
         (folder / "verdict.json").write_bytes(content)
-        assert "did not come to its end" in write_report(folder).read_text()
+        assert "ended early" in write_report(folder).read_text()
         failed = to_json(verdict).replace(b'"held": true', b'"held": false')
         (folder / "verdict.json").write_bytes(failed)
         page = write_report(folder).read_text()

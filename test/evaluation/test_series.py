@@ -1,4 +1,4 @@
-"""What the monitor takes once a tick: held links and their changes, estimates, motion; and what is drawn of it."""
+"""The monitor's per-tick series (maintained links, estimates, motion) and their plots."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who has no place in a formation waits beside it, and takes over that of one who died."""
+"""A robot without a formation slot waits beside the formation and replaces a failed robot."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Many robots: one eigenvalue is followed from graph to graph, and is that which finding all gives."""
+"""For large swarms, tracking one eigenvalue from graph to graph matches a full eigendecomposition."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A body with inertia that is not where its data say is counted, by the ground truth."""
+"""A vehicle that exceeds its tracking error bound is counted, on the ground truth."""
 
 from __future__ import annotations
 
@@ -51,13 +51,13 @@ def test_a_body_near_its_segment_strays_not(position: list[float]) -> None:
 
 def test_a_body_off_its_segment_is_counted_with_how_far() -> None:
     said, found = judged([1.0, 0.8, 6.0])
-    assert said == ["a strays farther than its data say"]
+    assert said == ["a exceeds its tracking error bound"]
     assert found == {"robots": 1, "most_m": pytest.approx(0.3)}
 
 
 def test_who_was_carried_off_is_told_with_what_it_says_itself() -> None:
     off = replace(TRAILING, mode="3.0 m off its reference")
-    assert judged([1.0, 3.0, 6.0], off)[0] == ["a strays farther than its data say (3.0 m off its reference)"]
+    assert judged([1.0, 3.0, 6.0], off)[0] == ["a exceeds its tracking error bound (3.0 m off its reference)"]
 
 
 def test_who_is_not_where_it_was_told_to_be_is_not_asked() -> None:

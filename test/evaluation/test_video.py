@@ -1,4 +1,4 @@
-"""Pictures of a world: each name beside its robot, and the time."""
+"""Rendered images of a world show each robot's name and the time."""
 
 from __future__ import annotations
 

@@ -1,11 +1,11 @@
-// The page: what the station tells is shown, and what a person wishes is sent back as words. All text is set as text.
+// The operator console: shows the ground station's updates and sends orders back. Text is never inserted as HTML.
 
 import { GroundMap } from "./map.js";
 import { Player } from "./player.js";
 
-const KEPT = 600; // points of a history
-const LATE = 1.5; // s without a picture, after which the page says so
-const LOW = 0.15; // state of charge below which a battery is a warning
+const KEPT = 600; // samples per history plot
+const LATE = 1.5; // s without an update, after which the page shows a warning
+const LOW = 0.15; // state of charge below which a warning is shown
 // Values of `LifeState` and `Reason` in robot/states.py.
 const ALARM_STATES = ["pilot", "failsafe"], ALARM_REASONS = ["low_battery", "gnss"];
 const PARKED = ["ready", "landed"], UNREADY = ["booting", "preflight"];
@@ -19,40 +19,40 @@ const make = (name, text, kind) => {
 };
 
 const map = new GroundMap(get("map"), touched);
-const histories = { "lambda2 of held links": [], "smallest distance, m": [], "lowest battery, %": [] };
-let line = null, code = "", known = false, plan = null, last = 0, mode = "", told = [], confirmed = null, proposed = null, ended = false;
+const histories = { "lambda2 of maintained links": [], "smallest separation, m": [], "lowest battery, %": [] };
+let socket = null, code = "", known = false, plan = null, last = 0, mode = "", statuses = [], confirmed = null, proposed = null, ended = false;
 
-// the line to the station
+// connection to the ground station
 
 function connect() {
   if (ended) return;
-  line = new WebSocket(`${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/air`);
-  line.onopen = () => code && line.send(JSON.stringify({ code }));
-  line.onclose = () => setTimeout(connect, 1000);
-  line.onmessage = (event) => hear(JSON.parse(event.data));
+  socket = new WebSocket(`${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/air`);
+  socket.onopen = () => code && socket.send(JSON.stringify({ code }));
+  socket.onclose = () => setTimeout(connect, 1000);
+  socket.onmessage = (event) => receive(JSON.parse(event.data));
 }
 
-function hear(news) {
-  if (news.plan) {
-    plan = news.plan;
+function receive(update) {
+  if (update.plan) {
+    plan = update.plan;
     document.title = plan.name;
     get("name").textContent = plan.name;
-    get("login").hidden = !news.commands || known;
-    get("journal").hidden = !plan.orders || Boolean(news.run);
-    if (news.run) return played(news.run);
+    get("login").hidden = !update.commands || known;
+    get("journal").hidden = !plan.orders || Boolean(update.run);
+    if (update.run) return played(update.run);
     map.show(plan);
   }
-  if (news.moment) (last = performance.now()), map.take(news.moment);
-  if (news.status) (told = news.status), list(), remember();
-  if (news.orders) orders(news.orders);
-  if (news.journal) journal(news.journal);
-  if ("proposal" in news) propose(news.proposal);
-  if ("known" in news) logged(news);
-  if ("refused" in news) get("word").textContent = news.refused;
+  if (update.moment) (last = performance.now()), map.take(update.moment);
+  if (update.status) (statuses = update.status), list(), recordHistories();
+  if (update.orders) orders(update.orders);
+  if (update.journal) journal(update.journal);
+  if ("proposal" in update) propose(update.proposal);
+  if ("known" in update) onLogin(update);
+  if ("refused" in update) get("word").textContent = update.refused;
 }
 
 function played(run) {
-  if (ended) return; // the page plays on without a station
+  if (ended) return; // a replay continues without the station
   ended = true;
   get("player").hidden = false;
   new Player(map, get("player"), run);
@@ -70,27 +70,27 @@ function played(run) {
   );
 }
 
-function logged(news) {
-  known = news.known;
+function onLogin(update) {
+  known = update.known;
   get("login").hidden = known;
   get("orders").hidden = get("halt").hidden = !known;
-  get("word").textContent = news.why;
+  get("word").textContent = update.why;
   if (!known) code = "";
 }
 
 function order(...words) {
   const to = ["fence"].includes(words[0]) ? [] : [...map.chosen].map((robot) => plan.robots[robot].name);
   get("word").textContent = "";
-  if (line.readyState === WebSocket.OPEN) line.send(JSON.stringify({ order: words.map(String), to }));
+  if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ order: words.map(String), to }));
   else get("word").textContent = "not sent: there is no connection to the station";
 }
 
-// what a person does
+// user input
 
 get("login").addEventListener("submit", (event) => {
   event.preventDefault();
   code = get("code").value;
-  line.send(JSON.stringify({ code }));
+  socket.send(JSON.stringify({ code }));
 });
 get("halt").addEventListener("click", () => {
   map.chosen.clear();
@@ -110,13 +110,13 @@ addEventListener("keydown", (event) => {
 });
 
 function sure(asked) {
-  get("question").textContent = `${asked === "arm" ? "Arm" : "Disarm"} ${meant()}?`;
+  get("question").textContent = `${asked === "arm" ? "Arm" : "Disarm"} ${targets()}?`;
   confirmed = () => order(asked);
   get("sure").returnValue = "no";
   get("sure").showModal();
 }
 
-function meant() {
+function targets() {
   const names = [...map.chosen].map((robot) => plan.robots[robot].name);
   return names.length ? names.join(", ") : "all robots";
 }
@@ -124,9 +124,9 @@ function meant() {
 function choose(next) {
   mode = next;
   if (mode !== "fence") map.corners = [];
-  get("hint").textContent = { goto: `Touch the place where ${meant()} should go`, fence: "Touch each corner, and the first one again at the end" }[mode] || "";
+  get("hint").textContent = { goto: `Click the goal for ${targets()}`, fence: "Click each corner, then the first one again" }[mode] || "";
   for (const button of get("orders").querySelectorAll("button")) button.setAttribute("aria-pressed", button.dataset.do === mode);
-  get("chosen").textContent = map.chosen.size ? `Orders are for ${meant()}.` : "No robot is selected: orders are for all.";
+  get("chosen").textContent = map.chosen.size ? `Orders are for ${targets()}.` : "No robot is selected: orders are for all.";
   map.draw();
 }
 
@@ -154,13 +154,13 @@ function pick(robot, more) {
 
 function propose(place) {
   get("proposal").hidden = !place || !known;
-  if (place) get("proposal").querySelector("span").textContent = `Somebody proposes ${place.join(", ")} as a goal for all.`;
+  if (place) get("proposal").querySelector("span").textContent = `Proposed goal for all robots: ${place.join(", ")}.`;
   proposed = place;
 }
 
 get("proposal").addEventListener("click", (event) => {
   if (event.target.value === "yes") map.chosen.clear(), order("goto", ...proposed);
-  if (event.target.value) line.send(JSON.stringify({ dismiss: proposed }));
+  if (event.target.value) socket.send(JSON.stringify({ dismiss: proposed }));
 });
 
 function fence() {
@@ -168,15 +168,15 @@ function fence() {
   choose("");
 }
 
-// beside the map
+// side panel
 
 // Return [rank in the list, text, CSS class] for a robot's status.
-function trouble(robot, i) {
+function condition(robot, i) {
   const heard = map.moment.robots[i];
-  if (!robot || !heard) return [4, "never heard", "bad"];
-  if (heard[4] > 3) return [4, `not heard for ${Math.round(heard[4])} s`, "bad"];
+  if (!robot || !heard) return [4, "no data received", "bad"];
+  if (heard[4] > 3) return [4, `no data for ${Math.round(heard[4])} s`, "bad"];
   const { state, reason } = robot, moving = robot.mode === "moving";
-  const text = moving ? robot.errand || (robot.why ? `slowed: ${robot.why}` : "moves") : robot.mode;
+  const text = moving ? robot.errand || (robot.why ? `slowed: ${robot.why}` : "moving") : robot.mode;
   if (ALARM_STATES.includes(state) || ALARM_REASONS.includes(reason)) return [3, text, "warn"];
   // Robots of version 0.2 always read as in_swarm without a reason, so only their text shows a hold.
   const held = state === "in_swarm" ? reason || !moving : !PARKED.includes(state) && !ROUTINE_REASONS.includes(reason);
@@ -187,7 +187,7 @@ function trouble(robot, i) {
 }
 
 function list() {
-  const rows = plan.robots.map((about, i) => ({ about, i, robot: told[i], ill: trouble(told[i], i) }));
+  const rows = plan.robots.map((about, i) => ({ about, i, robot: statuses[i], ill: condition(statuses[i], i) }));
   rows.sort((one, other) => other.ill[0] - one.ill[0] || one.i - other.i);
   get("robots").replaceChildren(...rows.map(({ about, i, robot, ill }) => {
     const row = make("tr"), charge = robot && robot.charge !== null ? `${Math.round(100 * robot.charge)} %` : "";
@@ -206,9 +206,9 @@ function orders(given) {
   map.ordered = (allowed.find((each) => each.places.length > 1) || { places: [] }).places;
   get("given").replaceChildren(...given.slice(0, 6).map((each) => {
     const item = make("li", `${each.words}: ${each.state}`, { allowed: "good", denied: "bad" }[each.state]);
-    const words = [["obeyed by", each.obeyed], ["refused by", each.refused], ["no word of", each.silent]];
-    const said = words.filter(([, names]) => names.length).map(([what, names]) => `${what} ${names.length > 6 ? names.length : names.join(", ")}`);
-    item.append(make("small", [each.why, ...said].filter(Boolean).join("; ")));
+    const words = [["obeyed by", each.obeyed], ["refused by", each.refused], ["no reply from", each.silent]];
+    const responses = words.filter(([, names]) => names.length).map(([what, names]) => `${what} ${names.length > 6 ? names.length : names.join(", ")}`);
+    item.append(make("small", [each.why, ...responses].filter(Boolean).join("; ")));
     return item;
   }));
 }
@@ -218,8 +218,8 @@ get("again").addEventListener("click", readJournal);
 
 function readJournal() {
   const [robot] = map.chosen;
-  get("kept").textContent = "a robot is asked…";
-  if (line.readyState === WebSocket.OPEN) line.send(JSON.stringify({ journal: robot === undefined ? "" : plan.robots[robot].name }));
+  get("kept").textContent = "querying a robot…";
+  if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ journal: robot === undefined ? "" : plan.robots[robot].name }));
 }
 
 function journal({ robot, wrong, lines }) {
@@ -232,18 +232,18 @@ function journal({ robot, wrong, lines }) {
   }));
 }
 
-function remember() {
-  const heard = map.moment.robots.filter((robot) => robot && robot[4] < 3), here = told.filter(Boolean);
+function recordHistories() {
+  const heard = map.moment.robots.filter((robot) => robot && robot[4] < 3), here = statuses.filter(Boolean);
   let least = Infinity;
   heard.forEach((one, i) => heard.slice(i + 1).forEach((other) => (least = Math.min(least, Math.hypot(one[0] - other[0], one[1] - other[1], one[2] - other[2])))));
   const lambdas = here.map((robot) => robot.lambda2).filter((each) => each !== null).sort((a, b) => a - b);
   const charges = here.map((robot) => robot.charge).filter((each) => each !== null);
   const now = [lambdas[lambdas.length >> 1], least, charges.length ? 100 * Math.min(...charges) : undefined];
   Object.values(histories).forEach((kept, i) => (kept.push(Number.isFinite(now[i]) ? now[i] : null), kept.length > KEPT && kept.shift()));
-  sketch();
+  drawHistories();
 }
 
-function sketch() {
+function drawHistories() {
   const shown = Object.entries(histories).filter(([, kept]) => kept.some((each) => each !== null));
   const box = get("histories");
   while (box.children.length < shown.length) {
@@ -269,13 +269,13 @@ function sketch() {
 }
 
 setInterval(() => {
-  if (ended) return (get("state").textContent = "a run that is over");
+  if (ended) return (get("state").textContent = "replay of a finished run");
   const age = (performance.now() - last) / 1000, heard = map.moment.robots.filter((robot) => robot && robot[4] < 3);
   const parts = new Set(heard.map((robot) => robot[5])).size, late = !last || age > LATE;
   const oldest = Math.max(0, ...map.moment.robots.filter(Boolean).map((robot) => robot[4]));
   get("state").className = late || parts > 1 || heard.length < plan.robots.length ? "late" : "";
   get("state").textContent = late
-    ? last ? `this picture is ${Math.round(age)} s old: no word from the station` : "not connected"
+    ? last ? `this picture is ${Math.round(age)} s old: no data from the station` : "not connected"
     : `${heard.length} of ${plan.robots.length} robots heard${parts > 1 ? `, in ${parts} parts` : ""}${oldest > LATE ? `, oldest news ${Math.round(oldest)} s` : ""}`;
 }, 250);
 connect();

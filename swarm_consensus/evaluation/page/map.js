@@ -1,31 +1,31 @@
-// The map: metres on a canvas, with zoom, pan, trails and a selection, for what is live and for runs that are played.
-// Text is drawn, and never becomes part of the page.
+// The map canvas, with zoom, pan, trails and a selection, for the live console and for replays.
+// Text is drawn on the canvas and never inserted into the page.
 
-const FAR = 14; // px, from a robot's middle, that still count as a touch of it
-const TRAIL = 400; // places that are kept of each robot,
-const TRAILS = 6000; // and of all: a tablet draws them ten times a second
-const STEP = 0.05; // m, between two of them
-const PARTS = ["", "#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // of parts beside the largest
+const FAR = 14; // px from a robot's centre within which a click selects it
+const TRAIL = 400; // trail points per robot
+const TRAILS = 6000; // trail points in total, so that a tablet can redraw at 10 Hz
+const STEP = 0.05; // m between trail points
+const PARTS = ["", "#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // colours of network components other than the largest
 
 export class GroundMap {
   constructor(canvas, touched = () => {}, scrolls = false) {
     this.canvas = canvas;
-    this.touched = touched; // called with {robot} or {place}, and whether the selection is to be added to
-    this.scrolls = scrolls; // the map lies in a page that scrolls, so that the wheel alone does not zoom
-    this.gone = (age) => `${age} s ago`; // what is said of a robot that is in no part
+    this.touched = touched; // called with {robot} or {place}, and whether to extend the selection
+    this.scrolls = scrolls; // in a scrolling page, zooming needs Ctrl with the wheel
+    this.gone = (age) => `${age} s ago`; // label of a robot that is in no network component
     this.plan = null;
     this.moment = { robots: [], links: [] };
     this.chosen = new Set();
-    this.corners = []; // of a fence that is being drawn
-    this.ordered = []; // corners of the one that is in force, if people ordered one
+    this.corners = []; // of the geofence being drawn
+    this.ordered = []; // corners of the active geofence, if an operator ordered one
     this.trails = [];
-    this.view = { x: 0, y: 0, scale: 40 }; // middle, m, and px a metre
+    this.view = { x: 0, y: 0, scale: 40 }; // centre, m, and px per metre
     this.pointers = new Map();
     this.box = null;
-    this.kept = false; // the view that a person chose
-    this.aims = []; // places to which robots were sent, m
+    this.kept = false; // true once the user has panned or zoomed
+    this.aims = []; // goals set by operators, m
     this.size = { width: 1, height: 1 }; // px
-    this.pointed = null; // px, where the pointer is
+    this.pointed = null; // pointer position, px
     this.listen();
     new ResizeObserver(() => this.fit()).observe(canvas);
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.draw());
@@ -34,7 +34,7 @@ export class GroundMap {
   show(plan) {
     this.plan = plan;
     this.trails = plan.robots.map(() => []);
-    this.kept_places = Math.min(TRAIL, Math.ceil(TRAILS / plan.robots.length));
+    this.trailLength = Math.min(TRAIL, Math.ceil(TRAILS / plan.robots.length));
     this.fit();
   }
 
@@ -57,15 +57,15 @@ export class GroundMap {
       if (!robot) return;
       const trail = this.trails[i], last = trail[trail.length - 1];
       if (!last || Math.hypot(robot[0] - last[0], robot[1] - last[1]) > STEP) trail.push([robot[0], robot[1]]);
-      if (trail.length > this.kept_places) trail.shift();
+      if (trail.length > this.trailLength) trail.shift();
     });
     this.draw();
   }
 
-  // between metres and pixels
+  // conversion between metres and pixels
 
   pixel(x, y) {
-    const { width, height } = this.size; // as of the last drawing: asking the page each time takes longer than all else
+    const { width, height } = this.size; // cached by draw(), because querying the DOM is slow
     return [width / 2 + (x - this.view.x) * this.view.scale, height / 2 - (y - this.view.y) * this.view.scale];
   }
 
@@ -84,7 +84,7 @@ export class GroundMap {
     this.draw();
   }
 
-  // what a person does
+  // user input
 
   listen() {
     const { canvas, pointers } = this;

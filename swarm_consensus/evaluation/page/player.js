@@ -1,7 +1,7 @@
-// A run that is played on the map. Its data are as `swarm_consensus.evaluation.replay` writes them.
+// Replays a run on the map, from the data written by `swarm_consensus.evaluation.replay`.
 
-const SPEEDS = [0.5, 1, 2, 5, 10, 30]; // simulated seconds a second
-const BEHIND = 400; // steps of a trail
+const SPEEDS = [0.5, 1, 2, 5, 10, 30]; // simulated seconds per second
+const BEHIND = 400; // samples per trail
 
 export class Player {
   constructor(map, box, run) {
@@ -23,8 +23,8 @@ export class Player {
   build(box) {
     const make = (name, given) => box.appendChild(Object.assign(document.createElement(name), given));
     this.button = make("button", { textContent: "Play", onclick: () => (this.before === null ? this.play() : this.stop()) });
-    make("button", { textContent: "‹", title: "to the event before", onclick: () => this.jump(-1) });
-    make("button", { textContent: "›", title: "to the next event", onclick: () => this.jump(1) });
+    make("button", { textContent: "‹", title: "previous event", onclick: () => this.jump(-1) });
+    make("button", { textContent: "›", title: "next event", onclick: () => this.jump(1) });
     this.speed = make("select", { title: "speed" });
     SPEEDS.forEach((speed) => this.speed.add(new Option(`${speed} ×`, speed, false, speed === 2)));
     this.clock = make("output", {});
@@ -36,7 +36,7 @@ export class Player {
       mark.dataset.at = at;
       mark.style.left = `${(100 * at) / (this.run.end || 1)}%`;
     });
-    this.news = make("p", {});
+    this.caption = make("p", {});
   }
 
   play() {
@@ -59,10 +59,10 @@ export class Player {
     this.button.textContent = "Play";
   }
 
-  jump(way) {
-    const times = this.run.events.map(([at]) => at).filter((at) => way * (at - this.time) > 0.001);
+  jump(direction) {
+    const times = this.run.events.map(([at]) => at).filter((at) => direction * (at - this.time) > 0.001);
     this.stop();
-    if (times.length) this.seek(way > 0 ? Math.min(...times) : Math.max(...times));
+    if (times.length) this.seek(direction > 0 ? Math.min(...times) : Math.max(...times));
   }
 
   seek(time) {
@@ -71,7 +71,7 @@ export class Player {
     this.slider.value = this.time;
     this.clock.textContent = `${this.time.toFixed(1)} of ${run.end.toFixed(0)} s`;
     const [at, what] = run.events.filter(([at]) => at <= this.time + 0.001).pop() || [];
-    this.news.textContent = what ? `${at} s: ${what}` : "";
+    this.caption.textContent = what ? `${at} s: ${what}` : "";
     this.map.aims = this.aims();
     this.map.take({ robots: this.robots(), links: this.links() }, this.trails());
   }
@@ -82,7 +82,7 @@ export class Player {
     return this.x.map((x, i) => {
       const y = this.y[i], here = Math.min(row, x.length - 1), next = Math.min(row + 1, x.length - 1);
       const off = run.off.find(([robot, from, until]) => robot === i && from <= time && (time < until || until === run.end));
-      let seen = next; // the last step in which it moved says where it heads
+      let seen = next; // the heading is that of the robot's last movement
       while (seen > 0 && x[seen] === x[seen - 1] && y[seen] === y[seen - 1]) seen--;
       const heading = seen ? Math.atan2(y[seen] - y[seen - 1], x[seen] - x[seen - 1]) : 0;
       return [x[here] + share * (x[next] - x[here]), y[here] + share * (y[next] - y[here]), 0, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];

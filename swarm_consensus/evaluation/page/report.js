@@ -1,4 +1,4 @@
-// The report: it plays the run that is written in the page.
+// Replays the run that is embedded in the report.
 
 import { GroundMap } from "./map.js";
 import { Player, unpacked } from "./player.js";
