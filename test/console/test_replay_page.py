@@ -18,7 +18,7 @@ from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
+from swarm_consensus.runner import run
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
 

@@ -14,7 +14,7 @@ import pytest
 from swarm_consensus.evaluation.replay import MOST, linked, moment_in, one_script, packed_run, replay
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
+from swarm_consensus.runner import run
 
 WORLD = """
 file_version: 1

@@ -19,7 +19,7 @@ from swarm_consensus.evaluation.report import summary, write_report
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import from_json, to_json
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.run import run
+from swarm_consensus.runner import run
 from swarm_consensus.scenario import Fault, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.find import load
 
