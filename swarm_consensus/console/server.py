@@ -150,7 +150,7 @@ class ConsoleServer:
             if not (isinstance(each, list) and all(isinstance(word, str) for word in each)):
                 return "an order must be a list of strings"
         if self._station is None or not words:
-            return "this console is read-only" if words else "the order is empty"
+            return "this console is read-only" if words else "an order must not be empty"
         return self._station.give(words, to)
 
     async def _sending(self, _: web.Application) -> Any:

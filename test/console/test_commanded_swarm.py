@@ -101,7 +101,7 @@ def test_two_are_sent_away_one_is_halted_and_resumed_and_all_stop_within_two_tic
     [("mallory", "is not known"), ("bob", "key bob (dismissed) has no role")],
     ids=["stranger", "dismissed"],
 )
-def test_whom_robots_do_not_obey_reads_why(world: Path, who: str, why: str) -> None:
+def test_a_denied_operator_sees_the_reason(world: Path, who: str, why: str) -> None:
     async def whole(station: MemoryStation) -> None:
         async with at_the_page(station) as browser:
             while station.simulation.time < 5.0:  # bob is dismissed by then

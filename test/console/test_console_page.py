@@ -201,7 +201,7 @@ def test_a_fence_is_drawn_by_its_corners() -> None:
     assert found == [pytest.approx(corner, abs=0.05) for corner in ([-4, -4], [4, -4], [0, 4])]
 
 
-def test_the_journal_is_for_all_and_a_proposal_for_who_may_command() -> None:
+def test_the_journal_is_public_and_proposals_need_a_login() -> None:
     async def whole() -> Station:
         station = Station()
         async with opened(station) as browser:
@@ -215,7 +215,7 @@ def test_the_journal_is_for_all_and_a_proposal_for_who_may_command() -> None:
             await log_in(browser)
             await browser.until("document.getElementById('proposal').checkVisibility()")
             told = await browser.value("document.getElementById('proposal').textContent")
-            assert "proposes 1.5, 2 as a goal for all" in told
+            assert "Proposed goal for all robots: 1.5, 2." in told
             await browser.value("document.querySelector('#proposal [value=no]').click()")
             await browser.until("!document.getElementById('proposal').checkVisibility()")
         return station

@@ -35,7 +35,7 @@ def test_an_order_waits_for_the_answer_to_the_one_before_and_a_halt_for_nothing(
     assert [line["state"] for line in book.lines(NAMES, {}, 1.0)] == ["sent", "given up", "given up"]
 
 
-def test_of_each_robot_it_is_told_whether_it_obeyed_refused_or_did_not_say() -> None:
+def test_each_robot_is_listed_as_obeying_refusing_or_silent() -> None:
     book = OrderBook("alice", 3)
     book.give("goto", order("goto", Goto([1.0, 2.0]), [0, 1, 2]), 0.0)
     book.due()
@@ -49,7 +49,7 @@ def test_of_each_robot_it_is_told_whether_it_obeyed_refused_or_did_not_say() -> 
     assert line["obeyed"] == ["a", "b"]
 
 
-def test_who_does_not_let_orders_be_answered_can_always_halt() -> None:
+def test_a_halt_is_accepted_while_the_order_queue_is_full() -> None:
     book = OrderBook("alice", 3)
     found = [book.give("land", order("land"), 0.0) for _ in range(WAITING + 1)]
     assert found == [""] * WAITING + [f"{WAITING} orders are already pending"]

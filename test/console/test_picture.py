@@ -28,7 +28,7 @@ def said(
     return Frame(robot, 1, 1, (x, 0.5, 1.0), speed, pack_ids(held), pushing=False)
 
 
-def test_a_link_is_there_where_both_ends_say_so_and_parts_follow_from_links(picture: SwarmPicture) -> None:
+def test_links_need_both_ends_and_determine_the_components(picture: SwarmPicture) -> None:
     for robot, held in enumerate([(1,), (0, 2), ()]):
         picture.take_frame(said(robot, held), 10.0)
     found = picture.moment(10.5)
@@ -38,14 +38,14 @@ def test_a_link_is_there_where_both_ends_say_so_and_parts_follow_from_links(pict
     assert found["robots"][0] == [0.0, 0.5, 1.0, 0.0, 0.5, 0]
 
 
-def test_who_is_not_heard_any_more_is_in_no_part_and_stays_on_the_map(picture: SwarmPicture) -> None:
+def test_a_silent_robot_is_in_no_component_and_stays_on_the_map(picture: SwarmPicture) -> None:
     picture.take_frame(said(0, (), speed=(0.0, 0.5, 0.0)), 0.0)
     picture.take_frame(said(0, (), speed=(0.0, 0.001, 0.0)), 1.0)  # who stands keeps its heading
     x, y, _, heading, age, part = picture.moment(1.0 + 2 * SILENT_S)["robots"][0]
     assert (x, y, heading, age, part) == (0.0, 0.5, 1.57, 2 * SILENT_S, -1)
 
 
-def test_of_who_says_nothing_there_is_no_status(picture: SwarmPicture) -> None:
+def test_a_robot_that_never_reported_has_no_status(picture: SwarmPicture) -> None:
     nothing = np.zeros(3)
     status = Status("halted by alice", nothing, nothing, nothing, (), (), (), 0, charge=0.5)
     picture.take_status(picture.names[1], status, 2.0)
@@ -64,7 +64,7 @@ def test_the_map_of_each_kind_of_world_can_be_sent(world: str) -> None:
     assert plan["orders"] == bool(scenario.operators)
 
 
-def test_with_half_of_all_frames_lost_nobody_is_gone_and_each_age_is_true(picture: SwarmPicture) -> None:
+def test_at_half_packet_loss_no_robot_disappears_and_ages_are_correct(picture: SwarmPicture) -> None:
     rng, last = np.random.default_rng(0), np.full(len(picture.names), -np.inf)
     for tick in range(600):
         now = tick / 10.0

@@ -60,7 +60,7 @@ def test_the_report_plays_the_run_offline_and_a_failed_expectation_leads_to_its_
             await browser.value(f"{failed}.click()")
             assert await browser.value(CLOCK) == "3.0 of 3 s"
             assert "b has failed" in await browser.value("document.querySelector('.player p').textContent")
-            await browser.value("document.querySelector('.player [title*=before]').click()")
+            await browser.value("document.querySelector('.player [title*=previous]').click()")
             assert await browser.value(CLOCK) == "1.5 of 3 s"
             await browser.value("document.querySelector('.player button').click()")  # plays to the end
             await browser.until(f"{CLOCK} === '3.0 of 3 s'")

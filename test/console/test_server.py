@@ -66,7 +66,7 @@ async def answer(page: Any, key: str) -> Any:
             return told
 
 
-def test_only_who_logged_in_commands(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_orders_need_a_login(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(server, "TRY_S", 0.0)
 
     async def test(session: ClientSession, host: str, given: list[Any]) -> None:
@@ -91,7 +91,7 @@ def test_only_who_logged_in_commands(monkeypatch: pytest.MonkeyPatch) -> None:
     run(test)
 
 
-def test_a_proposal_is_dismissed_by_who_may_command_and_the_journal_is_for_all() -> None:
+def test_dismissing_a_proposal_needs_a_login_and_the_journal_does_not() -> None:
     async def test(session: ClientSession, host: str, given: list[Any]) -> None:
         async with session.ws_connect(f"http://{host}/air", origin=f"http://{host}") as page:
             await page.send_json({"dismiss": [1, 2]})
@@ -105,7 +105,7 @@ def test_a_proposal_is_dismissed_by_who_may_command_and_the_journal_is_for_all()
     run(test)
 
 
-def test_where_nobody_may_command_no_code_is_right(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_read_only_console_accepts_no_code(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(server, "TRY_S", 0.0)
 
     async def whole() -> None:
@@ -120,7 +120,7 @@ def test_where_nobody_may_command_no_code_is_right(monkeypatch: pytest.MonkeyPat
     asyncio.run(whole())
 
 
-def test_who_guesses_is_thrown_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_client_that_guesses_codes_is_disconnected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(server, "TRY_S", 0.0)
 
     async def test(session: ClientSession, host: str, _: list[Any]) -> None:

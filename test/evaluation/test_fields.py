@@ -22,7 +22,7 @@ def square(obstacles: list[Obstacle] | None = None) -> Scenario:
     )
 
 
-def test_nobody_alive_covers_nothing() -> None:
+def test_nothing_is_covered_without_live_robots() -> None:
     assert covered(square(), np.zeros((1, 3)), np.zeros(1, dtype=bool)) is None
 
 

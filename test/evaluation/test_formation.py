@@ -45,7 +45,7 @@ def judge_of(vehicle: str = "multirotor") -> FormationJudge:
     return FormationJudge(given, robots(given))
 
 
-def test_of_nobody_and_of_one_nothing_is_wrong() -> None:
+def test_zero_or_one_robot_has_no_formation_error() -> None:
     assert judge_of().error(PLACE, ~ALL) == 0.0
     assert judge_of().error(PLACE + 7.0, np.array([True, False, False, False])) == pytest.approx(0.0)
 
@@ -56,7 +56,7 @@ def test_of_nobody_and_of_one_nothing_is_wrong() -> None:
     shift=st.tuples(*[st.floats(-50, 50)] * 3),
     alive=st.lists(st.booleans(), min_size=4, max_size=4),
 )
-def test_whoever_stands_where_and_wherever_all_stand(
+def test_the_error_ignores_slot_assignment_and_translation(
     order: list[int], shift: tuple[float, float, float], alive: list[bool]
 ) -> None:
     lives = np.array(alive) if sum(alive) == 1 else ALL
@@ -112,7 +112,7 @@ def test_a_swarm_that_gathers_is_no_formation() -> None:
         (Mission(behaviour="follow", goal_m=[1.0, 1.0], leader="d"), "d"),
     ],
 )
-def test_only_the_informed_are_told_the_goal_and_all_are_judged_by_it(mission: Mission, told: str) -> None:
+def test_only_informed_robots_know_the_goal_and_all_are_evaluated_against_it(mission: Mission, told: str) -> None:
     roster = robots(scenario())
     assert "".join(robot.name for robot in roster if task_of(mission, robot, roster).goal is not None) == told
     assert all(goal_of(mission, robot) is not None for robot in roster)

@@ -68,7 +68,7 @@ def test_all_stand_in_their_places(world: str, seed: int) -> None:
 
 
 @pytest.mark.slow
-def test_who_was_off_when_the_shape_changed_takes_up_the_one_of_the_hour() -> None:
+def test_a_robot_that_was_off_during_a_shape_change_adopts_the_current_shape() -> None:
     faults = "faults: [{robot: rover_2, crash_s: 12, restart_s: 17}]\nexpect"
     late = CHANGING.replace("expect", faults).replace("duration_s: 35", "duration_s: 45")
     assert wrong(late.replace("at_s: 15", "at_s: 14"), 0) == []

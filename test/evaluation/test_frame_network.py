@@ -44,7 +44,7 @@ class Air:
             self.tick += 1
 
 
-def test_who_is_jammed_is_a_part_of_its_own_until_it_is_heard_again() -> None:
+def test_a_jammed_robot_is_its_own_component_until_its_frames_arrive_again() -> None:
     air = Air()
     air.pass_(EACH, 10)
     air.pass_([(0, 1), (1, 0)], 10)
@@ -57,13 +57,13 @@ def test_who_is_jammed_is_a_part_of_its_own_until_it_is_heard_again() -> None:
     assert air.network.series()["heard_parts"].tolist() == [1] * 15 + [2] * 5 + [1] * 10
 
 
-def test_who_hears_and_is_not_heard_is_cut_off() -> None:
+def test_a_robot_that_only_receives_is_cut_off() -> None:
     air = Air()
     air.pass_([(0, 1), (1, 0), (0, 2), (1, 2)], 10)
     assert air.network.first == "0.60 s: c"
 
 
-def test_the_dead_are_no_part_and_who_is_back_has_time_to_be_heard() -> None:
+def test_failed_robots_are_no_component_and_a_restart_has_a_grace_period() -> None:
     air = Air()
     air.pass_([(0, 1), (1, 0)], 20, alive=(True, True, False))
     air.pass_([(0, 1), (1, 0)], AGE)
@@ -72,7 +72,7 @@ def test_the_dead_are_no_part_and_who_is_back_has_time_to_be_heard() -> None:
     assert air.events == [(2.6, "packet loss splits the network into 2 parts, cut off: c")]
 
 
-def test_the_channel_tells_whose_frames_came_and_to_whom() -> None:
+def test_the_channel_reports_senders_and_receivers_of_delivered_frames() -> None:
     channel = Channel(ChannelModel(range=1.5, period=0.1), np.random.default_rng(0))
     alive, place = np.ones(3, dtype=bool), np.array([[0.0, 0, 0], [1.0, 0, 0], [2.0, 0, 0]])
     channel.send(0.0, [b"a", b"b", b"c"], place, alive)

@@ -76,7 +76,7 @@ def moved(robot: int, x: float, y: float = 0.0) -> np.ndarray:
     return position
 
 
-def test_a_swarm_that_stands_still_holds_everything() -> None:
+def test_a_stationary_swarm_meets_every_expectation() -> None:
     monitor = watched([START] * 4)
     assert failed(monitor) == []
     assert monitor.series.lambda2 == [pytest.approx(1.0)]  # a path of three
@@ -99,7 +99,7 @@ def test_a_link_counts_only_while_both_ends_hold_it() -> None:
     assert "links_kept" not in failed(watched([moved(2, 5.5)], held=({1}, {0, 2}, None)))
 
 
-def test_a_link_is_new_once_however_often_it_is_said_and_gone_when_an_end_dies() -> None:
+def test_a_link_is_formed_once_and_ends_when_a_robot_fails() -> None:
     links, silent = MaintainedLinks(3), (None,) * 3
     found = []
     for tick, (held, alive) in enumerate(
@@ -119,13 +119,13 @@ def test_a_link_is_new_once_however_often_it_is_said_and_gone_when_an_end_dies()
     assert links.changes == [(0, 0, 1), (1, 1, 2), (4, 1, 2), (5, 0, 1)]
 
 
-def test_the_dead_are_not_judged() -> None:
+def test_failed_robots_are_not_evaluated() -> None:
     monitor = watched([moved(2, 30.0)], alive=(True, True, False))
     assert failed(monitor) == []
     assert judge(monitor, (), 0, {}).metrics["alive_at_end"] == 2
 
 
-def test_who_comes_back_on_the_ground_is_outside_the_band_only_once_it_was_in_it() -> None:
+def test_the_altitude_band_applies_to_a_restarted_drone_once_it_is_reached() -> None:
     robots = [Robot(vehicle="multirotor", name="d", position_m=[0.0, 0.0, 1.0])]
     given = scenario(robots=robots, mission=Mission(), expect=Expect(inside_fence=True))
     fallen, flying = np.array([[0.0, 0.0, 0.02]]), np.array([[0.0, 0.0, 1.0]])
@@ -205,7 +205,7 @@ def test_a_run_that_was_cut_short_is_not_held() -> None:
     assert all(e.held for e in verdict.expectations)
 
 
-def test_a_run_that_was_cut_short_says_nothing_of_what_lay_ahead() -> None:
+def test_an_interrupted_run_leaves_later_expectations_open() -> None:
     expect = Expect(connected=True, contacts=0, arrived_within_m=0.5, by_s=0.9)
     touched = (Contact(0.1, "a", "b"),)
     marks = {}

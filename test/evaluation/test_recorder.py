@@ -134,7 +134,7 @@ def test_an_empty_run_is_still_a_recording(tmp_path: Path) -> None:
     assert (tmp_path / "recording.mcap").is_file()
 
 
-def test_viewers_find_the_ground_bodies_and_links_and_nothing_of_the_dead(tmp_path: Path) -> None:
+def test_markers_show_the_map_bodies_and_links_but_no_failed_robots(tmp_path: Path) -> None:
     scenario = load(Path(__file__).parents[2] / "worlds" / "docks.yaml")
     robots = place(scenario, np.random.default_rng(0))[:2]
     recorder = Recorder(["a", "b"], 20, MarkerRecord(scenario, robots))

@@ -53,7 +53,7 @@ def test_places_are_those_of_the_run_to_the_centimetre(folder: Path, played: dic
     np.testing.assert_allclose(x[-1], path[-1, :, 0], atol=0.00501)
 
 
-def test_a_death_a_cut_and_links_are_told_with_their_times(played: dict[str, Any]) -> None:
+def test_a_crash_a_partition_and_links_have_their_times(played: dict[str, Any]) -> None:
     assert played["off"] == [[2, 1.5, 3.9]]  # to the last tick
     parts = {time: tuple(each) for time, each in played["parts"]}
     assert parts[0.0] == (0, 0, 0)

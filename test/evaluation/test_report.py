@@ -69,7 +69,7 @@ def test_what_is_no_run_folder_is_refused_by_the_name_of_what_is_missing(tmp_pat
 
 
 @pytest.mark.slow
-def test_the_page_shows_each_expectation_event_and_picture_and_escapes_what_files_say(folder: Path) -> None:
+def test_the_page_shows_expectations_events_and_plots_and_escapes_users_text(folder: Path) -> None:
     page = (folder / "report.html").read_text()
     assert "Three &lt;b&gt;bold&lt;/b&gt; rovers &amp; a wall." in page
     assert "c has failed" in page
@@ -114,7 +114,7 @@ def test_the_page_is_made_from_the_folder_alone_and_equal_to_the_byte(folder: Pa
 
 
 @pytest.mark.slow
-def test_a_failed_or_cut_short_run_says_so_in_words(folder: Path) -> None:
+def test_a_failed_or_interrupted_run_is_labelled(folder: Path) -> None:
     kept = (folder / "verdict.json").read_bytes()
     verdict = from_json(kept)
     try:
@@ -164,7 +164,7 @@ def test_no_link_is_drawn_through_a_wall_that_blocks_the_radio() -> None:
     assert plots.final_links(scenario, series) == [(0, 1)]  # above its top
 
 
-def test_the_dead_are_marked_and_nobody_else(folder: Path) -> None:
+def test_only_failed_robots_are_marked(folder: Path) -> None:
     scenario, series = load(folder / "world.yaml"), load_series(folder)
     picture = svg(lambda axes: plots.ground_plan(axes, scenario, series))
     assert ">failed<" in picture

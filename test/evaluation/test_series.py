@@ -96,7 +96,7 @@ def test_a_tick_without_a_frame_changes_no_link() -> None:
     assert (series.links, series.formed, series.let_go) == ([3, 3, 3], [0, 0, 0], [0, 0, 0])
 
 
-def test_links_of_the_dead_end_and_are_not_let_go() -> None:
+def test_links_of_a_failed_robot_end_without_counting_as_pruned() -> None:
     dead = record(({1, 2}, {0, 2}, None), alive=(True, True, False))
     back = record(({1}, {0}, set()))
     series = watched(record(ALL), dead, back, record(ALL)).series
@@ -166,7 +166,7 @@ def test_numbers_sum_up_the_series() -> None:
 # --- pictures
 
 
-def test_the_spread_leaves_out_who_does_not_know() -> None:
+def test_the_spread_ignores_robots_without_an_estimate() -> None:
     low, middle, high = spread(np.array([[np.nan, np.nan, np.nan], [1.0, np.nan, 3.0], [1.0, 2.0, 6.0]]))
     np.testing.assert_array_equal([low[1:], middle[1:], high[1:]], [[1.0, 1.0], [2.0, 2.0], [3.0, 6.0]])
     assert np.isnan([low[0], middle[0], high[0]]).all()
@@ -193,7 +193,7 @@ def test_a_contact_is_marked() -> None:
     assert ">contact<" not in svg(lambda axes: plots.separation(axes, series | {"contact": np.zeros(0)}, []))
 
 
-def test_where_frames_do_not_pass_is_told_apart_from_where_range_and_sight_end() -> None:
+def test_partitions_by_packet_loss_are_distinct_from_those_by_range_and_sight() -> None:
     series = {"time": np.arange(6) / 10, "parts": np.array([1, 1, 1, 2, 1, 1])}
     assert list(unheard(series)) == []  # of a run of 0.1.0
     series["heard_parts"] = np.array([1, 2, 2, 2, 1, 3])

@@ -34,15 +34,15 @@ def filled(places: np.ndarray) -> list[int]:
 
 
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
-def test_a_spare_takes_over_the_place_of_the_dead(seed):
+def test_a_spare_takes_the_slot_of_a_failed_robot(seed):
     assert {*filled(run(seed, "", 50)[-1])} == {0, 2, 3, 4}  # all but r_2
 
 
-def test_who_comes_back_is_the_spare():
+def test_a_restarted_robot_becomes_the_spare():
     assert {*filled(run(0, ", restart_s: 35", 60)[-1])} == {0, 2, 3, 4}
 
 
-def test_who_comes_last_in_the_roster_waits():
+def test_the_last_robot_in_the_roster_is_the_spare():
     path = run(0, ", restart_s: 4.1", 50)
     assert {*filled(path[-1])} == {0, 1, 2, 3}
     assert np.linalg.norm(path[-1][4] - [5, 0]) < 4.0  # beside the square

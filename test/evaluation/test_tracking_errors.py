@@ -55,7 +55,7 @@ def test_a_body_off_its_segment_is_counted_with_how_far() -> None:
     assert found == {"robots": 1, "most_m": pytest.approx(0.3)}
 
 
-def test_who_was_carried_off_is_told_with_what_it_says_itself() -> None:
+def test_the_event_of_a_displaced_robot_includes_its_status() -> None:
     off = replace(TRAILING, mode="3.0 m off its reference")
     assert judged([1.0, 3.0, 6.0], off)[0] == ["a exceeds its tracking error bound (3.0 m off its reference)"]
 
