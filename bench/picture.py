@@ -8,13 +8,13 @@ from pathlib import Path
 import numpy as np
 from matplotlib.backends.backend_agg import FigureCanvasAgg
 from PIL import Image
-from swarm_consensus.run.run import run
 
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import figure_of
 from swarm_consensus.evaluation.plots import Series
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.run.options import Options
+from swarm_consensus.runner import run
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 
