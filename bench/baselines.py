@@ -76,9 +76,9 @@ class Trusting(Agent):
 class Tense(Trusting):
     """A robot that is pulled back along each of its links, without bound as the link nears its end."""
 
-    def _wish(self, context: TickContext) -> PreferredVelocity:
+    def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
         """Add the tension -sum (2 R - D) / (R - D)^2 w to what the behaviour wishes."""
-        wish, pull, neighbours = super()._wish(context), np.zeros(3), context.neighbours
+        wish, pull, neighbours = super()._preferred_velocity(context), np.zeros(3), context.neighbours
         for robot in neighbours.links.held:
             distance, reach = neighbours.places.distance[robot], neighbours.reach[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2

@@ -425,7 +425,7 @@ class Agent:
                 return _failed(fault)
         return None if waits is None else _holding(waits)
 
-    def _wish(self, context: TickContext) -> PreferredVelocity:
+    def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
         """Return the preferred velocity. Benchmark baselines override this."""
         if self._way_out is not None:
             return PreferredVelocity(np.array(self._way_out[1][: self._dims]), arrived=False, pushing=True)
@@ -437,7 +437,7 @@ class Agent:
     def _go(self, context: TickContext) -> TickDecision:
         """Move as the constraints allow; stop if a user's behaviour fails."""
         try:
-            wish = self._wish(context)
+            wish = self._preferred_velocity(context)
         except PluginError as fault:
             return _failed(fault)
         decision = self._steer(wish, context.neighbours, context.tick)

@@ -97,7 +97,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "aim": _point,
     "goal": _point,
     "say": _messages,
-    "lacks": int,
+    "reserved_bytes": int,
     "value": lambda value: None if value is None else np.array(value, dtype=float).reshape(-1),
     "answer": lambda answer: None if answer is None else bytes(answer),
     "refused": lambda counts: {str(cause): int(count) for cause, count in counts.items()},
@@ -117,14 +117,14 @@ class GuardedComponent(SystemComponent):
                 setattr(self, hook, partial(self._call, hook, convert))
 
     def takers(self) -> Any:
-        return self._call("takers", lambda found: self._guard_all(found, _ignore, None))
+        return self._call("packet_handlers", lambda found: self._guard_all(found, _ignore, None))
 
     def switches(self) -> Any:
         return self._call("switches", lambda found: self._guard_all(found, _reply, (False, "the system failed")))
 
     def attend(self, context: TickContext) -> None:
         """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""
-        self._call("attend", _ignore, context)
+        self._call("observe", _ignore, context)
         self._closed = self._call("closed", lambda discs: [self._disc(each) for each in discs])
         self._constraints = self._call("constraints", lambda found: [self._constraint(each) for each in found])
 

@@ -100,7 +100,7 @@ class System:
         return None
 
     def pictures(self, scenario: Any, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        """Return a heading for the report, and the caption and figure of each plot."""
+        """Return a heading for the report, and for each plot a caption and a function that draws on matplotlib axes."""
         return "", ()
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:

@@ -34,7 +34,7 @@ def test_command_prints_the_schema_with_field_descriptions(capsys: pytest.Captur
     assert main(["schema"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert (
-        told["$defs"]["Radio"]["properties"]["loss"]["description"] == "share of frames lost, each receiver on its own"
+        told["$defs"]["Radio"]["properties"]["loss"]["description"] == "packet loss, independent for each receiver"
     )
     assert told["$defs"]["Scenario"]["properties"]["obstacles"]["type"] == "array"
 

@@ -214,7 +214,7 @@ def test_an_invalid_estimate_is_dropped() -> None:
 def test_the_node_carries_messages_both_ways(monkeypatch: pytest.MonkeyPatch) -> None:
     crazyflie, sent = Crazyflie(), dict[str, list[Any]]()
     monkeypatch.setattr(crazyflie_node, "Crazyswarm", lambda *_: SimpleNamespace(send=crazyflie.hear))
-    monkeypatch.setattr(crazyflie_node, "LEAVES_S", 0.0)
+    monkeypatch.setattr(crazyflie_node, "SHUTDOWN_PAUSE_S", 0.0)
     monkeypatch.setenv("ROS_AUTOMATIC_DISCOVERY_RANGE", "LOCALHOST")
     with local_domain(), session():
         pilot = CrazyfliePilot(CrazyflieTask(presets()["crazyflie"], 1.0, 1.0))

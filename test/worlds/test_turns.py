@@ -36,8 +36,8 @@ duration_s: 60
 class Torn(Agent):
     """First pulls at its link: the northern one to the east, the southern one to the west."""
 
-    def _wish(self, context: TickContext) -> PreferredVelocity:
-        wish = super()._wish(context)
+    def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
+        wish = super()._preferred_velocity(context)
         east = 0.5 if self.config.index == 0 else -0.5
         return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else wish
 

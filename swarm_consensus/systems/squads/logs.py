@@ -159,12 +159,12 @@ class SquadLog(LogNode):
         if machine is None:
             return super().ask(command, hurries=hurries)
         key = blake2b(name.encode() + machine.subject(data), digest_size=KEY).digest()
-        return self.wish(GlobalChange(name, data, key, machine.hurries(data)))
+        return self.request_change(GlobalChange(name, data, key, machine.hurries(data)))
 
-    def wish(self, change: GlobalChange) -> bool:
+    def request_change(self, change: GlobalChange) -> bool:
         """Request a global change."""
-        wish = pack(SQUAD, pack_entry(Wish(change)))
-        return change.key in self.ledger.wishes or super().ask(wish, hurries=change.hurries)
+        command = pack(SQUAD, pack_entry(Wish(change)))
+        return change.key in self.ledger.wishes or super().ask(command, hurries=change.hurries)
 
     def bring(self, command: bytes) -> None:
         """Queue a request from a robot of another squad. It may be dropped; the sender retries."""

@@ -300,7 +300,7 @@ class SquadMember:
                     squads = enumerate(self.state.squads)
                     self._words.say([robot for robot, squad in squads if squad != self.log.squad], Hurried(change))
                 else:
-                    self.log.wish(change)
+                    self.log.request_change(change)
             told[key] = times, when
         self._spread = told
 
@@ -423,9 +423,9 @@ class SquadMember:
             return
         here = Counter(state.squads[robot] for robot in unpack_ids(lost.near) if robot < len(state.squads))
         others = [squad for squad in state.present if squad != lost.squad]
-        wish = max(others, key=lambda squad: (here[squad], -len(state.members(squad))), default=lost.squad)
-        plea = barriers.Plea(origin, wish, lost.apart)
-        if wish != lost.squad and root.barriers.pleas.get(origin) != plea:
+        best = max(others, key=lambda squad: (here[squad], -len(state.members(squad))), default=lost.squad)
+        plea = barriers.Plea(origin, best, lost.apart)
+        if best != lost.squad and root.barriers.pleas.get(origin) != plea:
             root.ask(pack(barriers.BARRIERS, barriers.pack(plea)))
 
     def _change(self, placed: Placed) -> None:

@@ -199,7 +199,7 @@ def test_links_are_kept(seed: int, dims: int, loss: float, delay: int, wish: str
 SLOW = Kind(speed=3.0, lag=0.5, braking=2.0)
 
 
-@pytest.mark.parametrize(("mutant", "wish"), [(trusting, "chasing"), (sudden, "hunting")])
+@pytest.mark.parametrize(("mutant", "preferred"), [(trusting, "chasing"), (sudden, "hunting")])
 def test_mutants_come_too_near(mutant: Callable[[Law], Law], wish: str) -> None:
     kinds = Kind(3.0, 0.8, 1.0), Kind(4.0, 0.1, 8.0)  # the first one's body is 7 m behind at full speed
     least = min(run(mutant(apart), np.random.default_rng(s), kinds, wish, start=8.0)[0] for s in range(8))
