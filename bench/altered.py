@@ -126,10 +126,10 @@ class Deceived(Agent):
     def _alter(self, frame: bytes) -> bytes:
         return altered(self._rng, frame) if self._rng.random() < SHARE else frame
 
-    def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         if self._link_security._opener is None:
-            stimulus = dataclasses.replace(stimulus, frames=tuple(map(self._alter, stimulus.frames)))
-        response = super().tick(stimulus, report=report)
+            tick_input = dataclasses.replace(tick_input, frames=tuple(map(self._alter, tick_input.frames)))
+        response = super().tick(tick_input, report=report)
         assert math.isfinite(float(response.command.linear.sum()) + response.command.yaw_rate)
         return response
 

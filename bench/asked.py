@@ -31,22 +31,22 @@ def robot(state: int) -> QueryServer:
 
 def answer(part: QueriedSection, place: int) -> Callable[[], object]:
     """Return what answers one question a second."""
-    teller, question, now = robot(STATE), pack_question(LogQuestion(1, 0, part, place)), 0.0
+    query_server, question, now = robot(STATE), pack_question(LogQuestion(1, 0, part, place)), 0.0
 
     def once() -> object:
         nonlocal now
         now += 1.0
-        return teller.answer(question, now)
+        return query_server.answer(question, now)
 
     return once
 
 
 def pages(state: int) -> tuple[int, int]:
     """Return how many pages, and bytes, a whole log takes."""
-    teller, asker, sizes = robot(state), QueryClient(0, "log", 0, lambda _, __: True), []
+    query_server, asker, sizes = robot(state), QueryClient(0, "log", 0, lambda _, __: True), []
     while not asker.done:
         question = asker.due(0.0)
-        page = None if question is None else teller.answer(question, float(len(sizes)))
+        page = None if question is None else query_server.answer(question, float(len(sizes)))
         if page is not None:
             sizes.append(len(page))
             asker.take_page(page, 0.0)
@@ -66,8 +66,8 @@ def main() -> None:
     )
     share = max(costs.values()) * ANSWERS_S / 1e4
     table.add_row(f"{ANSWERS_S:g} pages, the most in a second, without what ROS takes", f"{share:.2f} % of a core")
-    teller = robot(0)
-    table.add_row("60 bytes of rubbish", f"{best(lambda: teller.answer(bytes(60), 0.0), 3000):.1f} us")
+    query_server = robot(0)
+    table.add_row("60 bytes of rubbish", f"{best(lambda: query_server.answer(bytes(60), 0.0), 3000):.1f} us")
     for state in (2_000, STATE):
         count, size = pages(state)
         what = f"{ENTRIES} entries behind a snapshot of {state / 1e3:g} kB"

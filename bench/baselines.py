@@ -78,12 +78,12 @@ class Tense(Trusting):
 
     def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
         """Add the tension -sum (2 R - D) / (R - D)^2 w to what the behaviour wishes."""
-        wish, pull, neighbours = super()._preferred_velocity(context), np.zeros(3), context.neighbours
+        preferred, pull, neighbours = super()._preferred_velocity(context), np.zeros(3), context.neighbours
         for robot in neighbours.links.held:
             distance, reach = neighbours.places.distance[robot], neighbours.reach[robot]
             share = (2.0 * reach - distance) / max(reach - distance, 1e-3) ** 2
             pull += share * (context.reference - neighbours.positions([robot])[0])
-        return replace(wish, velocity=saturate(wish.velocity - pull[: self._dims], self._speed))
+        return replace(preferred, velocity=saturate(preferred.velocity - pull[: self._dims], self._speed))
 
 
 def plain(config: AgentConfig) -> Agent:

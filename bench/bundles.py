@@ -14,7 +14,7 @@ import numpy as np
 from rich.console import Console
 from rich.table import Table
 
-from swarm_consensus.network.gossip import ChunkShelf, FileChunk, FileOffer, Message, Pace, Transfer, Want, pack
+from swarm_consensus.network.gossip import ChunkStore, FileChunk, FileOffer, Message, Pace, Transfer, Want, pack
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import CHUNK, check, sign
 from swarm_consensus.robot.agent import Agent
@@ -72,7 +72,7 @@ class Mesh:
         self.loss, self.rng = loss, np.random.default_rng(seed)
         self.sent = dict.fromkeys(PARTS.values(), 0)  # bytes, each message once, however many hear it
         self.ticks = self.largest = 0
-        self.shelves: dict[int, ChunkShelf] = {}
+        self.shelves: dict[int, ChunkStore] = {}
         self._air: list[tuple[int, Message]] = []
 
     def neighbours(self, robot: int) -> list[int]:
@@ -166,7 +166,7 @@ def in_world(size: int) -> str:
     while not simulation.done:
         stimuli = simulation.begin()
         simulation.finish(
-            [agent.tick(stimulus) if stimulus else None for agent, stimulus in zip(agents, stimuli, strict=True)]
+            [agent.tick(tick_input) if tick_input else None for agent, tick_input in zip(agents, stimuli, strict=True)]
         )
         bundles = [part.bundles for agent in agents if (part := agent.part(FilesComponent))]
         cargos = [each.status(agents[0].names) for each in bundles]

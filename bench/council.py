@@ -12,7 +12,7 @@ from rich.console import Console
 from rich.table import Table
 
 from swarm_consensus.agreement.byzantine.decision import Timing
-from swarm_consensus.agreement.quorum import liars_tolerated
+from swarm_consensus.agreement.quorum import max_byzantine_faults
 from swarm_consensus.network.frame import Parcels
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
@@ -73,7 +73,7 @@ class Council:
         budget: int = 8000,
     ) -> None:
         voting = tuple(range(count)) if members is None else tuple(members)
-        self.question = DecisionConfig("q", about, b"council", voting, liars_tolerated(len(voting)))
+        self.question = DecisionConfig("q", about, b"council", voting, max_byzantine_faults(len(voting)))
         self.count, self.reach, self.loss, self.budget = count, reach, loss, budget
         self.traitors, self.abort = set(traitors), set(abort)
         self.rng = np.random.default_rng(seed)
@@ -162,7 +162,7 @@ def campaign(runs: int) -> str:
     for seed in range(runs):
         rng = np.random.default_rng(seed)
         count = int(rng.choice((4, 7, 10)))
-        bad = rng.choice(count, liars_tolerated(count), replace=False).tolist()
+        bad = rng.choice(count, max_byzantine_faults(count), replace=False).tolist()
         reach, loss = int(rng.integers(2, count)), float(rng.uniform(0.0, 0.3))
         council = Council(count, traitors=bad, reach=reach, loss=loss, seed=seed, budget=16_000)
         while not all(council.values()):

@@ -20,7 +20,7 @@ from rich.table import Table
 from swarm_consensus.arrays import Array
 from swarm_consensus.graph import algebraic_connectivity
 from swarm_consensus.graph.families import cycle, grid, path, random_geometric, star, twin_cliques
-from swarm_consensus.network.decoded_frame import said_by
+from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
 from swarm_consensus.robot.link_state import LinkState
 
@@ -31,7 +31,7 @@ LOST_AFTER = 100  # ticks
 
 def hear(robot: LinkState, frame: Frame) -> list[LinkClaim]:
     """Take in a frame; return what is news of the claims that it passes on."""
-    heard = said_by(read(encode(frame)))
+    heard = from_decoded(read(encode(frame)))
     robot.note_frame(heard)
     return robot.take_in(frame.tick, heard.claims)
 

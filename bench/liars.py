@@ -22,7 +22,7 @@ from swarm_consensus.agreement.byzantine.broadcast import Broadcast, Say
 from swarm_consensus.agreement.byzantine.decision import Decider
 from swarm_consensus.agreement.byzantine.messages import Certificate, Change, Proposal, Rules
 from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner, Poll, Ring, SignedVote, Signer
-from swarm_consensus.agreement.quorum import liars_tolerated, majority
+from swarm_consensus.agreement.quorum import majority, max_byzantine_faults
 from swarm_consensus.network.keys import PrivateKey
 
 SEEDS = 1000  # of each kind, unless another number is given
@@ -33,7 +33,7 @@ SIZES = (4, 7, 10)
 
 def count_broadcast(members: int, signer: Callable[[int], Signer], ring: Ring) -> tuple[int, int]:
     """Return messages and bytes of one broadcast in which nobody fails; those to oneself count."""
-    group = [Broadcast(i, members, liars_tolerated(members), 0, b"count", signer(i), ring) for i in range(members)]
+    group = [Broadcast(i, members, max_byzantine_faults(members), 0, b"count", signer(i), ring) for i in range(members)]
     waiting: list[Say] = group[0].begin(b"the meeting point")
     messages = size = 0
     while waiting:
@@ -48,7 +48,7 @@ def count_broadcast(members: int, signer: Callable[[int], Signer], ring: Ring) -
 def count_decision(members: int, signer: Callable[[int], Signer], ring: Ring) -> tuple[int, int, int]:
     """Return messages, bytes and steps one after the other of one decision in which nobody fails."""
     group = [
-        Decider(i, members, liars_tolerated(members), b"count", b"the meeting point", bool, signer(i), ring)
+        Decider(i, members, max_byzantine_faults(members), b"count", b"the meeting point", bool, signer(i), ring)
         for i in range(members)
     ]
     messages = size = steps = 0
@@ -280,7 +280,7 @@ def costs(console: Console) -> None:
         other = count_decision(members, lambda i, keys=keys: KeySigner(keys[i]), ring)  # type: ignore[misc]
         times = 1e3 * (middle - began), 1e3 * (time.perf_counter() - middle)
         table.add_row(
-            *map(str, (members, liars_tolerated(members), one[0], members + 2 * members**2, one[1])),
+            *map(str, (members, max_byzantine_faults(members), one[0], members + 2 * members**2, one[1])),
             f"{times[0]:.1f}",
             *map(str, (other[0], 2 * members * (members - 1), other[1], other[2])),
             f"{times[1]:.1f}",

@@ -237,9 +237,9 @@ class Referee:
 class ArmsAtBoot(Agent):
     """Reports ``armed`` until it has passed its start check, as version 0.2.0 does."""
 
-    def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         """Overwrite the order to the driver."""
-        output = super().tick(stimulus, report=report)
+        output = super().tick(tick_input, report=report)
         if not self._started:
             output.status.armed = "armed"
         return output
@@ -248,13 +248,13 @@ class ArmsAtBoot(Agent):
 class StaysAlone(Agent):
     """Neither descends nor hands over to the autopilot without a link or a majority, as version 0.2.0."""
 
-    def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         """Keep the driver from landing."""
-        output = super().tick(stimulus, report=report)
+        output = super().tick(tick_input, report=report)
         if (
             output.status.state is LifeState.LANDING
             and self._is_alone()
-            and stimulus.vehicle.state is LifeState.IN_SWARM
+            and tick_input.vehicle.state is LifeState.IN_SWARM
         ):
             output.status.armed = "disarming"
         return output

@@ -68,9 +68,9 @@ def tick_times(vehicle: Vehicle, seal: Sealing = "none") -> list[float]:
         heard, frames = tuple(frames), []
         for index, (agent, robot) in enumerate(zip(agents, robots, strict=True)):
             odometry = Odometry(tick, robot.position, upright, np.zeros(3), np.zeros(3))
-            stimulus = TickInput(tick, odometry, heard[:index] + heard[index + 1 :])
+            tick_input = TickInput(tick, odometry, heard[:index] + heard[index + 1 :])
             begin = time.perf_counter_ns()
-            response = agent.tick(stimulus, report=tick % REPORTED == 0)
+            response = agent.tick(tick_input, report=tick % REPORTED == 0)
             if not index:
                 times.append((time.perf_counter_ns() - begin) / 1e3)
             frames.append(response.frame)

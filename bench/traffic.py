@@ -25,7 +25,7 @@ from scipy.spatial.distance import pdist
 from standstill import Watch
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.path_planner import ShortestPaths, guidance_among
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
 from swarm_consensus.robot.safety import CLEARANCE
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
@@ -173,7 +173,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficRes
     late = int(np.flatnonzero(np.any(watch.away, axis=1)).max(initial=-1)) + 1
     fence = np.array(box(*scenario.bounds_m[0], *scenario.bounds_m[1]).polygon_m)
     clearance = ROVER.radius + ROVER.reach + CLEARANCE
-    ways = guidance_among([np.array(wall.polygon_m) for wall in scenario.obstacles], fence, clearance)
+    ways = planner_for([np.array(wall.polygon_m) for wall in scenario.obstacles], fence, clearance)
     least = least_time(ways, [(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)])
     nearest = min(float(pdist(places).min()) for places in watch.places)
     time = late / rate if late < len(watch.away) else None

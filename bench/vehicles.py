@@ -57,7 +57,7 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.physics.wind import place_gain, velocity_gain
+from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 from swarm_consensus.simulation.record import TickRecord
 
 TOGETHER = 10  # seeds that one process runs before it writes them down
@@ -173,7 +173,7 @@ def honest(model: VehicleModel, wind: float, rate: int) -> float:
     if model.dims == 2:
         return max(ahead + 0.5 * model.stopping(model.speed) + NOISE, least)
     gain = velocity_gain(model)
-    blown = wind / (gain * place_gain(gain))
+    blown = wind / (gain * position_gain(gain))
     return max(ahead + blown + NOISE, least)
 
 

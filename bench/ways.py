@@ -22,7 +22,7 @@ from scipy.sparse import csgraph  # noqa: F401 - the first goal would wait for i
 from shapely import affinity
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.kept_corner import KeptCorner
+from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 
 CLEARANCE = 0.4  # m
@@ -57,11 +57,11 @@ def walked(ways: ShortestPaths, side: float) -> tuple[list[float], list[float]]:
     rng = np.random.default_rng(2)
     full, kept, walks = [], [], 0
     while walks < WALKS:
-        here, goal = (ways.room_at(place) for place in rng.uniform(0.0, side, (2, 2)))
+        here, goal = (ways.nearest_free_point(place) for place in rng.uniform(0.0, side, (2, 2)))
         if len(ways.way(here, goal)) < 3:
             continue
         walks += 1
-        corner = KeptCorner(ways)
+        corner = WaypointCache(ways)
         for _ in range(STEPS):
             full.append(1e3 * cpu(lambda here=here, goal=goal: ways.waypoint(here, goal)))
             begin = time.process_time()

@@ -22,8 +22,8 @@ from swarm_consensus import motion
 from swarm_consensus.compiled import RUNS
 from swarm_consensus.motion.planning import path_planner
 from swarm_consensus.network import frame
-from swarm_consensus.network.decoded_frame import DecodedFrame, said_by
-from swarm_consensus.network.frame_reader import FrameReader, said_in
+from swarm_consensus.network.decoded_frame import DecodedFrame, from_decoded
+from swarm_consensus.network.frame_reader import FrameReader, decode_frame
 from swarm_consensus.robot.neighbours import Neighbours
 
 compiled_only = pytest.mark.skipif(not RUNS, reason="the package is not compiled: pip install -e .")
@@ -87,12 +87,12 @@ def test_compiled_parser_agrees_with_msgspec(
         body[start : start + removed] = inserted
     data = data[:3] + len(body).to_bytes(2, "big") + body
     try:
-        expected = said_by(frame.read(data))
+        expected = from_decoded(frame.read(data))
     except frame.FrameError:
         with pytest.raises(frame.FrameError):
-            said_in(data)
+            decode_frame(data)
     else:
-        assert contents(said_in(data)) == contents(expected)
+        assert contents(decode_frame(data)) == contents(expected)
 
 
 @compiled_only

@@ -21,7 +21,7 @@ from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.trigger import Attempt, End, Foreman, JobState, MissedRule, Times, Triggers
 from swarm_consensus.agreement.trigger import pack as pack_job
 from swarm_consensus.agreement.trigger import read as read_job
-from swarm_consensus.agreement.turns import LOCKS, LockTurns
+from swarm_consensus.agreement.turns import LOCKS, LockClient
 from swarm_consensus.errors import UNREADABLE
 
 LINES, JOBS = "lines", "jobs"  # names of state machines
@@ -123,7 +123,7 @@ class LogParticipant:
     has not ended after `patience` ticks is reassigned.
     """
 
-    turns: type[LockTurns] = LockTurns
+    turns: type[LockClient] = LockClient
 
     def __init__(
         self,

@@ -37,7 +37,7 @@ def reached_by_majority(values: Iterable[int]) -> int:
     return ranked[majority(len(ranked)) - 1]
 
 
-def liars_tolerated(members: int) -> int:
+def max_byzantine_faults(members: int) -> int:
     """Return the largest f with n >= 3f + 1 (Pease, Shostak, Lamport, J. ACM 27, 1980)."""
     return (members - 1) // 3
 
@@ -50,7 +50,7 @@ def byzantine_quorum(members: int, liars: int) -> int:
     quorums may share only Byzantine members.
     """
     if liars < 0 or members < 3 * liars + 1:
-        most = liars_tolerated(members)
+        most = max_byzantine_faults(members)
         raise AgreementError(f"{members} members tolerate f = {most} Byzantine faults, not {liars} (n >= 3f + 1)")
     return (members + liars) // 2 + 1
 

@@ -29,7 +29,7 @@ def told(token: int) -> tuple[bool, str]:
     return token > 0, f"token {token}" if token else "it waits for its turn; ask again"
 
 
-class LockTurns:
+class LockClient:
     """The lock client of member `own`. `locks` is its replica's state machine, and `ask` submits commands to it."""
 
     def __init__(self, own: int, lease: LeaseSettings, locks: Semaphores, ask: Asking) -> None:

@@ -316,7 +316,7 @@ def _report(args: argparse.Namespace) -> int:
 
 def _sweep(args: argparse.Namespace) -> int:
     from swarm_consensus.run.options import Options  # noqa: PLC0415
-    from swarm_consensus.run.progress import as_they_come  # noqa: PLC0415
+    from swarm_consensus.run.progress import with_progress  # noqa: PLC0415
     from swarm_consensus.run.sweep import judged_runs  # noqa: PLC0415
     from swarm_consensus.run.tally import Tally  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
@@ -325,7 +325,7 @@ def _sweep(args: argparse.Namespace) -> int:
     console, tally = terminal(), Tally()
     options = Options(world=args.world, robots=args.robots, vehicle=args.vehicle, physics=args.physics)
     runs = judged_runs(resolve(options, console.out), args.seeds, args.physics, args.jobs, args.cluster)
-    for verdict in as_they_come(runs, len(args.seeds), console):
+    for verdict in with_progress(runs, len(args.seeds), console):
         tally.add(verdict)
     console.print(tally.table())
     return FAILED if tally.failed else HELD

@@ -26,7 +26,7 @@ from swarm_consensus.evaluation.radio_graph import RadioGraph
 from swarm_consensus.evaluation.sight_lines import SightLines
 from swarm_consensus.evaluation.stretch import Ends, Stretch, all_pairs, moments, near_pairs, stretch
 from swarm_consensus.motion.metrics import relative_connectivity
-from swarm_consensus.motion.safety.limits import kind_said
+from swarm_consensus.motion.safety.limits import kind_of_label
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
@@ -373,6 +373,6 @@ def _kinds(record: TickRecord) -> dict[str, int]:
     """Count the robots for each kind of active constraint."""
     counts: dict[str, int] = {}
     for status in record.status:
-        for kind in {kind_said(words) for words in status.active} if status and status.active else ():
+        for kind in {kind_of_label(words) for words in status.active} if status and status.active else ():
             counts[kind] = counts.get(kind, 0) + 1
     return counts

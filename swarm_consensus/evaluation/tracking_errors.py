@@ -11,7 +11,7 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.judge import Judge, Tell
-from swarm_consensus.motion.safety.trail import beside_segment
+from swarm_consensus.motion.safety.trail import distance_to_segment
 from swarm_consensus.robot.state import Status
 from swarm_consensus.robot.states import LifeState
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -45,7 +45,7 @@ class TrackingErrorJudge(Judge):
             if status.state is LifeState.BOOTING:  # it has no position yet
                 continue
             dims = 2 if body[2] < self._floor else robot.model.dims
-            off = beside_segment(body[:dims], status.tail[:dims], status.reference[:dims])
+            off = distance_to_segment(body[:dims], status.tail[:dims], status.reference[:dims])
             beyond = off - robot.model.reach - robot.model.uncertainty
             if beyond > ROUND_OFF:
                 if robot.name not in self._most:

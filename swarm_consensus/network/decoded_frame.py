@@ -123,7 +123,7 @@ class DecodedFrame(Anchored):
         self.remarks: list[DecodedMessage] = []  # all other messages that this version can decode
 
 
-def said_by(frame: Heard) -> DecodedFrame:
+def from_decoded(frame: Heard) -> DecodedFrame:
     """Convert a frame decoded by msgspec into a `DecodedFrame`."""
     decoded = DecodedFrame()
     decoded.sender, decoded.sequence, decoded.tick = frame.sender, frame.sequence, frame.tick

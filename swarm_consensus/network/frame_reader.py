@@ -20,7 +20,7 @@ from swarm_consensus.network.decoded_frame import (
     DecodedMessage,
     LinkAdvertisement,
     RelayedState,
-    said_by,
+    from_decoded,
 )
 from swarm_consensus.network.frame import (
     HEADER,
@@ -48,7 +48,7 @@ _NOTE: Final = 4
 _MAX_TOPICS: Final = 256  # capacity of `_topics`
 _topics: Final[dict[bytes, str]] = {}  # known note topics, by their encoding
 _FAST: Final = compiled.RUNS  # this parser beats msgspec only when compiled
-_recent: Final[dict[bytes, DecodedFrame]] = {}  # cache of `said_once`
+_recent: Final[dict[bytes, DecodedFrame]] = {}  # cache of `decode_frame_cached`
 _claims: Final = [LinkAdvertisement(0, 0, b"")] * 256  # last advertisement per robot: each arrives many times
 
 
@@ -346,17 +346,17 @@ class FrameReader:
                 self._valid = False
 
 
-def said_in(data: bytes) -> DecodedFrame:
+def decode_frame(data: bytes) -> DecodedFrame:
     """Decode a frame; raise `FrameError` as `swarm_consensus.network.frame.read` does."""
     frame = FrameReader(data).read() if _FAST else None
-    return said_by(read(data)) if frame is None else frame
+    return from_decoded(read(data)) if frame is None else frame
 
 
-def said_once(data: bytes) -> DecodedFrame:
-    """Cached `said_in`, for robots in one process that receive the same bytes."""
+def decode_frame_cached(data: bytes) -> DecodedFrame:
+    """Cached `decode_frame`, for robots in one process that receive the same bytes."""
     frame = _recent.get(data)
     if frame is None:
-        frame = said_in(data)
+        frame = decode_frame(data)
         if len(_recent) == KEPT:
             _recent.clear()
         _recent[data] = frame

@@ -62,7 +62,7 @@ _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
-class ChunkShelf(Protocol):
+class ChunkStore(Protocol):
     """Persistent storage for chunks. A crash may lose the most recent ones."""
 
     def load(self) -> Iterable[FileChunk]:
@@ -152,7 +152,7 @@ class Transfer:
         own: int,
         manifest: Manifest,
         pace: Pace | None = None,
-        shelf: ChunkShelf | None = None,
+        shelf: ChunkStore | None = None,
         data: bytes | None = None,
     ) -> None:
         self.manifest = manifest

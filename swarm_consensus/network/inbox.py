@@ -9,7 +9,7 @@ from mypy_extensions import i64
 
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import ROBOTS, FrameError
-from swarm_consensus.network.frame_reader import said_in, said_once
+from swarm_consensus.network.frame_reader import decode_frame, decode_frame_cached
 
 CAUSES: Final = (
     "garbage",
@@ -58,7 +58,7 @@ class Inbox:
         `sender` is the authenticated sender, if there is one. A frame that names another sender is rejected.
         """
         try:
-            frame = said_once(data) if self.shares else said_in(data)
+            frame = decode_frame_cached(data) if self.shares else decode_frame(data)
         except FrameError as error:
             self._drop(error.reason)
             return None

@@ -17,8 +17,8 @@ PacketHandler: TypeAlias = Callable[[bytes], None]
 class Demultiplexer:
     """Dispatches packets to handlers by packet type. Frames and invalid packets have no handler."""
 
-    def __init__(self, takers: Mapping[bytes, PacketHandler]) -> None:
-        self._takers = dict(takers)
+    def __init__(self, packet_handlers: Mapping[bytes, PacketHandler]) -> None:
+        self._takers = dict(packet_handlers)
 
     def hand_over(self, packets: Sequence[bytes]) -> Sequence[bytes]:
         """Dispatch the packets that have a handler and return the rest. Packets may contain arbitrary bytes."""

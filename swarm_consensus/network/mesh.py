@@ -36,10 +36,10 @@ from swarm_consensus.network.mesh_parts import (
     Parcel,
     Reassembly,
     head_of,
-    is_among_kin,
-    only_goal,
+    is_group_scoped,
     read,
     split,
+    unicast_destination,
     write,
 )
 
@@ -213,7 +213,7 @@ class Mesh:
         """Whether one of this robot's own parcels has never been sent: the load exceeds the budget."""
         return any(key[0] == self._own and track.told == 0 for key, track in self._waiting.items())
 
-    def holds_back(self, number: int) -> bool:
+    def has_unsent_parts(self, number: int) -> bool:
         """Return whether part of this robot's message `number` has never been sent."""
         return any(key[:2] == (self._own, number) and not track.told for key, track in self._waiting.items())
 
@@ -250,12 +250,12 @@ class Mesh:
         tracks = self._tracks.setdefault(origin, {})
         track = tracks.get(key)
         if not parcel.data:
-            if track is not None and only_goal(parcel) is not None:
+            if track is not None and unicast_destination(parcel) is not None:
                 self._suppress(parcel, track)
             elif track is not None:
                 track.heard_from.add(sender)
             return None
-        destination = only_goal(parcel)
+        destination = unicast_destination(parcel)
         if origin == self._own:
             if track is not None:
                 self._note_heard(sender, parcel, track, destination)
@@ -315,7 +315,7 @@ class Mesh:
 
     def _worded(self, parcel: Parcel) -> Parcel:
         """Return the parcel with this robot's distance to the destination filled in."""
-        destination = only_goal(parcel)
+        destination = unicast_destination(parcel)
         near = UNKNOWN if destination is None else 0 if destination == self._own else self.distance(destination)
         return parcel if near == parcel.nearness else msgspec.structs.replace(parcel, nearness=near)
 
@@ -367,7 +367,7 @@ class Mesh:
 
     def _relays(self, parcel: Parcel) -> Collection[int]:
         """Return the robots that may forward a parcel."""
-        return self.kin(parcel.origin) if is_among_kin(parcel) else self._everybody
+        return self.kin(parcel.origin) if is_group_scoped(parcel) else self._everybody
 
     def _sweep(self, tick: int) -> None:
         """Forget parcels that are too old to be accepted again."""

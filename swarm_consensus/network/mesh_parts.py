@@ -57,13 +57,13 @@ def write(parcel: Parcel) -> Raw:
     return Raw(_encoder.encode(parcel))
 
 
-def only_goal(parcel: Parcel) -> int | None:
+def unicast_destination(parcel: Parcel) -> int | None:
     """Return the destination of a unicast parcel, else None."""
     ids = unpack_ids(parcel.to)
     return next(iter(ids)) if len(ids) == 1 else None
 
 
-def is_among_kin(parcel: Parcel) -> bool:
+def is_group_scoped(parcel: Parcel) -> bool:
     """Return whether only the origin's group forwards a parcel, which is marked by listing the origin in `to`."""
     return parcel.origin in unpack_ids(parcel.to)
 

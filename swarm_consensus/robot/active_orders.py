@@ -43,7 +43,7 @@ class ActiveOrders:
     def change(self, task: Task, area: Area | None) -> None:
         self.task, self.area, self._is_new = task, area, True
 
-    def take_up(self) -> bool:
+    def take_change(self) -> bool:
         """Return whether the task or the geofence changed since the last call."""
         is_new, self._is_new = self._is_new, False
         return is_new

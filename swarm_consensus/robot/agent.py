@@ -26,6 +26,8 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.airspace import Airspace
 from swarm_consensus.robot.arbiter import BehaviourArbiter
 from swarm_consensus.robot.body import Body
+from swarm_consensus.robot.component import Switch, SystemComponent
+from swarm_consensus.robot.components import Components
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.deadlock import DeadlockResolver
 from swarm_consensus.robot.disk import Disk, MemoryDisk
@@ -39,8 +41,6 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
-from swarm_consensus.robot.part import Switch, SystemComponent
-from swarm_consensus.robot.parts import Components
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
@@ -142,20 +142,22 @@ class Agent:
         self._rate: int = config.rate
         self._room: int = config.room
         self._safety = Safety(config)
-        self._parts, self._mandate = Components(), ActiveOrders(config.task)
+        self._components, self._active_orders = Components(), ActiveOrders(config.task)
         self._roll_call = RollCall(config)
         self._geofence = Geofence(config, self._safety.clearance)
         planner = PathPlanner(config, self._safety.clearance)
         self._deadlock = DeadlockResolver(config, planner.ahead)
         requests = self._deadlock.requests
-        self._arbiter = BehaviourArbiter(config, self._mandate, self._geofence, planner, self._parts, requests)
+        self._arbiter = BehaviourArbiter(
+            config, self._active_orders, self._geofence, planner, self._components, requests
+        )
         disk = disk or MemoryDisk()
-        self._sortie = SortieControl(config, self._mandate, self._geofence, planner, disk)
+        self._sortie = SortieControl(config, self._active_orders, self._geofence, planner, disk)
         self._relay = StateRelay()
         self._airspace = Airspace(config)
         robot = RobotContext(
             config=config,
-            mandate=self._mandate,
+            active_orders=self._active_orders,
             geofence=self._geofence,
             planner=planner,
             situation=self._arbiter.situation,
@@ -163,9 +165,9 @@ class Agent:
             disk=disk,
             storage=storage,
             secrets=secrets,
-            parts=self._parts,
+            components=self._components,
         )
-        self._parts.make(config.systems, robot)
+        self._components.make(config.systems, robot)
         self._inbox = Inbox(
             own=config.index,
             roster_size=len(config.roster),
@@ -217,7 +219,7 @@ class Agent:
 
     def part(self, kind: type[_Kind]) -> _Kind | None:
         """Return the component of a shipped system by its type, or None if the world has no such system."""
-        return self._parts.find(kind)
+        return self._components.find(kind)
 
     @property
     def blind(self) -> str:
@@ -227,26 +229,26 @@ class Agent:
     @property
     def answers(self) -> bool:
         """Whether the robot answers queries."""
-        return self._parts.answers
+        return self._components.answers
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Answer a query to this robot between two ticks, or return None. `now` is monotonic time in s."""
-        return self._parts.answer(question, now)
+        return self._components.answer(question, now)
 
     def switches(self) -> Mapping[str, Switch]:
         """Return the on/off services of its systems, by name. Call them between two ticks."""
-        return self._parts.switches()
+        return self._components.switches()
 
     def close(self) -> None:
         """Release storage at shutdown."""
-        self._parts.close()
+        self._components.close()
 
-    def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         """Run one control period.
 
         Parameters
         ----------
-        stimulus
+        tick_input
             Tick, odometry and received packets, which may contain arbitrary bytes.
         report
             Whether to build the status, which is not needed in every tick.
@@ -257,19 +259,19 @@ class Agent:
             Command, frame and status. The frame carries the setpoint at the end of the period, which is already
             certain, so the state is exact until then.
         """
-        tick = self._now = stimulus.tick
-        self._charge = stimulus.charge
-        pose = usable(stimulus.odometry)
+        tick = self._now = tick_input.tick
+        self._charge = tick_input.charge
+        pose = usable(tick_input.odometry)
         odometry = self.sensed = None if pose is None else pose.odometry
-        self._blind = f"{UNUSED}: {stimulus.fault}" if stimulus.fault else "odometry stale"
+        self._blind = f"{UNUSED}: {tick_input.fault}" if tick_input.fault else "odometry stale"
         neighbours = self._wake(tick, pose)
-        notes = self._receive(neighbours, stimulus.frames, tick)
-        self._parts.act(self._reference.array if self._started and self._reference is not None else None)
-        if self._mandate.take_up():
-            self._geofence.order(self._mandate.area)
-            self._arbiter.take_up()
+        notes = self._receive(neighbours, tick_input.frames, tick)
+        self._components.act(self._reference.array if self._started and self._reference is not None else None)
+        if self._active_orders.take_change():
+            self._geofence.order(self._active_orders.area)
+            self._arbiter.reconfigure()
         sortie = self._sortie
-        sortie.vehicle.observe(stimulus, pose)
+        sortie.vehicle.observe(tick_input, pose)
         if self._reference is None:
             sortie.boot(tick)
             return TickOutput(STOP, b"", self._status(neighbours, _holding(self._unlocated())) if report else None)
@@ -286,12 +288,12 @@ class Agent:
             notes=notes,
             active=self._active,
             charge=self._charge,
-            readings=stimulus.readings,
+            readings=tick_input.readings,
         )
-        self._roll_call.attend(neighbours, tick)
+        self._roll_call.observe(neighbours, tick)
         if self._started:
-            self._arbiter.attend(context)
-            self._parts.attend(context)
+            self._arbiter.observe(context)
+            self._components.observe(context)
         self._update_life_cycle(context)
         held = self._hold(odometry, neighbours, tick)
         if held is None:
@@ -311,7 +313,7 @@ class Agent:
 
     def _receive(self, neighbours: Neighbours, frames: Sequence[bytes], tick: int) -> tuple[tuple[int, Raw], ...]:
         """Read the received packets; return the messages for this robot's behaviour, each with its sender."""
-        notes, parts, calls, topic = [], self._parts, self._deadlock.requests, self._arbiter.topic
+        notes, parts, calls, topic = [], self._components, self._deadlock.requests, self._arbiter.topic
         opened, senders = self._link_security.open(parts.begin(tick, frames), tick // self._rate)
         for number, data in enumerate(opened):
             decoded = self._inbox.take(data, tick, None if senders is None else senders[number])
@@ -384,7 +386,7 @@ class Agent:
         sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
         self._cut_off = cut_off(neighbours, self.names, context.tick)
         unfit = self._misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
-        sortie.attend(context, unfit, self._cut_off, None if self._roll_call.out else self._unacknowledged())
+        sortie.observe(context, unfit, self._cut_off, None if self._roll_call.out else self._unacknowledged())
         if self._reserves and not sortie.reserves and not self._body.away:
             self._reference = self._body.retract(self._reference)
             neighbours.look(self._reference.numbers, context.tick, self._body.tail)
@@ -409,9 +411,9 @@ class Agent:
             return _holding(sortie.life.hold or vehicle)
         if self._misplaced is not None or self.unready:
             return _holding(self._misplaced or Hold(Reason.PREFLIGHT, self.unready))
-        descends = self._mandate.descends
+        descends = self._active_orders.descends
         urgent = descends or self._way_out is not None  # overrides the mission's reasons to wait
-        ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._parts.reason_to_hold(True)))
+        ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._components.reason_to_hold(True)))
         off = None if descends and not sortie.has_goal else self._body.off
         if off is not None and ordered is None:  # a robot that may be marked as lost must not move its setpoint
             cause = Hold(Reason.TRACKING_ERROR, off.words)
@@ -420,7 +422,7 @@ class Agent:
         if waits is None and not urgent:
             try:
                 alone = is_alone(neighbours, len(self.names)) and not sortie.has_goal
-                waits = ALONE if alone else _of_system(self._parts.reason_to_hold(False))
+                waits = ALONE if alone else _of_system(self._components.reason_to_hold(False))
             except PluginError as fault:
                 return _failed(fault)
         return None if waits is None else _holding(waits)
@@ -432,15 +434,15 @@ class Agent:
         sortie = self._sortie
         if sortie.has_goal:
             return self._arbiter.head_for(context, sortie.goal(context), sortie.is_vertical)
-        return self._arbiter.wish(context)
+        return self._arbiter.preferred(context)
 
     def _go(self, context: TickContext) -> TickDecision:
         """Move as the constraints allow; stop if a user's behaviour fails."""
         try:
-            wish = self._preferred_velocity(context)
+            preferred = self._preferred_velocity(context)
         except PluginError as fault:
             return _failed(fault)
-        decision = self._steer(wish, context.neighbours, context.tick)
+        decision = self._steer(preferred, context.neighbours, context.tick)
         if self._way_out is not None:
             name = self.names[self._way_out[0]]
             decision.cause = Hold(Reason.GIVING_WAY, f"gives way to {name}", name)
@@ -483,9 +485,9 @@ class Agent:
 
     def _constraints(self, neighbours: Neighbours) -> Constraints:
         """Collect this tick's constraints. Those of systems do not keep a robot in the path of a descending drone."""
-        constraints = self._safety.limits(neighbours, self._parts.closed())
+        constraints = self._safety.limits(neighbours, self._components.closed())
         if self._way_out is None:
-            add_constraints(constraints, self._parts.constraints())
+            add_constraints(constraints, self._components.constraints())
         return constraints
 
     def _steer(self, preferred: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
@@ -528,7 +530,13 @@ class Agent:
     def _move(self, pose: VehiclePose | None, decision: TickDecision) -> VelocityCommand:
         """Advance the setpoint as far as the vehicle can follow, and return the command."""
         self._velocity = (0.0, 0.0, 0.0)
-        if pose is None or self._sortie.stops or self._mandate.uncertain or self._sortie.unpowered or not self._started:
+        if (
+            pose is None
+            or self._sortie.stops
+            or self._active_orders.uncertain
+            or self._sortie.unpowered
+            or not self._started
+        ):
             return STOP
         body, regains = self._body, decision.regains
         if body.away or (body.off and decision.mode != "moving" and not regains):
@@ -552,7 +560,7 @@ class Agent:
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""
-        orders = self._parts.refused()
+        orders = self._components.refused()
         total = self._inbox.dropped + self._link_security.refused + sum(orders.values())
         if total != self._refusals[0]:
             self._refusals = total, refusals(self._inbox.counts, self._link_security.counts, orders)
@@ -573,7 +581,7 @@ class Agent:
         status.lambda2 = neighbours.link_state.lambda2
         status.refused, status.charge = refused, self._charge
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
-        for name, reported in self._parts.status().items():
+        for name, reported in self._components.status().items():
             setattr(status, name, reported)
         life, cause = self._sortie.life, decision.cause
         status.state, status.armed = life.state, life.motors
@@ -600,7 +608,9 @@ class Agent:
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)
-        return self._link_security.seal(build(beacon, own, behaviour, neighbours, self._relay, self._parts, self._room))
+        return self._link_security.seal(
+            build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room)
+        )
 
 
 def _holding(cause: Hold) -> TickDecision:

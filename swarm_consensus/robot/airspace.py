@@ -76,17 +76,17 @@ class Airspace:
             return shortened(0.5 * self._speed * x, 0.5 * self._speed * y, self._speed, self._speed)
         return self._speed * x, self._speed * y, 0.0
 
-    def overfly(self, neighbours: Neighbours, wish: Vector, band: tuple[float, float]) -> Vector:
+    def overfly(self, neighbours: Neighbours, preferred: Vector, band: tuple[float, float]) -> Vector:
         """Change a preferred velocity, m/s, so that the drone passes above or below those that it is about to meet.
 
         This pays where positions are less certain horizontally than vertically. As in aviation the course decides
         which drone climbs, so that no message is needed.
         """
         z, climb = neighbours.here.z, _CLIMB * self._speed
-        own = 1.0 if _easterly(wish[0], wish[1]) > 0.0 else -1.0
+        own = 1.0 if _easterly(preferred[0], preferred[1]) > 0.0 else -1.0
         side, lack = 0.0, -math.inf  # of the robot to which the vertical distance falls short most; m
         for robot in neighbours.uncertain:
-            if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, wish):
+            if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, preferred):
                 continue
             level = neighbours.places.z[robot]
             needed = neighbours.contact[robot] + neighbours.high[robot] + neighbours.places.rho[robot] + _SPARE
@@ -102,15 +102,15 @@ class Airspace:
             if needed - way * (z - level) > lack:
                 side, lack = way, needed - way * (z - level)
         if not side:
-            return wish
-        up = max(side * wish[2], min(max(lack, -climb), climb))
-        return shortened(wish[0], wish[1], side * up, self._speed)
+            return preferred
+        up = max(side * preferred[2], min(max(lack, -climb), climb))
+        return shortened(preferred[0], preferred[1], side * up, self._speed)
 
-    def _meets(self, neighbours: Neighbours, robot: int, wish: Vector) -> bool:
+    def _meets(self, neighbours: Neighbours, robot: int, preferred: Vector) -> bool:
         """Tell whether the horizontal distance to a robot is about to become too small, at the present velocities."""
         here, places = neighbours.here, neighbours.places
         x, y = places.x[robot] - here.x, places.y[robot] - here.y
         u, v, _ = neighbours.velocity(robot)
-        u, v = wish[0] - u, wish[1] - v
+        u, v = preferred[0] - u, preferred[1] - v
         time = min(max((x * u + y * v) / max(u * u + v * v, 1e-9), 0.0), _AHEAD_S)
         return math.hypot(x - time * u, y - time * v) < neighbours.apart[robot] + places.rho[robot]

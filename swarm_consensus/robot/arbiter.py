@@ -19,12 +19,12 @@ from swarm_consensus.motion.behaviours.go_to import go_to
 from swarm_consensus.motion.laws import asked, made, topic_of
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.component import Override
+from swarm_consensus.robot.components import Components
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.lazy_situation import LazySituation, whole
 from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.part import Override
-from swarm_consensus.robot.parts import Components
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.yield_requests import HOME, KEPT, YieldRequests
 
@@ -35,27 +35,27 @@ class BehaviourArbiter:
     def __init__(
         self,
         config: AgentConfig,
-        mandate: ActiveOrders,
+        active_orders: ActiveOrders,
         geofence: Geofence,
         planner: PathPlanner,
         parts: Components,
         requests: YieldRequests,
     ) -> None:
         self._config = config
-        self._mandate, self._geofence, self._planner, self._parts = mandate, geofence, planner, parts
+        self._active_orders, self._geofence, self._planner, self._components = active_orders, geofence, planner, parts
         self._dims = config.vehicle.dims
         self._link = config.radio_range - config.margin - 2.0 * (config.vehicle.reach + config.vehicle.uncertainty)
         self._speed = config.roster[config.index].speed
-        self.take_up()
+        self.reconfigure()
         self.calls = requests
         self._held_up = -config.rate  # last tick at which links blocked an override
 
-    def take_up(self) -> None:
+    def reconfigure(self) -> None:
         """Reconfigure for the task and the geofence that are in force."""
-        task, ceiling = self._mandate.task, self._geofence.band[1]
+        task, ceiling = self._active_orders.task, self._geofence.band[1]
         if self._dims == 3:  # it may have started above the ordered ceiling
             task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
-        self._planner.take_up(task, self._geofence.corners, ceiling)
+        self._planner.reconfigure(task, self._geofence.corners, ceiling)
         self._task, self._stays = task, task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
         # The topic of the behaviour's messages includes the geofence, since they may describe the shared area.
@@ -64,32 +64,32 @@ class BehaviourArbiter:
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
         self._behaviour, self._is_shipped = made(task.behaviour, self._briefing()), task.behaviour in SHIPPED
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         """Update the path planner, and clear this robot's yield request."""
         self._planner.look(context)
         self.calls.words = None
 
-    def wish(self, context: TickContext) -> PreferredVelocity:
+    def preferred(self, context: TickContext) -> PreferredVelocity:
         """Return the preferred velocity. Raises `PluginError` if a user's behaviour or system fails."""
-        if self._mandate.descends:
+        if self._active_orders.descends:
             return self._descend()
         situation = self.situation(context)
         if self._geofence.outside:
-            wish = self._return_inside(context, situation)
+            preferred = self._return_inside(context, situation)
         elif context.neighbours.aside is not None:
-            wish = self._step_aside(context.neighbours.aside)
+            preferred = self._step_aside(context.neighbours.aside)
         elif self._stays:
             message = self._behaviour_velocity(situation).note
-            wish = PreferredVelocity(np.zeros(self._dims), arrived=True, note=message)
-        elif (override := self._parts.prefer(situation)) is not None:
-            wish = self._follow_override(override, context, situation)
+            preferred = PreferredVelocity(np.zeros(self._dims), arrived=True, note=message)
+        elif (override := self._components.prefer(situation)) is not None:
+            preferred = self._follow_override(override, context, situation)
             if override.hurries:
-                return wish
+                return preferred
         else:
-            wish = self._give_way(context, situation, self._behaviour_velocity(situation))
+            preferred = self._give_way(context, situation, self._behaviour_velocity(situation))
         if self._task.agreed_speed is not None:
-            wish = replace(wish, velocity=saturate(wish.velocity, self._pace()))
-        return wish
+            preferred = replace(preferred, velocity=saturate(preferred.velocity, self._pace()))
+        return preferred
 
     def _behaviour_velocity(self, situation: Situation) -> PreferredVelocity:
         return asked(self._behaviour, self._shown(situation), self._is_shipped)
@@ -130,35 +130,35 @@ class BehaviourArbiter:
 
         A waiting robot follows any request. A robot that is under way follows one only while links block it too.
         """
-        wish = override.wish
+        preferred = override.preferred
         if override.turn is not None:
             if not override.waits:
-                self.calls.call(wish, context.velocity, context.active, override.turn)
+                self.calls.call(preferred, context.velocity, context.active, override.turn)
                 if self.calls.words is not None:
                     self._held_up = context.tick
             if override.waits or context.tick - self._held_up < KEPT * self._config.rate:
-                wish = self._follow_request(context, situation, override.turn) or wish
+                preferred = self._follow_request(context, situation, override.turn) or preferred
         meanwhile = getattr(self._behaviour, "meanwhile", None)
-        return wish if meanwhile is None else replace(wish, note=meanwhile(self._shown(situation)))
+        return preferred if meanwhile is None else replace(preferred, note=meanwhile(self._shown(situation)))
 
-    def _give_way(self, context: TickContext, situation: Situation, wish: PreferredVelocity) -> PreferredVelocity:
+    def _give_way(self, context: TickContext, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Follow the behaviour, unless a link blocks a neighbour with a shorter remaining path."""
-        left = HOME if wish.left is None else 1 + round(10.0 * wish.left)
+        left = HOME if preferred.left is None else 1 + round(10.0 * preferred.left)
         called = self._follow_request(context, situation, left)
         if called is not None:
-            return replace(called, note=wish.note)
-        if wish.left is not None:
-            self.calls.call(wish, context.velocity, context.active, left)
-        return wish
+            return replace(called, note=preferred.note)
+        if preferred.left is not None:
+            self.calls.call(preferred, context.velocity, context.active, left)
+        return preferred
 
     def _follow_request(self, context: TickContext, situation: Situation, left: int) -> PreferredVelocity | None:
         """Follow a yield request, and pass it on to the robots that block this one."""
         answer = self.calls.answer(situation, left)
         if answer is None:
             return None
-        wish, least = answer
-        self.calls.call(wish, context.velocity, context.active, least)
-        return wish
+        preferred, least = answer
+        self.calls.call(preferred, context.velocity, context.active, least)
+        return preferred
 
     def situation(self, context: TickContext) -> Situation:
         """Return this tick as behaviours and systems see it."""
@@ -169,7 +169,7 @@ class BehaviourArbiter:
     def _pace(self) -> float:
         """Return the speed limit, m/s, lowered to this robot's estimate of an agreed speed."""
         name = self._task.agreed_speed
-        agreed = None if name is None else self._parts.value(name)
+        agreed = None if name is None else self._components.value(name)
         return self._speed if agreed is None else min(max(float(agreed[0]), 0.0), self._speed)
 
     def _present_goal(self, reference: Array) -> Array | None:
@@ -178,9 +178,9 @@ class BehaviourArbiter:
             return None
         if self._goal is not None:  # an operator's goal takes precedence over the swarm's decision
             return self._goal
-        place, name = self._parts.goal(), self._task.agreed_goal
+        place, name = self._components.goal(), self._task.agreed_goal
         if place is None and name is not None:
-            place = self._parts.value(name)
+            place = self._components.value(name)
         return None if place is None else self._task.above(place, reference[: self._dims])
 
     def _briefing(self) -> Briefing:

@@ -17,7 +17,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import Traits, VehiclePose, eased, followed_point, followed_velocity, rests_at
 from swarm_consensus.robot.odometry_checks import ASTRAY, Off, carried_off, farthest, first_reference
 from swarm_consensus.robot.states import LifeState
-from swarm_consensus.robot.stray import Stray
+from swarm_consensus.robot.tracking_monitor import TrackingMonitor
 from swarm_consensus.robot.vehicle import LIFT
 
 _STILL: Final = np.zeros(3)
@@ -27,7 +27,7 @@ _KEPT: Final = 0.5  # share of the tracking error bound beyond which a column mo
 class Body:
     def __init__(self, config: AgentConfig) -> None:
         self._config, self.traits = config, Traits(config.vehicle)
-        self._stray = Stray(config)
+        self._stray = TrackingMonitor(config)
         self._rate: int = config.rate
         self._period: float = config.period
         self._farthest = farthest(config.vehicle.reach)  # m, largest tracking error that the vehicle corrects by itself

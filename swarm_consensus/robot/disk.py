@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
-    from swarm_consensus.network.gossip import ChunkShelf, FileChunk
+    from swarm_consensus.network.gossip import ChunkStore, FileChunk
 
 
 class Disk(Protocol):
@@ -16,7 +16,7 @@ class Disk(Protocol):
     def save(self, name: str, data: bytes) -> None:
         """Replace a file atomically, or raise `StorageError`."""
 
-    def shelf(self, name: str) -> ChunkShelf:
+    def shelf(self, name: str) -> ChunkStore:
         """Return the store for the chunks of a bundle."""
 
 

@@ -15,9 +15,9 @@ from mypy_extensions import i64, mypyc_attr
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import LONGEST, ROOM, FrameError, Note, packed
 from swarm_consensus.network.frame_writer import FrameWriter
+from swarm_consensus.robot.component import Priority
+from swarm_consensus.robot.components import Components
 from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.part import Priority
-from swarm_consensus.robot.parts import Components
 
 WORDS: Final = 720  # bytes, limit of a behaviour's message; the beacon, relayed states and values need the rest
 RELAYED: Final = 3  # relayed states per frame, so the whole table is relayed in n / 3 ticks
@@ -139,7 +139,7 @@ def build(
         frame.add(messages)
     if frame.left >= links:
         frame.add(neighbours.link_state.claims())
-    frame.offer(sightings, spare=parts.lacks() if odd else 0)
+    frame.offer(sightings, spare=parts.reserved_bytes() if odd else 0)
     for messages in parts.say(_REST, frame.left):
         frame.add(messages)
     return frame.frame()

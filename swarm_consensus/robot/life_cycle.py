@@ -49,7 +49,7 @@ class LifeCycle:
 
     Parameters
     ----------
-    mandate
+    active_orders
         The orders in force.
     rate
         Ticks per second.
@@ -62,9 +62,9 @@ class LifeCycle:
     """
 
     def __init__(
-        self, mandate: ActiveOrders, rate: int, flies: bool, rejoins: bool = False, flown: bool = False
+        self, active_orders: ActiveOrders, rate: int, flies: bool, rejoins: bool = False, flown: bool = False
     ) -> None:
-        self._mandate, self._flies, self._rejoins, self._flown = mandate, flies, rejoins, flown
+        self._active_orders, self._flies, self._rejoins, self._flown = active_orders, flies, rejoins, flown
         self._valid = round(ARM_VALID_S * rate)
         self._spent: int | None = None  # tick before which an `arm` does not count
         self._parked = False  # without a driver: it has landed
@@ -95,11 +95,11 @@ class LifeCycle:
             self._in_flight(facts, vehicle)
 
     def _ordered(self, has_driver: bool) -> Descent:
-        mandate = self._mandate
-        if mandate.disarmed is not None:
+        active_orders = self._active_orders
+        if active_orders.disarmed is not None:
             return Descent.HERE
-        lifted = mandate.rearmed and (has_driver or mandate.descent is Descent.HOME or self._parked)
-        return Descent.NONE if lifted else mandate.descent
+        lifted = active_orders.rearmed and (has_driver or active_orders.descent is Descent.HOME or self._parked)
+        return Descent.NONE if lifted else active_orders.descent
 
     def _on_ground(self, tick: int, facts: Facts, vehicle: LifeState) -> None:
         if self.active or self.released:
@@ -107,8 +107,8 @@ class LifeCycle:
         self.active = self.released = self._rejoins = False
         if any(hold is not None and hold.reason in _BY_HAND for hold in (facts.unfit, facts.blocked)):
             self._spent = tick + 1
-        elif self.descent is not Descent.NONE and self._mandate.arming_at is not None:
-            self._spent = max(self._spent or 0, self._mandate.arming_at + 1)
+        elif self.descent is not Descent.NONE and self._active_orders.arming_at is not None:
+            self._spent = max(self._spent or 0, self._active_orders.arming_at + 1)
         self.motors, self.hold = "disarmed", facts.unfit or facts.blocked
         if not facts.located or vehicle is LifeState.BOOTING:
             self.state = LifeState.BOOTING
@@ -122,7 +122,7 @@ class LifeCycle:
                 self.motors, self.climbs, self._parked = "armed", True, False
 
     def _may_arm(self, tick: int) -> bool:
-        given = self._mandate.arming_at
+        given = self._active_orders.arming_at
         if self.descent is not Descent.NONE or self._spent is None:
             return False
         return not self._flown if given is None else self._spent <= given >= tick - self._valid
@@ -166,6 +166,6 @@ class LifeCycle:
 
     def _before_start(self) -> Motors:
         """Return the order for a driver that may not have reported yet; "disarming" starts no take-off or landing."""
-        if self._mandate.disarmed is not None and not self._rejoins:
+        if self._active_orders.disarmed is not None and not self._rejoins:
             return "disarmed"
-        return "disarming" if self._flies or self._mandate.disarmed is not None else "armed"
+        return "disarming" if self._flies or self._active_orders.disarmed is not None else "armed"

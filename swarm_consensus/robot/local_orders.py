@@ -45,24 +45,24 @@ class LocalOrders:
     ----------
     config
         The robot's configuration.
-    mandate
+    active_orders
         Where the orders take effect.
     disk
         The robot's disk.
     """
 
-    def __init__(self, config: AgentConfig, mandate: ActiveOrders, disk: Disk) -> None:
-        self._mandate, self._disk = mandate, disk
+    def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
+        self._active_orders, self._disk = active_orders, disk
         stored = self._load()
         self._record = stored if config.start is None else LocalRecord(stored.halted_at)
         if self._record != stored:
             self._save()
         armed = self._record.armed
         if armed is None:
-            mandate.disarmed = None if config.armed else NOT_ARMED
+            active_orders.disarmed = None if config.armed else NOT_ARMED
         else:
-            mandate.disarmed, mandate.arming_at = None if armed else _DISARMED, -1
-        mandate.descent = self._record.descent
+            active_orders.disarmed, active_orders.arming_at = None if armed else _DISARMED, -1
+        active_orders.descent = self._record.descent
         self._unchecked = bool(disk.load(UNCHECKED))
 
     @property
@@ -72,33 +72,37 @@ class LocalOrders:
 
     def give(self, order: LocalOrder, tick: int) -> None:
         """Take an order."""
-        mandate, record = self._mandate, self._record
+        active_orders, record = self._active_orders, self._record
         if order in ("arm", "disarm"):
-            record.armed, mandate.arming_at = order == "arm", tick
-            mandate.disarmed = None if record.armed else _DISARMED
+            record.armed, active_orders.arming_at = order == "arm", tick
+            active_orders.disarmed = None if record.armed else _DISARMED
             if record.armed:
-                record.descent = mandate.descent = Descent.NONE
+                record.descent = active_orders.descent = Descent.NONE
         elif order == "halt":
             record.halted_at = tick
-            if mandate.arming_at is not None and mandate.arming_at >= tick:
-                mandate.arming_at = tick - 1 if mandate.disarmed else tick  # within one tick the later order counts
+            if active_orders.arming_at is not None and active_orders.arming_at >= tick:
+                active_orders.arming_at = (
+                    tick - 1 if active_orders.disarmed else tick
+                )  # within one tick the later order counts
         else:
             record.halted_at = None
-            record.descent = mandate.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(order, Descent.NONE)
+            record.descent = active_orders.descent = {"land": Descent.HERE, "home": Descent.HOME}.get(
+                order, Descent.NONE
+            )
         self._save()
 
     def halts(self, tick: int) -> bool:
         """Tell whether a halt is in force. A later order of an operator lifts it; a later `disarm` goes before it."""
-        mandate, since = self._mandate, self._record.halted_at
+        active_orders, since = self._active_orders, self._record.halted_at
         if since is None:
             return False
         if since > tick:  # from before a restart, by a clock that has been set back since
             since = self._record.halted_at = tick
-        if mandate.released > since:
+        if active_orders.released > since:
             self._record.halted_at = None
             self._save()
             return False
-        return mandate.disarmed is None or mandate.arming_at is None or mandate.arming_at < since
+        return active_orders.disarmed is None or active_orders.arming_at is None or active_orders.arming_at < since
 
     def note_flight(self) -> None:
         """Remember that the motors have run."""

@@ -20,8 +20,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, straight
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
-from swarm_consensus.motion.planning.path_planner import ShortestPaths, guidance_among, guidance_past
-from swarm_consensus.motion.safety.obstacles import Prism, convex_pieces, in_the_way
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for, planner_with_walls
+from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls, convex_pieces
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
@@ -104,7 +104,7 @@ class PathPlanner:
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: ShortestPaths | None = None
 
-    def take_up(self, task: Task, fence: Array, ceiling: float) -> None:
+    def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
         config, altitude = self._config, _altitude(self._config, task)
         fence, closed = self._changes(fence)
@@ -128,9 +128,9 @@ class PathPlanner:
 
     def _guidance(self, task: Task, fence: Array, closed: Sequence[Prism] = ()) -> ShortestPaths:
         """Prepare shortest paths around the obstacles; for a drone, those that reach its altitude."""
-        blocking = in_the_way(self._config.obstacles, _altitude(self._config, task), self.clearance)
-        guidance = guidance_among([wall.polygon for wall in blocking], fence, self.clearance)
-        guidance = guidance_past(guidance, [wall.polygon for wall in closed])
+        blocking = blocking_walls(self._config.obstacles, _altitude(self._config, task), self.clearance)
+        guidance = planner_for([wall.polygon for wall in blocking], fence, self.clearance)
+        guidance = planner_with_walls(guidance, [wall.polygon for wall in closed])
         if task.goal is not None:
             guidance.prepare(task.goal)
         return guidance

@@ -28,7 +28,7 @@ from swarm_consensus.robot.link_maintenance import LinkMaintenance
 from swarm_consensus.robot.link_state import LinkState
 from swarm_consensus.robot.liveness import Liveness
 from swarm_consensus.robot.odometry_checks import start_tolerance
-from swarm_consensus.robot.stray import most_room
+from swarm_consensus.robot.tracking_monitor import most_room
 from swarm_consensus.robot.vehicle import LIFT
 
 if TYPE_CHECKING:
@@ -292,7 +292,7 @@ class Neighbours:
             heard += last >= tick - self._max_age
         if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
             return None
-        return walls.way_out(reference, self._widest)
+        return walls.escape_velocity(reference, self._widest)
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.

@@ -8,12 +8,12 @@ from typing import Any
 
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.robot.active_orders import ActiveOrders
+from swarm_consensus.robot.components import Components
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.navigation import PathPlanner
-from swarm_consensus.robot.parts import Components
 from swarm_consensus.robot.tick_context import TickContext
 
 
@@ -22,7 +22,7 @@ class RobotContext:
     """Passed to each component's constructor."""
 
     config: AgentConfig
-    mandate: ActiveOrders
+    active_orders: ActiveOrders
     geofence: Geofence
     planner: PathPlanner
     situation: Callable[[TickContext], Situation]  # a tick as behaviours see it
@@ -30,4 +30,4 @@ class RobotContext:
     disk: Disk  # small files that survive a restart
     storage: Any  # of the replicated log; None: in memory
     secrets: Secrets | None
-    parts: Components  # those created so far; shipped systems come first
+    components: Components  # those created so far; shipped systems come first

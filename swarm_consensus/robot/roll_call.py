@@ -106,7 +106,7 @@ class RollCall:
         if not report.out or not is_same:
             self._answers_until = tick + _ANSWERS
 
-    def attend(self, neighbours: Neighbours, tick: int) -> None:
+    def observe(self, neighbours: Neighbours, tick: int) -> None:
         """Decide whether the robot is out. `neighbours` must be up to date."""
         if self._due is None:
             self._began, self._due = tick, tick + self._wait

@@ -40,7 +40,7 @@ class SortieControl:
     ----------
     config
         The robot's configuration.
-    mandate, geofence
+    active_orders, geofence
         The orders and the fence in force.
     planner
         Its paths.
@@ -49,14 +49,14 @@ class SortieControl:
     """
 
     def __init__(
-        self, config: AgentConfig, mandate: ActiveOrders, geofence: Geofence, planner: PathPlanner, disk: Disk
+        self, config: AgentConfig, active_orders: ActiveOrders, geofence: Geofence, planner: PathPlanner, disk: Disk
     ) -> None:
-        self._config, self._mandate, self._geofence = config, mandate, geofence
+        self._config, self._active_orders, self._geofence = config, active_orders, geofence
         me, model = config.roster[config.index], config.vehicle
         self._flies: bool = model.dims == 3
         self._rate: int = config.rate
-        self.orders = LocalOrders(config, mandate, disk)
-        self.life = LifeCycle(mandate, config.rate, self._flies, config.start is None, self.orders.flown)
+        self.orders = LocalOrders(config, active_orders, disk)
+        self.life = LifeCycle(active_orders, config.rate, self._flies, config.start is None, self.orders.flown)
         self.vehicle = VehicleMonitor(config, self.life)
         self._facts, self._arming = Facts(), Arming(config)
         self._site = LandingSite(config, geofence, planner)
@@ -116,7 +116,7 @@ class SortieControl:
         self._facts.vehicle = self.vehicle.state
         self._step(tick)
 
-    def attend(self, context: TickContext, unfit: Hold | None, cut_off: Hold | None, unheard: Hold | None) -> None:
+    def observe(self, context: TickContext, unfit: Hold | None, cut_off: Hold | None, unheard: Hold | None) -> None:
         """Advance the life cycle.
 
         Parameters
@@ -130,10 +130,10 @@ class SortieControl:
         unheard
             That the others have not all acknowledged it.
         """
-        facts, mandate, tick, vehicle = self._facts, self._mandate, context.tick, self.vehicle.state
+        facts, active_orders, tick, vehicle = self._facts, self._active_orders, context.tick, self.vehicle.state
         self.stops = self.orders.halts(tick)
-        self.halted = _HALTED if self.stops else None if mandate.halt_yields else mandate.halted
-        self._cut_off = self._cut_off + 1 if cut_off is not None or mandate.uncertain else 0
+        self.halted = _HALTED if self.stops else None if active_orders.halt_yields else active_orders.halted
+        self._cut_off = self._cut_off + 1 if cut_off is not None or active_orders.uncertain else 0
         facts.vehicle, facts.located, facts.unfit, facts.halted = vehicle, True, unfit, self.halted is not None
         if unfit is None:
             self.orders.note_checked()
@@ -155,11 +155,11 @@ class SortieControl:
             self._land(context, cut_off is not None)
 
     def _step(self, tick: int) -> None:
-        life, mandate, vehicle = self.life, self._mandate, self.vehicle.state
+        life, active_orders, vehicle = self.life, self._active_orders, self.vehicle.state
         life.step(tick, self._facts)
-        mandate.motors = life.motors
-        mandate.descends = life.descent is not Descent.NONE and (
-            vehicle is not None or mandate.descent is not Descent.NONE or self._arming.sinks
+        active_orders.motors = life.motors
+        active_orders.descends = life.descent is not Descent.NONE and (
+            vehicle is not None or active_orders.descent is not Descent.NONE or self._arming.sinks
         )
         if vehicle is None:
             return
@@ -174,7 +174,7 @@ class SortieControl:
 
     def _watch_direct(self, context: TickContext, started: bool) -> None:
         """Gather the facts of a vehicle without a driver."""
-        facts, disarmed, low = self._facts, self._mandate.disarmed, self._geofence.band[0]
+        facts, disarmed, low = self._facts, self._active_orders.disarmed, self._geofence.band[0]
         if started and (disarmed is not None or self._arming.stage != "armed"):
             self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
         facts.resting, facts.low = self._arming.stage, self._flies and context.neighbours.here.z < low
@@ -245,11 +245,11 @@ class SortieControl:
             facts.released = landing.gives_up or landing.phase is LandingPhase.DOWN
 
     def _begin_landing(self, context: TickContext) -> Landing:
-        descent, mandate, (x, y, z) = self.life.descent, self._mandate, context.here.numbers
+        descent, active_orders, (x, y, z) = self.life.descent, self._active_orders, context.here.numbers
         what = "lands"
         if descent is Descent.HOME and self._pad is not None:
             what, (x, y), z = "returns home", self._pad, max(z, self._cruise)
-        if mandate.disarmed is not None or (mandate.descent >= descent and not mandate.rearmed):
+        if active_orders.disarmed is not None or (active_orders.descent >= descent and not active_orders.rearmed):
             self.cause = Hold(Reason.ORDERED_DOWN, f"{what}, as ordered")
         elif self._cut_off >= self._config.land_after:
             self.cause = Hold(Reason.NO_QUORUM, f"{what}: cut off from the swarm")
@@ -264,7 +264,7 @@ class SortieControl:
         life, vehicle = self.life, self.vehicle.state
         if vehicle is None:
             if self._arming.reason_to_hold is not None:
-                disarmed = self._mandate.disarmed
+                disarmed = self._active_orders.disarmed
                 return disarmed or Hold(Reason.TRACKING_ERROR, self._arming.reason_to_hold)
             return self.halted or life.hold or (_AT_HOME if self._is_down and not self._flies else None)
         if self.halted is not None or life.released:

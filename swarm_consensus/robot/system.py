@@ -20,8 +20,8 @@ from swarm_consensus.robot.equipment import Equipment
 
 if TYPE_CHECKING:  # reading a world file must not load the robot
     from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+    from swarm_consensus.robot.component import SystemComponent
     from swarm_consensus.robot.config import AgentConfig
-    from swarm_consensus.robot.part import SystemComponent
     from swarm_consensus.robot.robot_context import RobotContext
 
 
@@ -82,7 +82,7 @@ class System:
 
     def component(self, robot: RobotContext) -> SystemComponent | None:
         """Return the component that runs on one robot, or None. By default it runs what `part` returns."""
-        from swarm_consensus.robot.own_part import PartAdapter  # noqa: PLC0415 - see the imports above
+        from swarm_consensus.robot.guarded_component import PartAdapter  # noqa: PLC0415 - see the imports above
 
         part = self.part(robot.config)
         return None if part is None else PartAdapter(self.name, part, robot)
@@ -111,7 +111,7 @@ class System:
 
     def equipment(self, scenario: Any, robot: Any, robots: Sequence[Any]) -> Equipment | None:
         """Return the system's entry in the configuration of a `PlacedRobot`; None: it has no component there."""
-        from swarm_consensus.robot.own_part import guarded_component  # noqa: PLC0415 - see the imports above
+        from swarm_consensus.robot.guarded_component import guarded_component  # noqa: PLC0415 - see the imports above
 
         return Equipment(guarded_component, self, self.readings)
 

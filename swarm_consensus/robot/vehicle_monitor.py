@@ -38,17 +38,17 @@ class VehicleMonitor:
         self._located = 0  # tick of the last odometry
         self._has_obeyed = False
 
-    def observe(self, stimulus: TickInput, pose: VehiclePose | None) -> None:
+    def observe(self, tick_input: TickInput, pose: VehiclePose | None) -> None:
         """Take one tick's input."""
-        report, away = stimulus.vehicle, stimulus.away
+        report, away = tick_input.vehicle, tick_input.away
         if pose is not None:
-            self._located = stimulus.tick
+            self._located = tick_input.tick
         if report is None and not away and self.state is None:
             self.hold, self._has_obeyed = None, True
             return
         state = self._guess(away, pose) if report is None else report.state
         self._has_obeyed = self._has_obeyed or state is LifeState.IN_SWARM
-        if state is LifeState.IN_SWARM and stimulus.tick - self._located > _BLIND_S * self._config.rate:
+        if state is LifeState.IN_SWARM and tick_input.tick - self._located > _BLIND_S * self._config.rate:
             state = LifeState.FAILSAFE  # the driver may have died, and the autopilot may land at any time
         fix = Fix.GOOD if report is None else report.fix
         reason = Reason.VEHICLE if fix is Fix.GOOD else Reason.GNSS

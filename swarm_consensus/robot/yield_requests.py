@@ -61,13 +61,13 @@ class YieldRequests:
         if self._index in called:
             self._asked[sender] = tick, left
 
-    def call(self, wish: PreferredVelocity, velocity: Array, active: Sequence[Limit], left: int) -> None:
+    def call(self, preferred: PreferredVelocity, velocity: Array, active: Sequence[Limit], left: int) -> None:
         """Send a request with the rank `left`, dm, if links block this robot.
 
         `velocity`, (3,) m/s, and `active` are the filter's result in the previous tick.
         """
         ends = {limit.robot for limit in active if limit.robot is not None and limit.kind in _LINKS}
-        wished = wish.velocity
+        wished = preferred.velocity
         held = float(wished @ velocity[: len(wished)]) < SLOW * float(wished @ wished)
         called = sorted(ends)[:MOST] if held else []
         self.words = msgspec.msgpack.encode([left, *called]) if called else None

@@ -22,7 +22,7 @@ _MANY = 100  # without a terminal, a sweep of at least this many runs prints a l
 _Run = TypeVar("_Run")
 
 
-def as_they_come(runs: Iterable[_Run], count: int, console: Console) -> Iterator[_Run]:
+def with_progress(runs: Iterable[_Run], count: int, console: Console) -> Iterator[_Run]:
     """Yield the runs of a sweep while showing progress."""
     if console.is_terminal:
         yield from track(runs, "runs", count, console=console, transient=True)

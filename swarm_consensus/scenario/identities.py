@@ -125,7 +125,7 @@ def proof_of(scenario: Scenario, name: str) -> Callable[[bytes], bytes] | None:
     return by_identity(simulated_key(trust.swarm, "robot", name), trust.swarm)
 
 
-def ears_of(scenario: Scenario) -> FrameVerifier:
+def verifier_of(scenario: Scenario) -> FrameVerifier:
     """Return a verifier of the robots' frames, for a passive receiver."""
     return FrameVerifier(trust_of(scenario), group_secret(swarm_of(scenario)), MemoryMarks())
 

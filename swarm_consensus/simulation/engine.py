@@ -18,7 +18,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
 from swarm_consensus.network.channel import Channel
 from swarm_consensus.network.frame import FrameError, unpack_ids
-from swarm_consensus.network.frame_reader import said_once
+from swarm_consensus.network.frame_reader import decode_frame_cached
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
 from swarm_consensus.scenario import Scenario
@@ -249,7 +249,7 @@ def _held(frame: bytes | None) -> frozenset[int] | None:
     if frame is None:
         return None
     try:
-        return unpack_ids(said_once(inside(frame)).held)
+        return unpack_ids(decode_frame_cached(inside(frame)).held)
     except FrameError:
         return None
 

@@ -49,7 +49,7 @@ class OdometrySensor:
         return tuple([None if s else each for s, each in zip(silent.tolist(), odometry, strict=True)])
 
 
-def told_in(packet: bytes | None) -> tuple[Message, ...] | None:
+def messages_in(packet: bytes | None) -> tuple[Message, ...] | None:
     """Return the messages in a robot's own frame; None if it sent none."""
     try:
         return None if packet is None else read_once(inside(packet)).messages

@@ -13,13 +13,13 @@ from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.agreement.trigger import MissedRule
-from swarm_consensus.agreement.turns import LockTurns
+from swarm_consensus.agreement.turns import LockClient
 
 SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2, snapshot_entries=40)
 DOCK = "dock"
 
 
-class Trusting(LockTurns):
+class Trusting(LockClient):
     """Mutant: holds a lock for as long as its replica shows the grant."""
 
     def _grant(self, lock: str) -> PermitGrant | None:

@@ -10,8 +10,8 @@ from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.quorum import (
     byzantine_quorum,
     has_majority,
-    liars_tolerated,
     majority,
+    max_byzantine_faults,
     reached_by_majority,
 )
 
@@ -54,12 +54,12 @@ def test_what_a_majority_has_reached(values: list[int], reached: int) -> None:
 def test_a_byzantine_quorum(members: int, liars: int, enough: int) -> None:
     # 2f + 1 for n = 3f + 1; for n = 6 and f = 1, two sets of 3 can be disjoint
     assert byzantine_quorum(members, liars) == enough
-    assert liars_tolerated(members) == liars
+    assert max_byzantine_faults(members) == liars
 
 
 @pytest.mark.parametrize("members", range(1, 9))
 def test_two_byzantine_quorums_share_an_honest_member_and_the_honest_can_fill_one(members: int) -> None:
-    liars = liars_tolerated(members)
+    liars = max_byzantine_faults(members)
     enough = byzantine_quorum(members, liars)
     assert 2 * enough - members > liars  # least overlap of two sets
     assert members - liars >= enough

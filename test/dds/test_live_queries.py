@@ -41,8 +41,8 @@ from swarm_consensus.systems.shared_log.queries import (
     Known,
     LogPage,
     LogQuestion,
+    pack_page,
     pack_question,
-    pack_told,
     read_question,
 )
 from swarm_consensus.systems.shared_log.query_client import Wanted
@@ -162,7 +162,7 @@ class Stranger(Node):
         lie = Entries(0, (Entry(1, COMMAND, b"lie"),))
         for number in (read_question(data).number, read_question(data).number + 1):
             told = LogPage(number, 0, Known(1, 0, 1, 1, 1), lie)
-            self._told.publish(frame_to_ros(pack_told(told, PrivateKey(b"x" * 32), b"asked")))
+            self._told.publish(frame_to_ros(pack_page(told, PrivateKey(b"x" * 32), b"asked")))
 
 
 @pytest.mark.slow

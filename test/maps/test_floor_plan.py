@@ -15,7 +15,7 @@ from PIL import Image
 from swarm_consensus.errors import InputError
 from swarm_consensus.maps.outlines import grown, shrunk, without_holes
 from swarm_consensus.maps.worlds import imported
-from swarm_consensus.motion.planning.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -61,7 +61,7 @@ def test_rooms_lie_where_the_plan_has_them(tmp_path: Path) -> None:
 def test_a_robot_finds_the_door(tmp_path: Path) -> None:
     world = _world(_saved(tmp_path, _two_rooms()))
     walls = [np.array(wall.polygon_m) for wall in world.obstacles]
-    ways = guidance_among(walls, np.array(world.bounds_m), 0.38)
+    ways = planner_for(walls, np.array(world.bounds_m), 0.38)
     assert 6.0 < ways.distance(np.array([-3.0, -1.0]), np.array([3.0, -1.0])) < 8.0
 
 

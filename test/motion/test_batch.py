@@ -69,14 +69,14 @@ def alone(
     near = others[np.linalg.norm(offset, axis=1) <= swarm.sight]
     push = flock_acceleration(position[robot] - position[near], velocity[robot] - velocity[near], swarm.spacing)
     push += FOLLOW * (swarm.cruise - velocity[robot])
-    wish = saturate(velocity[robot] + swarm.period * push, swarm.speed)
+    preferred = saturate(velocity[robot] + swarm.period * push, swarm.speed)
     limits, moved = Constraints(position.shape[1], swarm.speed), swarm.speed * swarm.period
     for other in others:
         span = measured(place(position[robot]), place(position[other]))
         keep_apart(limits, span, swarm.separation, moved, swarm.gain, False, "near")
         if other in linked:
             keep_linked(limits, span, swarm.reach, moved, moved, swarm.gain, "link")
-    return let_through(limits, wish), limits.blocked is not None
+    return let_through(limits, preferred), limits.blocked is not None
 
 
 @settings(max_examples=40, deadline=None)

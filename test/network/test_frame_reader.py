@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.network.decoded_frame import DecodedFrame, said_by
+from swarm_consensus.network.decoded_frame import DecodedFrame, from_decoded
 from swarm_consensus.network.frame import (
     FARTHEST,
     Anchor,
@@ -78,7 +78,7 @@ def told(said: DecodedFrame) -> list[object]:
 
 def by_the_types(data: bytes) -> list[object] | None:
     try:
-        return told(said_by(read(data)))
+        return told(from_decoded(read(data)))
     except FrameError:
         return None
 

@@ -21,9 +21,9 @@ from swarm_consensus.network.frame import (
     packed,
 )
 from swarm_consensus.network.inbox import CAUSES
-from swarm_consensus.systems.estimates.quantities import ToldValue, write
+from swarm_consensus.systems.estimates.quantities import ValueEntry, write
 from swarm_consensus.systems.shared_log import queries as asking
-from swarm_consensus.systems.shared_log.queries import Entries, Known, LogQuestion, pack_question, pack_told
+from swarm_consensus.systems.shared_log.queries import Entries, Known, LogQuestion, pack_page, pack_question
 
 PAGE = (Path(__file__).parents[2] / "docs" / "frames.md").read_text(encoding="utf-8")
 NEWS = Sightings((Sighting(robot=4, tick=1190, x=-2.0, y=0.5, z=0.0625),))
@@ -95,7 +95,7 @@ def test_the_page_lists_a_real_frame_byte_for_byte() -> None:
 def test_the_page_lists_a_real_message_of_values_byte_for_byte() -> None:
     pack = msgspec.msgpack.encode
     other = Input(robot=0, age=3, value=(20.25,))
-    told = ToldValue(value=(21.5,), degree=2, inputs=(other,))
+    told = ValueEntry(value=(21.5,), degree=2, inputs=(other,))
     parts = [
         (b"\x92" + pack("values"), 'array of 2, tag "values"'),
         (b"\x91", "one entry"),
@@ -146,7 +146,7 @@ def test_the_page_lists_a_real_question_and_a_real_page_of_a_log_byte_for_byte()
         (pack(COMMAND), "a command"),
         (pack(b"tea"), "its 3 bytes"),
     ]
-    assert b"".join(part for part, _ in parts) == pack_told(told, None, b"")
+    assert b"".join(part for part, _ in parts) == pack_page(told, None, b"")
     assert numbered(parts) in PAGE, f"docs/frames.md should show:\n{numbered(parts)}"
 
 

@@ -14,20 +14,20 @@ from swarm_consensus.optimization.negotiation import negotiate, own_best
 from swarm_consensus.optimization.terms import Quadratic, box
 
 
-def wish(place: float, weight: float = 1.0, **limits: list[float]) -> Quadratic:
+def preferred(place: float, weight: float = 1.0, **limits: list[float]) -> Quadratic:
     """Weight (x - place)^2."""
     return Quadratic([[2.0 * weight]], [-2.0 * weight * place], **limits)
 
 
 def test_a_single_robot_gets_its_optimum() -> None:
     for fairness in ("weighted", "max-min"):
-        settled = negotiate([[0]], [wish(3.0)], fairness=fairness)  # type: ignore[arg-type]
+        settled = negotiate([[0]], [preferred(3.0)], fairness=fairness)  # type: ignore[arg-type]
         np.testing.assert_allclose(settled.policy, 3.0, atol=1e-5)
         np.testing.assert_allclose(settled.cost, 0.0, atol=1e-9)
 
 
 def test_weighted_favours_the_majority_and_max_min_the_outlier() -> None:
-    costs = [wish(0.0), wish(0.0), wish(0.0), wish(4.0)]
+    costs = [preferred(0.0), preferred(0.0), preferred(0.0), preferred(4.0)]
     weighted, fair = (negotiate(ring(4), costs, fairness=each) for each in ("weighted", "max-min"))  # type: ignore[arg-type]
     np.testing.assert_allclose(weighted.policy, 1.0, atol=1e-6)
     np.testing.assert_allclose(weighted.cost, [1.0, 1.0, 1.0, 9.0], atol=1e-5)
@@ -36,7 +36,7 @@ def test_weighted_favours_the_majority_and_max_min_the_outlier() -> None:
 
 
 def test_one_robots_bound_constrains_the_policy() -> None:
-    settled = negotiate(ring(3), [wish(2.0, high=[2.5]), wish(6.0), wish(7.0)])
+    settled = negotiate(ring(3), [preferred(2.0, high=[2.5]), preferred(6.0), preferred(7.0)])
     np.testing.assert_allclose(settled.policy, 2.5, atol=1e-6)
     np.testing.assert_allclose(settled.own_best[:, 0], [2.0, 6.0, 7.0], atol=1e-6)
 
@@ -70,11 +70,15 @@ def test_an_unbounded_cost_has_no_optimum() -> None:
 @pytest.mark.parametrize(
     ("costs", "extra", "sentence"),
     [
-        ([wish(1.0), box([0.0, 0.0], [1.0, 1.0])], {}, r"costs have \[1, 2\] unknowns"),
+        ([preferred(1.0), box([0.0, 0.0], [1.0, 1.0])], {}, r"costs have \[1, 2\] unknowns"),
         ([], {}, "must be at least one cost"),
-        ([wish(1.0), wish(2.0)], {"weights": [1.0]}, r"weights have shape \(1,\), must be one for each of 2"),
-        ([wish(1.0), wish(2.0)], {"weights": [1.0, 0.0]}, "factor is 0, must be above 0"),
-        ([wish(1.0), wish(2.0)], {"fairness": "equal"}, "fairness is 'equal', must be 'weighted' or 'max-min'"),
+        ([preferred(1.0), preferred(2.0)], {"weights": [1.0]}, r"weights have shape \(1,\), must be one for each of 2"),
+        ([preferred(1.0), preferred(2.0)], {"weights": [1.0, 0.0]}, "factor is 0, must be above 0"),
+        (
+            [preferred(1.0), preferred(2.0)],
+            {"fairness": "equal"},
+            "fairness is 'equal', must be 'weighted' or 'max-min'",
+        ),
     ],
 )
 def test_invalid_problems_are_rejected(costs: list, extra: dict, sentence: str) -> None:  # type: ignore[type-arg]
@@ -85,4 +89,4 @@ def test_invalid_problems_are_rejected(costs: list, extra: dict, sentence: str) 
 def test_disjoint_bounds_raise_a_clear_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarm_consensus.optimization.negotiation.ROUNDS", 300)
     with pytest.raises(OptimizationError, match="disjoint bounds"):
-        negotiate(ring(2), [wish(1.0, high=[1.0]), wish(3.0, low=[2.0])])
+        negotiate(ring(2), [preferred(1.0, high=[1.0]), preferred(3.0, low=[2.0])])

@@ -164,9 +164,9 @@ def test_a_halted_robot_moves_on_when_it_is_told_so_and_by_a_later_order_of_peop
     agent.resume()
     assert agent.tick(at(2)).status.mode == "moving"
     agent.halt()
-    agent._mandate.released = 2  # it was given before
+    agent._active_orders.released = 2  # it was given before
     assert agent.tick(at(3)).status.mode == "halted"
-    agent._mandate.released = 3
+    agent._active_orders.released = 3
     assert agent.tick(at(4)).status.mode == "moving"
 
 

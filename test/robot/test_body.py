@@ -11,8 +11,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.safety.trail import beside_segment
-from swarm_consensus.network.decoded_frame import said_by
+from swarm_consensus.motion.safety.trail import distance_to_segment
+from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Heard, Trail, Trails, decode, messages_of
 from swarm_consensus.robot import vehicle
 from swarm_consensus.robot.agent import Agent
@@ -20,7 +20,7 @@ from swarm_consensus.robot.config import Peer
 from swarm_consensus.robot.following import follow, rest_point
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.state import Odometry, TickInput, TickOutput
-from swarm_consensus.robot.stray import most_room
+from swarm_consensus.robot.tracking_monitor import most_room
 from swarm_consensus.robot.vehicle import FOLLOW_GAIN, VEHICLES
 
 COPTER = presets()["copter_450"]
@@ -37,7 +37,7 @@ def copters(orders: Orders, index: int = 0, count: int = 2, **changes: Any) -> A
     return Agent(orders(index=index, count=count, goal=np.array([30.0, 0.0, 4.0]), **fields))
 
 
-def stimulus(
+def tick_input(
     tick: int, place: Any, velocity: Any = (0, 0, 0), frames: tuple[bytes, ...] = (), away: str = ""
 ) -> TickInput:
     seen = Odometry(
@@ -74,7 +74,7 @@ def swing(law: Callable[[np.ndarray], float]) -> float:
     place, speed, shaped, push, told = 0.0, 0.0, 0.0, 0.0, [0.0] * 3
     seen = []
     for tick in range(600):
-        at = stimulus(tick, (place, 0, 0), (speed, 0, 0)).odometry
+        at = tick_input(tick, (place, 0, 0), (speed, 0, 0)).odometry
         assert at is not None
         told.append(law(np.array([0.6, 0.0, 0.0]) - rest_point(COPTER, at)))
         aim = told.pop(0)
@@ -99,8 +99,8 @@ def test_a_robot_tells_where_its_body_trails(orders: Orders) -> None:
     place, speed = np.array([0.0, 0.0, 4.0]), 0.0
     heard: tuple[bytes, ...] = ()
     for tick in range(150):  # an ideal body: it is where its tail is
-        response = robot.tick(stimulus(tick, place, (speed, 0, 0), heard))
-        heard = (other.tick(stimulus(tick, (0, 9, 4), frames=(response.frame,))).frame,)
+        response = robot.tick(tick_input(tick, place, (speed, 0, 0), heard))
+        heard = (other.tick(tick_input(tick, (0, 9, 4), frames=(response.frame,))).frame,)
         trail = trail_of(response)
         moved = np.array(trail.tail) - place
         place, speed = np.array(trail.tail), float(moved[0]) * 20
@@ -117,14 +117,14 @@ def test_who_is_carried_off_gives_way_and_needs_more_room_from_then_on(orders: O
     heard: tuple[bytes, ...] = ()
     for tick in range(60):
         off = min(0.05 * max(tick - 20, 0), 0.9)  # m, a gust to the south
-        response = robot.tick(stimulus(tick, (0, -off, 4), frames=heard))
-        heard = (other.tick(stimulus(tick, (0, 9, 4), frames=(response.frame,))).frame,)
+        response = robot.tick(tick_input(tick, (0, -off, 4), frames=heard))
+        heard = (other.tick(tick_input(tick, (0, 9, 4), frames=(response.frame,))).frame,)
         if tick == 15:
             least = other.neighbours.separation[0]  # type: ignore[union-attr]
     status = response.status
     assert status is not None
     assert status.tail is not None
-    assert beside_segment(np.array([0.0, -0.9, 4.0]), status.tail, status.reference) < COPTER.reach
+    assert distance_to_segment(np.array([0.0, -0.9, 4.0]), status.tail, status.reference) < COPTER.reach
     assert status.strays > 0.0
     assert other.neighbours is not None
     assert other.neighbours.separation[0] == pytest.approx(least + status.strays)
@@ -134,10 +134,10 @@ def test_who_is_carried_off_gives_way_and_needs_more_room_from_then_on(orders: O
 def test_who_jumps_stands_until_its_reference_is_where_its_body_is_said_to_be(orders: Orders, away: float) -> None:
     robot = copters(orders, count=1)
     for tick in range(5):
-        robot.tick(stimulus(tick, (0, 0, 4)))
+        robot.tick(tick_input(tick, (0, 0, 4)))
     said = []
     for tick in range(5, 30):
-        response = robot.tick(stimulus(tick, (0, away, 4)))
+        response = robot.tick(tick_input(tick, (0, away, 4)))
         assert response.status is not None
         said.append(response.status.mode)
         if said[-1] == "moving":
@@ -152,7 +152,7 @@ def test_one_measurement_that_is_off_is_no_jump_for_longer_than_it_lasts(orders:
     robot = copters(orders, count=1)
     modes = []
     for tick in range(8):
-        response = robot.tick(stimulus(tick, (0, 0.9 if tick == 5 else 0.0, 4)))
+        response = robot.tick(tick_input(tick, (0, 0.9 if tick == 5 else 0.0, 4)))
         assert response.status is not None
         modes.append(response.status.mode)
     assert [mode.partition(" ")[0] for mode in modes] == ["moving"] * 5 + ["odometry", "moving", "moving"]
@@ -164,8 +164,8 @@ def test_a_vehicle_that_goes_by_itself_is_told_of_and_tied_to_nobody(orders: Ord
     for tick in range(70):
         lands = "lands by itself: battery failsafe" if tick >= 40 else ""
         height = 4.0 - 0.05 * max(tick - 40, 0)
-        response = robot.tick(stimulus(tick, (0, 0, height), (0, 0, -1.0 if lands else 0.0), heard, lands))
-        answer = other.tick(stimulus(tick, (0, 9, 4), frames=(response.frame,)))
+        response = robot.tick(tick_input(tick, (0, 0, height), (0, 0, -1.0 if lands else 0.0), heard, lands))
+        answer = other.tick(tick_input(tick, (0, 9, 4), frames=(response.frame,)))
         heard = (answer.frame,)
         if tick == 39:
             assert answer.status is not None
@@ -183,7 +183,7 @@ def test_a_vehicle_that_goes_by_itself_is_told_of_and_tied_to_nobody(orders: Ord
 def test_a_vehicle_that_waits_on_the_ground_keeps_the_links_of_its_start(orders: Orders) -> None:
     robot = copters(orders)
     for tick in range(40):
-        response = robot.tick(stimulus(tick, (0, 0, 0.1), away="on the ground, disarmed: waits for an order"))
+        response = robot.tick(tick_input(tick, (0, 0, 0.1), away="on the ground, disarmed: waits for an order"))
     assert response.status is not None
     assert (response.status.mode, response.status.armed) == ("waiting for r1", "disarmed")
     assert response.status.held == ("r1",)
@@ -195,7 +195,7 @@ def test_who_is_carried_far_off_in_the_air_stands_until_its_reference_is_there_a
     modes = []
     for tick in range(120):
         off = min(0.1 * max(tick - 20, 0), 3.0)  # m, faster than the reference may give way
-        response = robot.tick(stimulus(tick, (0, -off, 4)))
+        response = robot.tick(tick_input(tick, (0, -off, 4)))
         assert response.status is not None
         modes.append(response.status.mode)
         if "off its reference" in modes[-1]:
@@ -208,7 +208,7 @@ def test_a_reference_stays_where_others_presume_it_while_its_robot_hears_nobody(
     robot = copters(orders)  # alone it is a minority, and stands before the other one presumes it dead
     references = []
     for tick in range(200):
-        response = robot.tick(stimulus(tick, (0, 0.9 if tick > 150 else 0, 4)))
+        response = robot.tick(tick_input(tick, (0, 0.9 if tick > 150 else 0, 4)))
         assert response.status is not None
         references.append(response.status.reference)
     assert response.status.mode.startswith("odometry jumped")
@@ -218,14 +218,14 @@ def test_a_reference_stays_where_others_presume_it_while_its_robot_hears_nobody(
 @pytest.mark.parametrize(("told", "counts"), [(0.3, 0.3), (1e6, most_room(COPTER.reach))])
 def test_room_is_what_was_said_last_and_no_liar_takes_all_there_is(orders: Orders, told: float, counts: float) -> None:
     robot = copters(orders, count=3)
-    robot.tick(stimulus(0, (0, 0, 4)))
+    robot.tick(tick_input(0, (0, 0, 4)))
     table = robot.neighbours
     assert table is not None
     least = table.separation[1]
     for tick, room in ((1, told), (2, 0.0)):
         trail = Trail(1, tick, 0.0, 9.0, 4.0, (0.0, 9.0, 4.0), room)
         heard = Heard(1, tick, tick, (0.0, 9.0, 4.0), (0.0, 0.0, 0.0), b"", False, (Trails((trail,)),))
-        table.update(said_by(heard))
+        table.update(from_decoded(heard))
         assert table.separation[1] == pytest.approx(least + (counts if room else 0.0))
 
 
@@ -233,7 +233,7 @@ def test_who_goes_by_itself_says_where_it_will_be_when_that_is_heard(orders: Ord
     robot = copters(orders, count=1)
     for tick in range(40):
         home = "flies home by itself" if tick > 30 else ""
-        response = robot.tick(stimulus(tick, (0.25 * max(tick - 30, 0), 0, 4), (5.0 if home else 0, 0, 0), away=home))
+        response = robot.tick(tick_input(tick, (0.25 * max(tick - 30, 0), 0, 4), (5.0 if home else 0, 0, 0), away=home))
     assert trail_of(response).tail == pytest.approx((0.25 * 10, 0, 4))  # at the end of the period
     assert trail_of(response).x - trail_of(response).tail[0] == pytest.approx(COPTER.stopping(5.0))
 
@@ -241,14 +241,14 @@ def test_who_goes_by_itself_says_where_it_will_be_when_that_is_heard(orders: Ord
 def test_one_without_inertia_that_goes_by_itself_takes_its_reference_along(orders: Orders) -> None:
     robot = Agent(orders(count=1, vehicle=VEHICLES["multirotor"]))
     for tick in range(20):
-        response = robot.tick(stimulus(tick, (0.1 * tick, 0, 1), away="a pilot steers" if tick else ""))
+        response = robot.tick(tick_input(tick, (0.1 * tick, 0, 1), away="a pilot steers" if tick else ""))
     assert decode(response.frame).position == pytest.approx((1.9, 0, 1))
 
 
 def test_a_rover_with_inertia_is_on_the_ground_whatever_its_odometry_counts_altitude_from(orders: Orders) -> None:
     peer = Peer("r0", HUSKY.radius, HUSKY.reach, HUSKY.speed, trails=True)
     rover = Agent(orders(count=1, vehicle=HUSKY, roster=(peer,)))
-    trail = trail_of(rover.tick(stimulus(0, (0, 0, 120.0))))
+    trail = trail_of(rover.tick(tick_input(0, (0, 0, 120.0))))
     assert trail.z == trail.tail[2] == HUSKY.height
 
 

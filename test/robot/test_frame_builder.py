@@ -9,11 +9,11 @@ from hypothesis import strategies as st
 from msgspec import Raw
 
 from swarm_consensus.network.frame import LONGEST, ROOM, Frame, FrameError, decode, encode
-from swarm_consensus.network.frame_reader import said_in
+from swarm_consensus.network.frame_reader import decode_frame
 from swarm_consensus.robot.frame_builder import WORDS, FrameBuilder, note
 
 PLAIN = Frame(1, 2, 3, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), b"\x01", False)
-BEACON = said_in(encode(PLAIN))
+BEACON = decode_frame(encode(PLAIN))
 
 
 def message(size: int) -> Raw:

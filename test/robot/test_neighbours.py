@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from robot.conftest import Orders
 
-from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, said_by
+from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, from_decoded
 from swarm_consensus.network.frame import Heard, Sighting, Sightings, pack_ids
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.neighbours import Neighbours
@@ -17,7 +17,7 @@ HERE = (0.0, 0.0, 1.0)
 
 def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[Sighting, ...] = ()) -> DecodedFrame:
     told, links = (Sightings(sightings),) if sightings else (), pack_ids(held)
-    return said_by(Heard(sender, tick, tick, (0.0, 3.0, 1.0), (0.0, 0.0, 0.0), links, False, told, (0, 0, 0)))
+    return from_decoded(Heard(sender, tick, tick, (0.0, 3.0, 1.0), (0.0, 0.0, 0.0), links, False, told, (0, 0, 0)))
 
 
 def test_the_link_to_one_that_is_switched_on_late_is_kept_and_that_to_one_that_died_is_not(orders: Orders) -> None:

@@ -97,7 +97,7 @@ def unaware(kind: type[RollCall], seed: int) -> int:
                     calls[to].hear(DecodedMessage("here", Raw(words)), tick)
         here = [robot for robot in range(count) if begins[robot] <= tick]
         for robot in here:
-            calls[robot].attend(tables[robot], tick)  # type: ignore[arg-type]
+            calls[robot].observe(tables[robot], tick)  # type: ignore[arg-type]
             words, news = calls[robot].words(tick), frozenset({robot, *tables[robot].heard})
             for to in np.flatnonzero(works[robot] & (rng.random(count) < 0.5)).tolist():
                 waiting.append((tick + int(rng.integers(1, 30)), to, words, news))

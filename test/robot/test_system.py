@@ -173,7 +173,7 @@ def test_what_keeps_a_system_from_running_is_told_by_the_check(
 
 RELAYED = """
 from swarm_consensus.evaluation.judge import Judge
-from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.system import System
 from swarm_consensus.systems.shared_log.relay import MeshChannel
 

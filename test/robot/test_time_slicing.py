@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.network.decoded_frame import said_by
+from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Frame, encode, read
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours
@@ -53,7 +53,7 @@ def test_who_gets_on_never_stands_and_who_said_that_it_stands_does() -> None:
 def test_who_said_that_it_stays_is_where_it_was_until_then(orders: Callable[..., AgentConfig]) -> None:
     table, here = Neighbours(orders(), boot=0), (0.0, 0.0, 1.0)
     frame = Frame(1, 5, 6, (2.0, 0.0, 1.0), (0.0, 0.0, 0.0), b"\x01", pushing=False, stays=4)
-    table.update(said_by(read(encode(frame))))
+    table.update(from_decoded(read(encode(frame))))
     rho = [float(table.look(here, tick).rho[1]) for tick in range(6, 13)]
     assert rho[:4] == [0.0] * 4  # tick 10 is the last at which it is surely there
     assert np.allclose(rho[4:], [0.05 * ticks for ticks in (5, 6, 7)])

@@ -56,8 +56,8 @@ def test_who_has_less_left_is_come_to(called: Called, left: dict[str, int], own:
         assert answer is None
     else:
         assert answer is not None
-        wish, least = answer
-        assert wish.velocity @ PLACES[to - 1] == pytest.approx(0.6 * np.linalg.norm(PLACES[to - 1]))
+        preferred, least = answer
+        assert preferred.velocity @ PLACES[to - 1] == pytest.approx(0.6 * np.linalg.norm(PLACES[to - 1]))
         assert least == left[f"r{to}"]
 
 

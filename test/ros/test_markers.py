@@ -51,9 +51,9 @@ def whole(array: MarkerArray) -> bool:
 def test_setpoint_preferred_and_filtered_velocity() -> None:
     array = motion_markers("a", status(), 41, RATE)
     assert whole(array)
-    sphere, wish, may = array.markers
+    sphere, preferred, may = array.markers
     assert place(sphere.pose.position) == [1.0, 2.0, 3.0]
-    assert [place(point) for point in wish.points] == [[1.0, 2.0, 3.0], [2.0, 2.0, 3.0]]  # one second ahead
+    assert [place(point) for point in preferred.points] == [[1.0, 2.0, 3.0], [2.0, 2.0, 3.0]]  # one second ahead
     assert [place(point) for point in may.points] == [[1.0, 2.0, 3.0], [1.0, 2.5, 3.0]]
 
 

@@ -42,7 +42,7 @@ def test_non_frame_is_left_unchanged(data: bytes) -> None:
 
 def test_tick_that_raises_is_reported_with_its_location() -> None:
     class Brittle(Deceived):
-        def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
-            return super().tick(stimulus, report=report) if stimulus.tick < 5 else [][stimulus.tick]
+        def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
+            return super().tick(tick_input, report=report) if tick_input.tick < 5 else [][tick_input.tick]
 
     assert broken("swap", 0, 1.0, Brittle).startswith("IndexError in test_altered_frames.py, line ")

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Expectation, Verdict
-from swarm_consensus.run.progress import as_they_come
+from swarm_consensus.run.progress import with_progress
 from swarm_consensus.run.sweep import table, worst
 
 
@@ -62,7 +62,7 @@ def test_completion_order_changes_nothing() -> None:
 
 def test_long_sweep_prints_every_tenth_without_a_terminal() -> None:
     told = io.StringIO()
-    assert [*as_they_come(range(250), 250, Console(file=told))] == [*range(250)]
+    assert [*with_progress(range(250), 250, Console(file=told))] == [*range(250)]
     assert told.getvalue().splitlines() == [f"{25 * tenth} of 250 runs" for tenth in range(1, 11)]
 
 

@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 import yaml
+from swarm_consensus.run.run import make_world
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
@@ -15,7 +16,6 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.state import Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import LifeState, VehicleState
 from swarm_consensus.run.options import Options, Physics
-from swarm_consensus.run.run import make_world
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse

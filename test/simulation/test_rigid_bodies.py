@@ -96,7 +96,7 @@ def test_drag_at_a_speed_is_that_of_the_identified_model() -> None:
 def test_a_velocity_is_reached_soon_and_kept(world: Build) -> None:
     wishes = np.array([[1.0, 0.0, 0.0], [0.0, -0.8, 0.0], [0.0, 0.0, 0.7], [0.5, 0.5, -0.3]])
     here = world(*(drone(f"d{row}", y=10.0 * row, z=5.0) for row in range(len(wishes))))
-    path = drive(here, [[*wish, 0.0] for wish in wishes], 4.0)
+    path = drive(here, [[*preferred, 0.0] for preferred in wishes], 4.0)
     speed = np.diff(path, axis=0) * 240
     error = np.linalg.norm(speed - wishes, axis=2) / np.linalg.norm(wishes, axis=1)
     assert (error[round(0.6 * 240) :] < 0.25).all()

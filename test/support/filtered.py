@@ -23,9 +23,9 @@ def measured(own: RobotPlace, other: RobotPlace) -> Span:
     return found
 
 
-def let_through(limits: Constraints, wish: np.ndarray) -> np.ndarray:
+def let_through(limits: Constraints, preferred: np.ndarray) -> np.ndarray:
     """Return the safety filter's output for a preferred velocity, both (d,) m/s."""
     if limits.blocked is not None:
-        return np.zeros(len(wish))
-    passed = limits.nearest(*spatial(wish))
-    return vector(passed.x, passed.y, passed.z, len(wish))
+        return np.zeros(len(preferred))
+    passed = limits.nearest(*spatial(preferred))
+    return vector(passed.x, passed.y, passed.z, len(preferred))

@@ -48,8 +48,8 @@ class Noted(Agent):
 
     notes = blake2b(digest_size=16)
 
-    def tick(self, stimulus: TickInput, **options: Any) -> TickOutput:
-        output = super().tick(stimulus, **options)
+    def tick(self, tick_input: TickInput, **options: Any) -> TickOutput:
+        output = super().tick(tick_input, **options)
         self.notes.update(output.frame + output.command.linear.tobytes() + repr(output).encode())
         return output
 

@@ -24,8 +24,8 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     CrazyflieRequest,
     HandBack,
-    HeedVelocities,
     Land,
+    SelectVelocityController,
     SetMotors,
     WorldVelocity,
 )
@@ -78,7 +78,7 @@ class Crazyflie:
                 self.way = float(self.position[2]), height, self.time, self.time + duration, True
             case SetMotors(on):
                 self.armed = on or self.arms_itself
-            case HeedVelocities():
+            case SelectVelocityController():
                 self.heeds = True
 
     def step(self) -> None:
@@ -173,7 +173,7 @@ class Flight:
         for request in [*requests, *pilot.tick(now)]:
             if self._arrives():
                 crazyflie.hear(request)
-                if isinstance(request, HeedVelocities):
+                if isinstance(request, SelectVelocityController):
                     pilot.take_controller()
         assert (self.state is LifeState.IN_SWARM) == (not self.why)
         if self.state not in self.states[-1:]:

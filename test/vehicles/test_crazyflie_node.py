@@ -34,8 +34,8 @@ from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, Crazyfli
 from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     HandBack,
-    HeedVelocities,
     Land,
+    SelectVelocityController,
     SetMotors,
     WorldVelocity,
 )
@@ -136,7 +136,7 @@ def test_the_controller_that_accepts_velocities_is_selected(successful: bool) ->
     link = Link()
     client = link.server.clients[-1]
     client.successful = successful
-    link.link.send(HeedVelocities())
+    link.link.send(SelectVelocityController())
     ((name, call),) = link.server.calls
     assert name == "/crazyflie_server/set_parameters"
     (told,) = call.parameters

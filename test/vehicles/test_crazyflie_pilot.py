@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.robot.states import LifeState
-from swarm_consensus.vehicles.crazyflie.requests import Ascend, HeedVelocities, Land, SetMotors, WorldVelocity
+from swarm_consensus.vehicles.crazyflie.requests import Ascend, Land, SelectVelocityController, SetMotors, WorldVelocity
 
 
 def flying(**more: object) -> Flight:
@@ -25,7 +25,7 @@ def test_it_climbs_to_the_takeoff_altitude_and_follows_commands() -> None:
     flight = Flight(order="disarmed")
     flight.until("on the ground, disarmed: waits for an order")
     flight.wait(2.0)
-    assert flight.crazyflie.asked == [HeedVelocities()]
+    assert flight.crazyflie.asked == [SelectVelocityController()]
     flight.order = "armed"
     flight.until("takes off")
     flight.until("")
@@ -223,7 +223,7 @@ def test_it_does_not_start_with_a_controller_that_would_drop_it() -> None:
     flight.pilot.take_controller = lambda: None  # type: ignore[method-assign]
     flight.until("waits for Crazyswarm2 to set its stabilizer.controller to 1")
     flight.wait(10.0)
-    assert set(flight.crazyflie.asked) == {HeedVelocities()}
+    assert set(flight.crazyflie.asked) == {SelectVelocityController()}
     assert len(flight.crazyflie.asked) <= 13  # once a second
 
 
@@ -324,7 +324,7 @@ def test_one_that_cannot_fly_fails_preflight(arms_itself: bool, name: str, value
     flight.wait(20.0)
     assert flight.why.startswith(words)
     assert flight.states == [LifeState.BOOTING, LifeState.PREFLIGHT]
-    assert flight.crazyflie.asked == [HeedVelocities()]
+    assert flight.crazyflie.asked == [SelectVelocityController()]
     setattr(flight.crazyflie, name, not value)
     flight.until("")
 

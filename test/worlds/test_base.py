@@ -67,9 +67,9 @@ class Stay:
 class Mast(Agent):
     """Stands on no wheels, whatever it is told to do."""
 
-    def tick(self, stimulus: TickInput, *, report: bool = True) -> TickOutput:
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         """Lose the command."""
-        return structs.replace(super().tick(stimulus, report=report), command=STOP)
+        return structs.replace(super().tick(tick_input, report=report), command=STOP)
 
 
 def ran(

@@ -37,9 +37,9 @@ class Torn(Agent):
     """First pulls at its link: the northern one to the east, the southern one to the west."""
 
     def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
-        wish = super()._preferred_velocity(context)
+        preferred = super()._preferred_velocity(context)
         east = 0.5 if self.config.index == 0 else -0.5
-        return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else wish
+        return PreferredVelocity(np.array([east, 0.0]), arrived=False) if context.tick < APART else preferred
 
 
 def ran() -> Verdict:

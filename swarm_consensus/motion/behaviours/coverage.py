@@ -19,7 +19,7 @@ import numpy as np
 from swarm_consensus.arrays import Array, inner
 from swarm_consensus.motion.allocation.assignment import assign
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, own_cell
+from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, voronoi_cell
 from swarm_consensus.motion.potential import attraction
 
 GAIN = 0.8  # 1/s, attraction to the centroid
@@ -88,7 +88,7 @@ class Coverage:
 
     def _centroid(self, here: Array, others: Array) -> Array:
         """Return the sample of the cell nearest to its centroid, (2,) m. The centroid itself may lie in a wall."""
-        mine = own_cell(self._samples, here, others)
+        mine = voronoi_cell(self._samples, here, others)
         if self._sight < math.inf:
             off = self._samples - here
             mine &= inner(off, off) <= self._sight**2

@@ -20,7 +20,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, STRAY, AreaSurvey
 from swarm_consensus.motion.potential import attraction
-from swarm_consensus.motion.safety.obstacles import Prism, in_the_way
+from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
 
 GAIN = 1.0  # 1/s
 LOOK = 0.25  # s between sensor updates
@@ -43,7 +43,7 @@ class Explore:
     def __init__(self, briefing: Briefing) -> None:
         # an aerial robot sees and flies over low walls
         self._task, self._clearance = briefing.task, briefing.clearance
-        walls = in_the_way(briefing.obstacles, self._task.altitude, self._clearance)
+        walls = blocking_walls(briefing.obstacles, self._task.altitude, self._clearance)
         self._sight = self._task.sight or SIGHT
         self._survey = AreaSurvey(briefing.fence, walls, briefing.clearance, self._sight)
         self._index, self._base = briefing.index, briefing.task.base
@@ -110,7 +110,7 @@ class Explore:
         here = situation.position[:2]
         if situation.dead is not self._dead:
             self._dead = situation.dead
-            self._survey.bury(in_the_way(self._dead, self._task.altitude, self._clearance))
+            self._survey.bury(blocking_walls(self._dead, self._task.altitude, self._clearance))
         frontier = self._survey.viewpoints()
         frontier = frontier[self._shunned[frontier] <= situation.tick]
         moving = situation.others != (-1 if self._base is None else self._base)  # the base takes no target

@@ -19,7 +19,7 @@ from swarm_consensus.motion.behaviours.common.flock import (
     FOLLOW,
     SIGHT,
     flock_acceleration,
-    way_acceleration,
+    navigation_acceleration,
 )
 from swarm_consensus.motion.potential import saturate
 
@@ -52,7 +52,7 @@ class Flocking:
         if situation.goal is not None:
             ahead = situation.towards(situation.goal)
             remaining = self._remaining(situation, situation.goal, ahead)
-            push += way_acceleration(remaining, velocity, EAGER * cruise, FOLLOW)
+            push += navigation_acceleration(remaining, velocity, EAGER * cruise, FOLLOW)
             climb = CLIMB * (ahead - situation.position)[2:]
             arrived = math.dist(situation.goal[:2], situation.position[:2]) <= self._radius + 0.5 * self._spacing
         preferred = saturate(np.concatenate((velocity + push * self._period, climb)), cruise)

@@ -36,21 +36,22 @@ class RightHandRule:
         self._side = 1.0  # turn direction while blocked: 1 right, -1 left
         self._lost = 0.0  # m, progress lost since the rotation began
 
-    def turn(self, wish: Vector) -> Vector:
+    def turn(self, preferred: Vector) -> Vector:
         """Rotate the preferred velocity clockwise in the horizontal plane by the current angle."""
         if self._angle == 0.0:
-            return wish
+            return preferred
         cosine, sine = math.cos(self._angle), math.sin(self._angle)
-        return cosine * wish[0] + sine * wish[1], -sine * wish[0] + cosine * wish[1], wish[2]
+        return cosine * preferred[0] + sine * preferred[1], -sine * preferred[0] + cosine * preferred[1], preferred[2]
 
-    def learn(self, wish: Vector, velocity: Vector, aside: bool) -> bool:
+    def learn(self, preferred: Vector, velocity: Vector, aside: bool) -> bool:
         """Update the angle from the filter's result, and return whether the robot is blocked.
 
-        `wish` is the preferred velocity passed to `turn` in this tick and `velocity` the filtered one, m/s. `aside` is
+        `preferred` is the preferred velocity passed to `turn` in this tick and `velocity` the filtered one,
+        m/s. `aside` is
         whether sidestepping could help. It cannot if the robot has arrived, if only links hold it back, or if only
         walls do and its path already leads around them.
         """
-        rotated = self.turn(wish)
+        rotated = self.turn(preferred)
         speed2 = dot(rotated, rotated)
         blocked = speed2 > 1e-4 and dot(rotated, velocity) < BLOCKED * speed2
         if blocked and aside:
@@ -61,13 +62,13 @@ class RightHandRule:
             self._angle = math.copysign(max(abs(self._angle) - self._back, 0.0), self._angle)
         if self._angle == 0.0:
             self._side, self._lost = 1.0, 0.0
-        elif self._led_astray(wish, velocity):
+        elif self._led_astray(preferred, velocity):
             self._angle, self._side, self._lost = -self._angle, math.copysign(1.0, -self._angle), 0.0
         return blocked
 
-    def _led_astray(self, wish: Vector, velocity: Vector) -> bool:
+    def _led_astray(self, preferred: Vector, velocity: Vector) -> bool:
         """Accumulate the lost progress, and return whether it exceeds the threshold."""
-        speed = math.sqrt(dot(wish, wish))
+        speed = math.sqrt(dot(preferred, preferred))
         if speed > 0.0:
-            self._lost = max(0.0, self._lost - dot(wish, velocity) / speed * self._period)
+            self._lost = max(0.0, self._lost - dot(preferred, velocity) / speed * self._period)
         return self._lost > self._astray

@@ -61,7 +61,7 @@ class _Heading:
         return self._free
 
 
-class KeptCorner:
+class WaypointCache:
     """One robot's waypoint cache for a path planner."""
 
     def __init__(self, planner: ShortestPaths) -> None:
@@ -88,7 +88,7 @@ class KeptCorner:
         if len(corners) > 1:
             heading = _Heading(self._planner, corners[1], _Leg(corners))
         else:
-            heading = _Heading(self._planner, self._planner.room_at(goal), None)
+            heading = _Heading(self._planner, self._planner.nearest_free_point(goal), None)
         self._headings[key] = heading
         return heading
 
@@ -96,6 +96,6 @@ class KeptCorner:
         here, leg = spatial(position), heading.leg
         if heading.is_seen(here[0], here[1]):
             return leg is None or leg.serves(here[0], here[1])
-        nearest_free = self._planner.room_at(position)
+        nearest_free = self._planner.nearest_free_point(position)
         here = spatial(nearest_free)
         return (leg is None or leg.serves(here[0], here[1])) and self._planner.is_free(nearest_free, heading.place)

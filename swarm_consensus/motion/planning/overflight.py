@@ -13,9 +13,9 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.kept_corner import KeptCorner
-from swarm_consensus.motion.planning.path_planner import guidance_among, guidance_past
-from swarm_consensus.motion.safety.obstacles import Prism, in_the_way
+from swarm_consensus.motion.planning.kept_corner import WaypointCache
+from swarm_consensus.motion.planning.path_planner import planner_for, planner_with_walls
+from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
 
 _SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a wall
 _ROOM: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old
@@ -49,11 +49,11 @@ class Level:
         self, altitude: float, walls: Sequence[Prism], fence: Array, clearance: float, dead: Sequence[Prism] = ()
     ) -> None:
         self.altitude = altitude
-        lasting, more = ([wall.polygon for wall in in_the_way(some, altitude, clearance)] for some in (walls, dead))
+        lasting, more = ([wall.polygon for wall in blocking_walls(some, altitude, clearance)] for some in (walls, dead))
         walls, blocking = (*walls, *dead), [*lasting, *more]
         self.passed = max([wall.height for wall in walls if wall.height + clearance <= altitude], default=0.0)
-        self.guidance = guidance_past(guidance_among(lasting, fence, clearance), more)
-        self.waypoint = KeptCorner(self.guidance).waypoint
+        self.guidance = planner_with_walls(planner_for(lasting, fence, clearance), more)
+        self.waypoint = WaypointCache(self.guidance).waypoint
         self._parts = free_parts(blocking, fence, clearance)
         self._walls = shapely.union_all([shapely.Polygon(polygon) for polygon in blocking])
 

@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
-from swarm_consensus.motion.planning.visibility_graph import Sights, VisibilityGraph
+from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
 MAPS: Final = 8  # cached maps per process
@@ -37,7 +37,7 @@ SURE: Final = 1e-6  # m, tolerance on the shortest known length, so that ties do
 class _Field(NamedTuple):
     """The distance field of one goal, over the edges known so far."""
 
-    near: Sights  # edges from the goal to the corners visible from it
+    near: VisibilityEdges  # edges from the goal to the corners visible from it
     known: int  # number of graph edges when the field was computed
     distance: Array  # (n,) m; infinite if unreachable
     following: NDArray[np.int32]  # (n,) the next corner; n: the goal itself
@@ -126,7 +126,7 @@ class ShortestPaths:
         """Return the next waypoint, (d,) m, at the goal's altitude; the goal itself if it is visible or unreachable."""
         if self._open:
             return goal
-        corner, _ = self._ahead(self.room_at(position), self.room_at(goal))
+        corner, _ = self._ahead(self.nearest_free_point(position), self.nearest_free_point(goal))
         if corner is None:
             return goal
         ahead = goal.copy()
@@ -137,8 +137,8 @@ class ShortestPaths:
         """Return the points of the path, (k, 2) m; a straight line if the goal is unreachable."""
         points = [position[:2]]
         if not self._open:
-            end = self.room_at(goal)
-            corner, _ = self._ahead(self.room_at(position), end)
+            end = self.nearest_free_point(goal)
+            corner, _ = self._ahead(self.nearest_free_point(position), end)
             while corner is not None and corner < len(self._graph.corners.at):
                 points.append(self._graph.corners.at[corner])
                 corner = int(self._field(end).following[corner])
@@ -148,14 +148,14 @@ class ShortestPaths:
         """Return the path length, m; infinite if there is no path or an end is inside an obstacle."""
         if self._open:
             return math.dist(position[:2], goal[:2])
-        start, end = self.room_at(position), self.room_at(goal)
+        start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
         return self._ahead(start, end)[1] if _near_by(start, position) and _near_by(end, goal) else math.inf
 
     def leads(self, position: Array, goal: Array) -> bool:
         """Return whether a path exists, without computing it."""
         if self._open:
             return True
-        start, end = self.room_at(position), self.room_at(goal)
+        start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
         return _near_by(start, position) and _near_by(end, goal) and self._joined(start, end)
 
     def sees(self, start: Array, end: Array) -> bool:
@@ -165,7 +165,7 @@ class ShortestPaths:
 
     def next_corners(self, position: Array, goal: Array) -> Array:
         """Return the first three points of the path, (3, 2) m; only the start if the goal is visible or unreachable."""
-        start, end = self.room_at(position), self.room_at(goal)
+        start, end = self.nearest_free_point(position), self.nearest_free_point(goal)
         corner, _ = self._ahead(start, end)
         if corner is None:
             return start[None]
@@ -187,9 +187,9 @@ class ShortestPaths:
     def prepare(self, goal: Array) -> None:
         """Precompute the distance field of a goal, so that no tick has to."""
         if not self._open:
-            self._field(self.room_at(goal))
+            self._field(self.nearest_free_point(goal))
 
-    def room_at(self, place: Array) -> Array:
+    def nearest_free_point(self, place: Array) -> Array:
         """Return the nearest collision-free point, (2,) m."""
         x, y = place[:2].tolist()
         inside = any(edges.holds(x, y) for edges in self._edges)
@@ -231,7 +231,7 @@ class ShortestPaths:
             open_ = np.flatnonzero(~self._graph.looked & (total < least + SURE))
             if not len(open_):
                 return corner, least
-            self._graph.look_from(open_[np.argsort(total[open_], kind="stable")[:LOOKING]])
+            self._graph.expand_corners(open_[np.argsort(total[open_], kind="stable")[:LOOKING]])
 
     def _first(self, here: Array, total: Array) -> tuple[int | None, float]:
         """Return the visible corner with the smallest path length `total`, and that length, m."""
@@ -275,14 +275,14 @@ class ShortestPaths:
             field = self._fields[key] = self._computed(self._beside(goal) if field is None else field.near)
         return field
 
-    def _beside(self, goal: Array) -> Sights:
+    def _beside(self, goal: Array) -> VisibilityEdges:
         """Return the edges of the goal, which is treated as one more corner."""
         at = self._graph.corners.at
         near = np.flatnonzero(self._graph.corners.bend(slice(None), goal - at))
         near = near[self._sees(goal, at[near])]
-        return Sights(near, np.full(len(near), len(at)), np.maximum(length(at[near] - goal), _HERE))
+        return VisibilityEdges(near, np.full(len(near), len(at)), np.maximum(length(at[near] - goal), _HERE))
 
-    def _computed(self, near: Sights) -> _Field:
+    def _computed(self, near: VisibilityEdges) -> _Field:
         """Run Dijkstra's algorithm from the goal."""
         count, links = len(self._graph.corners.at), self._graph.links
         every = links.joined(near)
@@ -304,7 +304,7 @@ def _free_space(walls: shapely.Geometry, fence: shapely.Polygon, clearance: floa
     return fence.buffer(-clearance, quad_segs=ROUND).difference(walls.buffer(clearance, quad_segs=ROUND))
 
 
-def guidance_among(polygons: Collection[Array], fence: Array, clearance: float) -> ShortestPaths:
+def planner_for(polygons: Collection[Array], fence: Array, clearance: float) -> ShortestPaths:
     """Return the planner for the given walls, shared by all robots of a process that have the same map.
 
     `polygons` and `fence` are corners of shape (m, 2), m, and `clearance` is in m. The concavities of the geofence are
@@ -318,8 +318,8 @@ def guidance_among(polygons: Collection[Array], fence: Array, clearance: float) 
     return _shared(shapely.to_wkb(shapely.union_all(walls)), fence.tobytes(), clearance)
 
 
-def guidance_past(planner: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
-    """Return a shared planner with additional walls, given as in `guidance_among`."""
+def planner_with_walls(planner: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
+    """Return a shared planner with additional walls, given as in `planner_for`."""
     walls = shapely.union_all([shapely.Polygon(polygon) for polygon in polygons])
     return planner if walls.is_empty else _past(planner, shapely.to_wkb(walls))
 

@@ -118,7 +118,7 @@ def _joined(one: _Views, other: _Views) -> _Views:
     )
 
 
-class Lookout:
+class VisibilityMesh:
     """Visibility queries in `free`, a set of disjoint polygons, whose `corners` come from `corners_of`."""
 
     def __init__(self, free: shapely.Geometry, corners: Corners) -> None:

@@ -14,26 +14,26 @@ import shapely
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.planning.visibility import Corners, Lookout, Places, corners_of
+from swarm_consensus.motion.planning.visibility import Corners, Places, VisibilityMesh, corners_of
 
 WHOLE = 4096  # largest number of corners for which the whole graph is built at once
 _LEAST = 1e-12  # m, minimum edge length: a corner of a closed region may coincide with one of the free space
 
 
-class Sights(NamedTuple):
+class VisibilityEdges(NamedTuple):
     """Edges: pairs of mutually visible corners, each once."""
 
     first: Places  # (k,) the lower index
     second: Places  # (k,)
     length: Array  # (k,) m
 
-    def some(self, which: NDArray[np.bool_] | Places) -> Sights:
+    def some(self, which: NDArray[np.bool_] | Places) -> VisibilityEdges:
         """Return the selected edges."""
-        return Sights(self.first[which], self.second[which], self.length[which])
+        return VisibilityEdges(self.first[which], self.second[which], self.length[which])
 
-    def joined(self, other: Sights) -> Sights:
+    def joined(self, other: VisibilityEdges) -> VisibilityEdges:
         """Return both sets of edges, concatenated."""
-        return Sights(
+        return VisibilityEdges(
             np.concatenate((self.first, other.first)),
             np.concatenate((self.second, other.second)),
             np.concatenate((self.length, other.length)),
@@ -46,16 +46,16 @@ class VisibilityGraph:
     def __init__(self, free: shapely.Geometry) -> None:
         self.corners: Corners = corners_of(free)
         count = len(self.corners.at)
-        self.links = Sights(np.zeros(0, dtype=np.intp), np.zeros(0, dtype=np.intp), np.zeros(0))
+        self.links = VisibilityEdges(np.zeros(0, dtype=np.intp), np.zeros(0, dtype=np.intp), np.zeros(0))
         self.looked: NDArray[np.bool_] = np.zeros(count, dtype=bool)  # which corners are expanded
         self.whole = not count
         self._free, self._own = free, count
         self._closed: tuple[shapely.Geometry, ...] = ()  # regions removed from the free space
-        self._lookout = Lookout(free, self.corners)
+        self._lookout = VisibilityMesh(free, self.corners)
         if 0 < count <= WHOLE:
-            self.look_from(np.arange(count))
+            self.expand_corners(np.arange(count))
 
-    def look_from(self, indices: Places) -> None:
+    def expand_corners(self, indices: Places) -> None:
         """Expand the given corners, (k,), which must not be expanded yet."""
         first, second = self._lookout.seen_from(indices)
         new = ~(self.looked[first] | self.looked[second])
@@ -103,7 +103,7 @@ class VisibilityGraph:
     def _add_edges(self, first: Places, second: Places) -> None:
         """Store edges, except those that cross a closed region."""
         at = self.corners.at
-        found = Sights(first, second, np.maximum(length(at[first] - at[second]), _LEAST))
+        found = VisibilityEdges(first, second, np.maximum(length(at[first] - at[second]), _LEAST))
         for core in self._closed:
             found = found.some(~_crossing(core, at[found.first], at[found.second]))
         self.links = self.links.joined(found)

@@ -36,7 +36,7 @@ class Limit(msgspec.Struct, frozen=True):
         return self.name or self.kind if self.robot is None else f"{self.kind} {names[self.robot]}"
 
 
-def kind_said(words: str) -> str:
+def kind_of_label(words: str) -> str:
     """Return the kind of a label formatted by `Limit.words`."""
     return words.partition(" ")[0]
 

@@ -32,7 +32,7 @@ class Prism:
     height: float  # m
 
 
-def in_the_way(walls: Sequence[Prism], altitude: float, clearance: float) -> list[Prism]:
+def blocking_walls(walls: Sequence[Prism], altitude: float, clearance: float) -> list[Prism]:
     """Return the walls that a setpoint at `altitude`, m, cannot pass over with the given `clearance`, m."""
     return [wall for wall in walls if wall.height + clearance > altitude]
 

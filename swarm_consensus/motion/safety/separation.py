@@ -57,7 +57,7 @@ def keep_apart(into: Constraints, span: Span, apart: float, rho: float, gain: fl
         Label of the constraint.
     """
     if span.gap - rho - apart >= 0.0 or still:
-        span.point_out()
+        span.find_nearest_points()
         size = max(span.gap, _EPSILON)
         x, y, z = span.wx / size, span.wy / size, span.wz / size
         own = span.own

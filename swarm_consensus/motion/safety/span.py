@@ -62,7 +62,7 @@ class Span:
         if own.trails or other.trails:
             self._measure_segments()
 
-    def point_out(self) -> None:
+    def find_nearest_points(self) -> None:
         """Compute the nearest points. This is separate from `measure` because only close pairs need them."""
         own, other = self.own, self.other
         if not (own.trails or other.trails):  # else `measure` has found them

@@ -43,7 +43,7 @@ def pursue(tail: Array, reference: Array, lag: float, braking: float, period: fl
     return np.array((x + share * u, y + share * v, z + share * w))
 
 
-def beside_segment(point: Array, start: Array, end: Array) -> float:
+def distance_to_segment(point: Array, start: Array, end: Array) -> float:
     """Return the distance from a point to a segment, m. All shapes are (d,)."""
     return off_by(spatial(point), spatial(start), spatial(end))
 
@@ -51,7 +51,7 @@ def beside_segment(point: Array, start: Array, end: Array) -> float:
 def off_by(
     point: tuple[float, float, float], start: tuple[float, float, float], end: tuple[float, float, float]
 ) -> float:
-    """Return `beside_segment` for tuples of floats, m."""
+    """Return `distance_to_segment` for tuples of floats, m."""
     u, v, w = end[0] - start[0], end[1] - start[1], end[2] - start[2]
     x, y, z = point[0] - start[0], point[1] - start[1], point[2] - start[2]
     share = min(max((x * u + y * v + z * w) / max(u * u + v * v + w * w, _EPSILON), 0.0), 1.0)

@@ -31,11 +31,11 @@ from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main, sess
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, write_numbers
-from swarm_consensus.vehicles.crazyflie.pilot import OBEYS_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
+from swarm_consensus.vehicles.crazyflie.pilot import FIRMWARE_TIMEOUT_S, CrazyfliePilot, CrazyflieReport, CrazyflieTask
 from swarm_consensus.vehicles.crazyflie.reports import CrazyflieMotion, CrazyflieState
 from swarm_consensus.vehicles.crazyflie.requests import CrazyflieRequest
 
-LEAVES_S = 0.1  # between the requests sent at shutdown
+SHUTDOWN_PAUSE_S = 0.1  # between the requests sent at shutdown
 STAGES = {  # values of the key `stage` on the topic `vehicle`
     LifeState.READY: "ground",
     LifeState.TAKING_OFF: "rising",
@@ -79,7 +79,7 @@ class CrazyflieNode(DriverNode):
         for requests in self._flight.leave():
             for request in requests:
                 self.send(request)
-            time.sleep(LEAVES_S)
+            time.sleep(SHUTDOWN_PAUSE_S)
 
     def state(self, report: CrazyflieReport) -> DiagnosticStatus:
         """Return the message for the topic ``vehicle``."""
@@ -114,10 +114,10 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
             f"the robot and its Crazyflie are both named '{crazyflie}', so that both would have the topics"
             f" /{crazyflie}/odom and /{crazyflie}/status: rename the robot in the world file"
         )
-    if own.model.silence < OBEYS_S:
+    if own.model.silence < FIRMWARE_TIMEOUT_S:
         raise SwarmError(
             f"{given['scenario']}: silence_s of {own.name}'s vehicle '{own.vehicle}' is {own.model.silence:g}, must be"
-            f" {OBEYS_S:g} or more: that is a Crazyflie's command timeout. Use the vehicle 'crazyflie'"
+            f" {FIRMWARE_TIMEOUT_S:g} or more: that is a Crazyflie's command timeout. Use the vehicle 'crazyflie'"
         )
     altitude = takeoff_altitude(own.model, scenario.altitude_m[0], float(own.position[2]))
     return own.name, CrazyflieTask(own.model, own.speed, altitude)

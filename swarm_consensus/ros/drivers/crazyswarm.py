@@ -34,8 +34,8 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     CrazyflieRequest,
     HandBack,
-    HeedVelocities,
     Land,
+    SelectVelocityController,
     SetMotors,
     WorldVelocity,
 )
@@ -107,7 +107,7 @@ class Crazyswarm:
             request: node.create_client(getattr(self._services, kind), f"/{name}/{service}")
             for request, (kind, service) in SERVICES.items()
         }
-        self._clients[HeedVelocities] = node.create_client(SetParameters, f"{SERVER}/set_parameters")
+        self._clients[SelectVelocityController] = node.create_client(SetParameters, f"{SERVER}/set_parameters")
         self._take_controller = take_controller
         value = ParameterValue(type=ParameterType.PARAMETER_INTEGER, integer_value=PID)
         self._controller = Parameter(name=f"{name}.params.{CONTROLLER}", value=value)
@@ -127,12 +127,12 @@ class Crazyswarm:
         if kind in self._asked:  # a call made while the server was absent is never answered
             client.remove_pending_request(self._asked[kind])
         self._asked[kind] = client.call_async(self._call(request))
-        if kind is HeedVelocities:
+        if kind is SelectVelocityController:
             self._asked[kind].add_done_callback(self._on_parameter)
 
     def _call(self, request: CrazyflieRequest) -> Any:
         """Convert a request to its service request type."""
-        if isinstance(request, HeedVelocities):
+        if isinstance(request, SelectVelocityController):
             return SetParameters.Request(parameters=[self._controller])
         call = getattr(self._services, SERVICES[type(request)][0]).Request()
         match request:

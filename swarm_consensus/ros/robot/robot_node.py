@@ -74,7 +74,7 @@ from swarm_consensus.ros.robot.robot_parameters import (
     TYPES,
     Pace,
     RobotParameters,
-    check_orders,
+    check_parameters,
     load_agent,
     read_scenario,
     warning,
@@ -311,7 +311,7 @@ def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
 def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
     with robot_environment(), session(arguments):
-        orders = check_orders(*read_parameters(arguments, "robot", TYPES))
+        orders = check_parameters(*read_parameters(arguments, "robot", TYPES))
         with single_instance(orders.robot):  # before the epoch is incremented
             _serve(with_start_checks(orders))
 

@@ -68,7 +68,7 @@ TYPES = {
 }
 
 
-def check_orders(given: Mapping[str, Any], namespace: str) -> RobotParameters:
+def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameters:
     """Validate the parameters. The last part of `namespace` is the default of ``robot``.
 
     Raises `SwarmError` if a parameter is missing or has an invalid value.

@@ -115,10 +115,10 @@ def sight_problems(scenario: Scenario) -> Iterator[str]:
     sight = scenario.mission.sight_m
     if sight is None:
         return
-    from swarm_consensus.motion.behaviours.common.survey import least_sight  # noqa: PLC0415 - seldom needed
+    from swarm_consensus.motion.behaviours.common.survey import min_sensing_range  # noqa: PLC0415 - seldom needed
 
     clearance = max(map(room, models_of(scenario)), default=0.0)
-    least = math.ceil(100.0 * least_sight(fence_corners(scenario.bounds_m), clearance)) / 100.0
+    least = math.ceil(100.0 * min_sensing_range(fence_corners(scenario.bounds_m), clearance)) / 100.0
     if sight < least:
         yield (
             f"mission.sight_m is {sight:g}, must be at least {least:g}: robots keep {clearance:.2f} m from walls, and "

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from swarm_consensus.simulation.physics.inertia import Response
 from swarm_consensus.simulation.physics.multirotor import GRAVITY, MultirotorControl, tilted
-from swarm_consensus.simulation.physics.wind import place_gain, velocity_gain
+from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.vehicle import VehicleModel
@@ -28,7 +28,7 @@ class TrailingControl(MultirotorControl):
         a = a_r + k (v_r - v + h g) + drag of v_r
 
     Tilting takes time, so the body starts to tilt for a_r during the command's dead time. Its stopping distance then
-    matches the vehicle model, and it responds to a gust like a body of the kinematic world (`GustStray`).
+    matches the vehicle model, and it responds to a gust like a body of the kinematic world (`GustDisplacement`).
     """
 
     def __init__(self, heading: float, step: float, frame: Airframe, model: VehicleModel) -> None:
@@ -36,7 +36,7 @@ class TrailingControl(MultirotorControl):
         self._response = Response(model.lag, model.braking, step)
         self._ahead = Response(model.lag, model.braking, step, 1.0 / self._attitude_gain)
         self._gain = min(velocity_gain(model), self._attitude_gain / _APART)
-        self._hold = place_gain(self._gain)
+        self._hold = position_gain(self._gain)
         self._gap: Vector = (0.0, 0.0, 0.0)
         self._most_gap: float = model.speed  # m, one second of travel: anti-windup if a wall blocks the body
         hover = 4.0 * math.sqrt(self._mass * GRAVITY / 4.0 / self._thrust)  # rad/s, of all rotors together

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from swarm_consensus.arrays import Array, Numbers
 from swarm_consensus.simulation.physics.inertia import Response, RoverResponse
 from swarm_consensus.simulation.physics.multirotor import GRAVITY
-from swarm_consensus.simulation.physics.wind import GustStray, Wind
+from swarm_consensus.simulation.physics.wind import GustDisplacement, Wind
 
 if TYPE_CHECKING:
     from swarm_consensus.scenario.placement import PlacedRobot
@@ -111,7 +111,7 @@ class TrailingMultirotor(PointMultirotor):
     def __init__(self, robot: PlacedRobot, step: float, wind: Wind) -> None:
         super().__init__(robot, step)
         self._response = Response(robot.model.lag, robot.model.braking, step)
-        self._gust = GustStray(robot.model, step)
+        self._gust = GustDisplacement(robot.model, step)
         self._wind = wind
 
     def _displacement(self, forward: float, left: float, up: float, turn: float, time: float) -> Vector:

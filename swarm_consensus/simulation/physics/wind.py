@@ -30,7 +30,7 @@ class Wind:
         return x, y, z
 
 
-class GustStray:
+class GustDisplacement:
     """Displacement s of a body from its commanded path: s'' = push - k (s' + h s).
 
     The velocity loop is of first order, and 1 / k is the vehicle's lag. An outer loop with gain h holds the position,
@@ -41,7 +41,7 @@ class GustStray:
         self.velocity: Vector = (0.0, 0.0, 0.0)
         self._offset: Vector = (0.0, 0.0, 0.0)
         self._gain = velocity_gain(model)
-        self._hold = place_gain(self._gain)
+        self._hold = position_gain(self._gain)
         self._step = step
 
     def advance(self, push: Vector) -> Vector:
@@ -64,6 +64,6 @@ def velocity_gain(model: VehicleModel) -> float:
     return 1.0 / max(model.lag, QUICKEST)
 
 
-def place_gain(velocity: float) -> float:
+def position_gain(velocity: float) -> float:
     """Return the position-hold gain, 1/s, that does not overshoot with the given velocity gain."""
     return min(HOLD, velocity / 4.0)

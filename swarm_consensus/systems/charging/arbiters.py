@@ -15,7 +15,7 @@ from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.devices import Voice, dock_device, plain
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.identities import ears_of, voice_of
+from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device
 from swarm_consensus.systems.charging.configuration import claims_of
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
@@ -92,7 +92,7 @@ class DockArbiters(Device):
         for number, dock in enumerate(scenario.docks if orders is not None else ()):
             assert orders is not None
             voice = voice_of(scenario, dock_device(dock.name))
-            self.stations.append(Station(number, dock.places, orders.lease, ears_of(scenario), voice))
+            self.stations.append(Station(number, dock.places, orders.lease, verifier_of(scenario), voice))
         places = [[*dock.position_m, HEIGHT] for dock in scenario.docks[: len(self.stations)]]
         self.antennas = np.array(places, dtype=float).reshape(-1, 3)
 

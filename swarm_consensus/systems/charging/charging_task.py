@@ -21,10 +21,10 @@ import shapely
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, Way
-from swarm_consensus.motion.planning.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.potential import attraction, repulsion, saturate
 from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.motion.safety.obstacles import in_the_way
+from swarm_consensus.motion.safety.obstacles import blocking_walls
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
@@ -117,7 +117,7 @@ class ChargingPlanner:
         self._battery = config.battery
         self._way, self._cut_off, self._near = way, cut_off, near
         ceiling = config.altitude[1] - config.vehicle.reach if config.vehicle.dims == 3 else 0.0
-        self._walls = [wall.polygon for wall in in_the_way(config.obstacles, ceiling, clearance)]
+        self._walls = [wall.polygon for wall in blocking_walls(config.obstacles, ceiling, clearance)]
         self._clearance = clearance
         self._speed = me.speed
         self._pace = pace(config.vehicle, me.speed, config.rate)
@@ -137,7 +137,7 @@ class ChargingPlanner:
 
     def keep_to(self, fence: Array) -> None:
         """Recompute paths and dock exits for a geofence, (m, 2) m."""
-        self._map = guidance_among(self._walls, fence, self._clearance)
+        self._map = planner_for(self._walls, fence, self._clearance)
         self._exits = [self._find_exits(place, keep, fence) for place, keep in zip(self.middle, self.keep, strict=True)]
 
     def tick(
@@ -341,7 +341,7 @@ class ChargingPlanner:
         taken = gap[number] < float(neighbours.separation.max())
         return np.asarray(spots[gap.argmax() if taken else number])
 
-    def wish(self, errand: ChargingTask, situation: Situation) -> PreferredVelocity:
+    def preferred(self, errand: ChargingTask, situation: Situation) -> PreferredVelocity:
         """Return the preferred velocity for a task: follow the path to the target, or yield to others while waiting."""
         position, asking = situation.position, situation.pushing
         if errand.target is None:

@@ -10,9 +10,9 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.kinds import DOCK, PacketHandler
+from swarm_consensus.robot.component import Override, Priority, SystemComponent
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.part import Override, Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
@@ -37,7 +37,7 @@ class ChargingComponent(SystemComponent):
 
     def complete(self) -> None:
         """Connect the planner to whichever of the two grants the leases."""
-        robot, log = self._robot, self._robot.parts.find(LogComponent)
+        robot, log = self._robot, self._robot.components.find(LogComponent)
         rights: Rights | None = self.claims if log is None or self.claims is not None else log.facts.permits
         assert rights is not None
         planner = robot.planner
@@ -46,7 +46,7 @@ class ChargingComponent(SystemComponent):
         )
         self._fence = robot.geofence.corners
 
-    def takers(self) -> Mapping[bytes, PacketHandler]:
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         claims, rate = self.claims, self._robot.config.rate
         return {} if claims is None else {DOCK: lambda packet: claims.take_answer(packet, self._tick // rate)}
 
@@ -55,8 +55,8 @@ class ChargingComponent(SystemComponent):
         if self.claims is not None:
             self.claims.begin(tick)
 
-    def attend(self, context: TickContext) -> None:
-        fence, stays = self._robot.geofence.corners, self._robot.mandate.task.base == self._robot.config.index
+    def observe(self, context: TickContext) -> None:
+        fence, stays = self._robot.geofence.corners, self._robot.active_orders.task.base == self._robot.config.index
         charge = 1.0 if stays else context.charge  # the base has its own power supply
         if fence is not self._fence:
             self._fence = fence
@@ -73,8 +73,8 @@ class ChargingComponent(SystemComponent):
         errand = self.errand
         if not errand.what:
             return None
-        wish, turn = self.charging.wish(errand, situation), errand.turn if errand.token is None else None
-        return Override(wish, turn, waits=errand.target is None, hurries=True)
+        preferred, turn = self.charging.preferred(errand, situation), errand.turn if errand.token is None else None
+        return Override(preferred, turn, waits=errand.target is None, hurries=True)
 
     def aim(self) -> Array | None:
         """Return the target on or beside a dock, or the robot's own position while it waits."""

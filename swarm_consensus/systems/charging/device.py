@@ -22,7 +22,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Frame, notes_of
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Dock
-from swarm_consensus.scenario.identities import ears_of
+from swarm_consensus.scenario.identities import verifier_of
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.charging.arbiters import DockArbiters, Station
 from swarm_consensus.systems.charging.charging_task import TOPIC, Token
@@ -163,4 +163,4 @@ def devices(site: Site) -> Iterator[Device]:
     if scenario.docks:
         arbiters = DockArbiters(scenario)
         yield arbiters
-        yield Docks(scenario.docks, len(site.robots), ears_of(scenario), arbiters.stations)
+        yield Docks(scenario.docks, len(site.robots), verifier_of(scenario), arbiters.stations)

@@ -9,7 +9,7 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Choices, Message
-from swarm_consensus.robot.part import Priority, SystemComponent
+from swarm_consensus.robot.component import Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.choices.choices import Choice, Chooser
@@ -30,7 +30,7 @@ class ChoicesComponent(SystemComponent):
         if isinstance(message, Choices):
             self.chooser.take_offers(sender, message)
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         lost, charge = context.neighbours.lost, context.charge
         self._said = (self.chooser.tick(context.tick, context.odometry, context.readings, lost, charge),)
 

@@ -15,9 +15,9 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.network.frame import Choices, Frame, messages_of
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Choice
-from swarm_consensus.scenario.identities import ears_of
+from swarm_consensus.scenario.identities import verifier_of
 from swarm_consensus.simulation.device import Device, Now, Site
-from swarm_consensus.simulation.sensors import told_in
+from swarm_consensus.simulation.sensors import messages_in
 from swarm_consensus.systems.choices.choices import Choice as Chosen
 from swarm_consensus.systems.choices.choices import chosen_in
 from swarm_consensus.systems.choices.configuration import choices_of
@@ -71,7 +71,7 @@ class FieldSensors(Device):
         return np.asarray(true + self._noise * self._rng.standard_normal(true.shape))
 
 
-class SaidChoices(Device):
+class ChoiceRecorder(Device):
     """Records for the evaluator the choices that each robot broadcasts; `orders` is any robot's configuration."""
 
     def __init__(self, orders: Sequence[Chosen]) -> None:
@@ -80,7 +80,7 @@ class SaidChoices(Device):
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
         """Decode this tick's frames."""
-        messages = [told_in(frame) for frame in frames]
+        messages = [messages_in(frame) for frame in frames]
         self._choices = tuple([None if each is None else chosen_in(each, self._orders) for each in messages])
 
     def seen(self) -> Mapping[str, Any]:
@@ -96,6 +96,6 @@ def devices(site: Site) -> Iterator[Device]:
         yield FieldSensors(mapped, site.rngs["readings"])
     for place, choice in enumerate(scenario.choices):
         if choice.kind == "power" and scenario.battery is not None:
-            yield Charger(choice, place, scenario.battery.charge_w, ears_of(scenario))
+            yield Charger(choice, place, scenario.battery.charge_w, verifier_of(scenario))
     if scenario.choices:
-        yield SaidChoices(choices_of(scenario, robots[0], len(robots)))
+        yield ChoiceRecorder(choices_of(scenario, robots[0], len(robots)))

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 import shapely
 
-from swarm_consensus.agreement.quorum import liars_tolerated
+from swarm_consensus.agreement.quorum import max_byzantine_faults
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import DecisionSpec, Scenario
 from swarm_consensus.scenario.checks.references import label_problems
@@ -49,7 +49,7 @@ def _label_problems(path: str, decision: DecisionSpec, names: Sequence[str]) -> 
 def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) -> Iterator[str]:
     """Check the members and n >= 3f + 1, without which honest robots may disagree."""
     members = members_of(decision, names)
-    count, tolerated = len(members), liars_tolerated(len(members))
+    count, tolerated = len(members), max_byzantine_faults(len(members))
     if count > MOST:
         yield (
             f"{path}.members are {count} robots, must be at most {MOST}; other robots learn the result without voting"

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.keys import KeyFault
-from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, Keys
 from swarm_consensus.systems.shared_log.relay import relay_of
@@ -37,7 +37,7 @@ class DecisionsComponent(SystemComponent):
 
     def reason_to_hold(self) -> str | None:
         """Wait for the decision, unless the robot is descending."""
-        return None if self._robot.mandate.descends else self.decisions.reason_to_hold()
+        return None if self._robot.active_orders.descends else self.decisions.reason_to_hold()
 
     def goal(self) -> Array | None:
         """Return the decided meeting point."""

@@ -8,7 +8,7 @@ from hashlib import blake2b
 
 from swarm_consensus.agreement.byzantine.decision import Timing
 from swarm_consensus.agreement.byzantine.votes import KeyRing
-from swarm_consensus.agreement.quorum import byzantine_quorum, liars_tolerated
+from swarm_consensus.agreement.quorum import byzantine_quorum, max_byzantine_faults
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import DecisionSpec, Scenario
 from swarm_consensus.scenario.identities import key_ring, swarm_of
@@ -37,7 +37,7 @@ def members_of(decision: DecisionSpec, names: Sequence[str]) -> list[str]:
 
 def liars_of(decision: DecisionSpec, names: Sequence[str]) -> int:
     """Return the number of Byzantine faults to tolerate: the world file's, or else the most that the members can."""
-    borne = liars_tolerated(len(members_of(decision, names)))
+    borne = max_byzantine_faults(len(members_of(decision, names)))
     return borne if decision.liars is None else decision.liars
 
 

@@ -197,7 +197,7 @@ class Decisions:
 
     def _send(self) -> None:
         """Send the next fragment once the previous one is out; the mesh may never be idle, because of the log."""
-        if self._waiting and (self._last is None or not self._mesh.holds_back(self._last)):
+        if self._waiting and (self._last is None or not self._mesh.has_unsent_parts(self._last)):
             fragment = next(iter(self._waiting))
             self._last = self._mesh.send(self._waiting.pop(fragment), fragment)
 

@@ -9,7 +9,7 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Message, Values
-from swarm_consensus.robot.part import Priority, SystemComponent
+from swarm_consensus.robot.component import Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.estimates.quantities import Quantities
@@ -30,7 +30,7 @@ class EstimatesComponent(SystemComponent):
         if isinstance(message, Values):
             self.quantities.take_values(sender, tick, message)
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         lost = context.neighbours.lost
         self._said = (self.quantities.tick(context.tick, context.readings, context.reference, lost),)
 

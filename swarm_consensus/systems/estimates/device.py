@@ -11,7 +11,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Quantity, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Device, Now, Site
-from swarm_consensus.simulation.sensors import told_in
+from swarm_consensus.simulation.sensors import messages_in
 from swarm_consensus.systems.estimates.configuration import SENSED, inputs, of, sizes
 from swarm_consensus.systems.estimates.liars import Liars
 from swarm_consensus.systems.estimates.quantities import values_in
@@ -31,7 +31,7 @@ class QuantitySensors(Device):
         return np.asarray(true + self._bias + self._noise * self._rng.standard_normal(true.shape))
 
 
-class SaidValues(Device):
+class ValueRecorder(Device):
     """Records for the evaluator the values that each robot broadcasts, before `Liars` alters them."""
 
     def __init__(self, scenario: Scenario) -> None:
@@ -40,7 +40,7 @@ class SaidValues(Device):
 
     def listen(self, now: Now, frames: Sequence[bytes | None]) -> None:
         """Decode this tick's frames."""
-        messages = [told_in(frame) for frame in frames]
+        messages = [messages_in(frame) for frame in frames]
         self._values = tuple([None if each is None else values_in(each, self._sizes) for each in messages])
 
     def seen(self) -> Mapping[str, Any]:
@@ -57,4 +57,4 @@ def devices(site: Site) -> Iterator[Device]:
     if scenario.lies:
         yield Liars(scenario, site.robots, site.rngs["lies"])
     if scenario.quantities:
-        yield SaidValues(scenario)
+        yield ValueRecorder(scenario)

@@ -21,7 +21,7 @@ from swarm_consensus.scenario.identities import proof_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.estimates.configuration import sizes
-from swarm_consensus.systems.estimates.quantities import ToldValue, read, write
+from swarm_consensus.systems.estimates.quantities import ValueEntry, read, write
 
 _SILENCE = Raw(b"\xc0")  # nil
 
@@ -88,5 +88,5 @@ class Liars(Device):
             forged = lie(frame.tick - 1, receiver, self._rng)
             true = read(entries[place], self._sizes[place])
             degree = 0 if true is None else true.degree
-            entries[place] = _SILENCE if forged is None else write(ToldValue(tuple(forged.tolist()), degree))
+            entries[place] = _SILENCE if forged is None else write(ValueEntry(tuple(forged.tolist()), degree))
         return Values(tuple(entries))

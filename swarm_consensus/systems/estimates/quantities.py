@@ -20,7 +20,7 @@ from swarm_consensus.consensus.census import LARGEST, Amount, Input
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Index, Message, Values, packed
 from swarm_consensus.robot.state import Value
-from swarm_consensus.systems.estimates.rounds import LAWS, AveragingRounds, HeardValues, QuantityConfig
+from swarm_consensus.systems.estimates.rounds import LAWS, AveragingRounds, NeighbourValues, QuantityConfig
 
 MOST = 3  # quantities per scenario
 ROOM = 274  # bytes of a frame for all quantities, after the beacon, relayed states and the longest note
@@ -31,7 +31,7 @@ _NUMBER = 9  # bytes
 _NOTHING = Raw(b"\xc0")  # nil: no value yet
 
 
-class ToldValue(msgspec.Struct, array_like=True, frozen=True, gc=False):
+class ValueEntry(msgspec.Struct, array_like=True, frozen=True, gc=False):
     """A robot's frame entry for one quantity."""
 
     value: tuple[Amount, ...]
@@ -40,19 +40,19 @@ class ToldValue(msgspec.Struct, array_like=True, frozen=True, gc=False):
 
 
 _encoder = msgspec.msgpack.Encoder()
-_decoder: msgspec.msgpack.Decoder[ToldValue | None] = msgspec.msgpack.Decoder(ToldValue | None)
+_decoder: msgspec.msgpack.Decoder[ValueEntry | None] = msgspec.msgpack.Decoder(ValueEntry | None)
 
 
-def read(raw: Raw, size: int) -> ToldValue | None:
+def read(raw: Raw, size: int) -> ValueEntry | None:
     """Decode an entry; a malformed one has the value NaN, and an empty one gives None."""
     try:
         entry = _decoder.decode(raw)
     except UNREADABLE:
-        return ToldValue((math.nan,) * size, 0)
-    return entry if entry is None or len(entry.value) == size else ToldValue((math.nan,) * size, 0)
+        return ValueEntry((math.nan,) * size, 0)
+    return entry if entry is None or len(entry.value) == size else ValueEntry((math.nan,) * size, 0)
 
 
-def write(told: ToldValue) -> Raw:
+def write(told: ValueEntry) -> Raw:
     """Encode an entry for `Values`."""
     return Raw(_encoder.encode(told))
 
@@ -129,7 +129,7 @@ class Quantities:
         if one.rounds is None:
             one.rounds = LAWS[one.orders.law](self._own, one.orders, one.source)
         told = self._received(place, one)
-        neighbour_values = HeardValues(
+        neighbour_values = NeighbourValues(
             said=np.array([each.value for _, each in told]).reshape(-1, one.orders.size),
             degree=np.array([each.degree for _, each in told], dtype=float),
             mask=np.ones(len(told), dtype=bool),
@@ -146,9 +146,9 @@ class Quantities:
             return _NOTHING
         columns = zip(value, *[each.value for _, each in told if each.value[0] == each.value[0]], strict=True)
         one.spread = max([max(column) - min(column) for column in columns])
-        return write(ToldValue(tuple(value), one.degree, passed_on))
+        return write(ValueEntry(tuple(value), one.degree, passed_on))
 
-    def _received(self, place: int, one: _QuantityState) -> list[tuple[int, ToldValue]]:
+    def _received(self, place: int, one: _QuantityState) -> list[tuple[int, ValueEntry]]:
         """Return the received entries of one quantity, each with the tick of its round: one before its frame's."""
         entries = [(tick - 1, entries[place]) for tick, entries in self._inbox.values() if place < len(entries)]
         told = [(tick, read(raw, one.orders.size)) for tick, raw in entries]

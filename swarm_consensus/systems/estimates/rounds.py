@@ -35,7 +35,7 @@ class QuantityConfig:
 
 
 @dataclass(frozen=True, slots=True)
-class HeardValues:
+class NeighbourValues:
     """The neighbours' values of one quantity, received since the previous round."""
 
     said: Array  # (k, d), NaN for malformed values
@@ -62,7 +62,7 @@ class AveragingRounds(Protocol):
 
     value: Array  # (d,) current estimate
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Do one round with the robot's current input `source`, (d,); return the inputs to relay."""
 
 
@@ -85,7 +85,7 @@ class Average(_Mixing):
 
     __slots__ = ()
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the weighted average."""
         self.value = average.mix(self.value, news.said, news.metropolis(), news.mask)
         return ()
@@ -100,7 +100,7 @@ class Tracking(_Mixing):
     def __post_init__(self) -> None:
         self.before = self.value
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the weighted average, and add the change of the input."""
         mixed = average.mix(self.value, news.said, news.metropolis(), news.mask)
         self.value = tracking.step(mixed, source, self.before, self.orders.leak)
@@ -117,7 +117,7 @@ class Integrating(_Mixing):
     def __post_init__(self) -> None:
         self.learnt = np.zeros_like(self.value)
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take one Euler step of one tick."""
         gains = self.orders.gains
         assert gains is not None, "the law has gains"
@@ -133,7 +133,7 @@ class Resilient(_Mixing):
 
     __slots__ = ()
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Discard the extreme values and average the rest."""
         self.value = resilient.step(self.value, news.said, news.mask, self.orders.liars)
         return ()
@@ -144,7 +144,7 @@ class Maximum(_Mixing):
 
     __slots__ = ()
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the maximum."""
         self.value = extremes.maximum(np.maximum(self.value, source), news.said, news.mask)
         return ()
@@ -155,7 +155,7 @@ class Minimum(_Mixing):
 
     __slots__ = ()
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the minimum."""
         self.value = extremes.minimum(np.minimum(self.value, source), news.said, news.mask)
         return ()
@@ -168,7 +168,7 @@ class Mean:
         self.value = first
         self._census = Census(own, orders.size, orders.robots)
 
-    def step(self, tick: int, source: Array, news: HeardValues) -> tuple[Input, ...]:
+    def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Merge the relayed inputs, and select those to relay."""
         for sent_at, inputs in news.inputs:
             self._census.step(sent_at, inputs)

@@ -11,7 +11,7 @@ from swarm_consensus.agreement.activation import Activations
 from swarm_consensus.agreement.machines import pack
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.part import Priority, SystemComponent
+from swarm_consensus.robot.component import Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.files.distribution import TOPIC, FileConfig, FileDistribution
 from swarm_consensus.systems.operators.component import OperatorsComponent
@@ -24,7 +24,11 @@ class FilesComponent(SystemComponent):
     priority = Priority.REST
 
     def __init__(self, orders: FileConfig, robot: RobotContext) -> None:
-        log, operators, config = robot.parts.find(LogComponent), robot.parts.find(OperatorsComponent), robot.config
+        log, operators, config = (
+            robot.components.find(LogComponent),
+            robot.components.find(OperatorsComponent),
+            robot.config,
+        )
         assert log is not None
         commands = None if operators is None else operators.desk.machine
         activations = Activations(commands.roles.commanders, commands.bundle) if commands else Activations(tuple)

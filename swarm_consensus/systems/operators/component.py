@@ -11,7 +11,7 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
-from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.operators.audit_log import AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
@@ -33,7 +33,7 @@ class OperatorsComponent(SystemComponent):
     """Needs the replicated log and authentication."""
 
     def __init__(self, orders: OperatorConfig, robot: RobotContext) -> None:
-        log, config, trust = robot.parts.find(LogComponent), robot.config, robot.config.trust
+        log, config, trust = robot.components.find(LogComponent), robot.config, robot.config.trust
         assert log is not None
         assert trust is not None
         # a restarted robot is behind even with an empty disk
@@ -50,7 +50,7 @@ class OperatorsComponent(SystemComponent):
         self._robot = robot
         self._tick = 0
 
-    def takers(self) -> Mapping[bytes, PacketHandler]:
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {ORDER: lambda packet: self.desk.take_request(packet, self._tick)}
 
     def begin(self, tick: int) -> None:
@@ -58,7 +58,7 @@ class OperatorsComponent(SystemComponent):
 
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
-        desk, mandate, config = self.desk, self._robot.mandate, self._robot.config
+        desk, active_orders, config = self.desk, self._robot.active_orders, self._robot.config
         if self.minutes is not None:
             self.minutes.keep(desk.machine.lines)
         if desk.decide(self._tick):
@@ -67,15 +67,15 @@ class OperatorsComponent(SystemComponent):
                 altitude = config.task.altitude or altitude
             fence = desk.fence
             area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
-            mandate.change(desk.task(config.task, altitude), area)
-        desk.restrain(mandate)
+            active_orders.change(desk.task(config.task, altitude), area)
+        desk.restrain(active_orders)
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Answer ground stations; they repeat a request that gets no answer."""
         return self.desk.notes()
 
     def status(self) -> Mapping[str, Any]:
-        return {"orders": self.desk.status(self._robot.mandate.motors, self._robot.geofence.told)}
+        return {"orders": self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)}
 
     def refused(self) -> Mapping[str, int]:
         return self.desk.refused

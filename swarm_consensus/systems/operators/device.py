@@ -14,7 +14,7 @@ from typing import Any
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import CommandSpec, Scenario
-from swarm_consensus.scenario.identities import ears_of, simulated_key, swarm_of
+from swarm_consensus.scenario.identities import simulated_key, swarm_of, verifier_of
 from swarm_consensus.scenario.roster import members, robot_names
 from swarm_consensus.simulation.device import Device, Now, Site
 from swarm_consensus.systems.operators.attackers import Attackers
@@ -74,7 +74,7 @@ class _Station:
         self._from, self._again = round(command.at_s * rate), max(1, round(AGAIN_S * rate))
         self._until = None if command.until_s is None else round(command.until_s * rate)
         self._answered = False
-        self._verifier: FrameVerifier = ears_of(scenario)
+        self._verifier: FrameVerifier = verifier_of(scenario)
 
     def speaks(self, tick: int) -> bool:
         """Return whether the station transmits in this tick."""

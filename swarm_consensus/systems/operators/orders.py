@@ -465,24 +465,24 @@ class OrderDesk:
         given = self._obeyed.get("motion")
         return given is not None and given[1].action in _DESCENTS
 
-    def restrain(self, mandate: ActiveOrders) -> None:
+    def restrain(self, active_orders: ActiveOrders) -> None:
         """Copy the motion and arming orders into the robot's active orders."""
         motion, arming = [self._obeyed[about][1] if about in self._obeyed else None for about in ("motion", "arming")]
-        mandate.uncertain, mandate.released = self.behind, self.released
-        mandate.arming_at = None if arming is None else self._arming_at
-        mandate.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
+        active_orders.uncertain, active_orders.released = self.behind, self.released
+        active_orders.arming_at = None if arming is None else self._arming_at
+        active_orders.descent = Descent.NONE if motion is None else _DESCENTS.get(motion.action, Descent.NONE)
         is_newer = arming is not None and (motion is None or arming.index > motion.index)
         disarmed, halted = self.disarmed, self.halted
-        mandate.rearmed = is_newer and not disarmed
-        mandate.disarmed = mandate.halted = None
+        active_orders.rearmed = is_newer and not disarmed
+        active_orders.disarmed = active_orders.halted = None
         if disarmed:
-            mandate.disarmed = NOT_ARMED if arming is None else Hold(Reason.DISARMED, disarmed, arming.author)
+            active_orders.disarmed = NOT_ARMED if arming is None else Hold(Reason.DISARMED, disarmed, arming.author)
         if self.behind:
-            mandate.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
+            active_orders.halted = Hold(Reason.ORDERS_UNKNOWN, halted)
         elif halted:
-            mandate.halted = Hold(Reason.HALTED, halted, self._halted_by)
+            active_orders.halted = Hold(Reason.HALTED, halted, self._halted_by)
         halt_is_older = self._halt is None or self._halt[0][0] < self._arming_at
-        mandate.halt_yields = bool(disarmed) and is_newer and halt_is_older and not self.behind
+        active_orders.halt_yields = bool(disarmed) and is_newer and halt_is_older and not self.behind
 
     # reporting
 

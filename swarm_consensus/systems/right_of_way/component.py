@@ -23,8 +23,8 @@ from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.potential import attraction, saturate
 from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.component import Override, SystemComponent
 from swarm_consensus.robot.frame_builder import note
-from swarm_consensus.robot.part import Override, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.right_of_way.intents import LAST, TOPIC, Intent, Other, Place, meant, read, told
@@ -92,7 +92,7 @@ class RightOfWay(SystemComponent):
         if isinstance(message, Note) and message.topic == TOPIC:
             self._heard[sender] = tick, message.words
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         """Decide a few times per second whether to make way."""
         if (context.tick + self._index) % self._every:
             return
@@ -101,7 +101,7 @@ class RightOfWay(SystemComponent):
             self._lanes, self._closed, self._entered = lanes, None, (None, 0)
         self._mine, self._words = None, ()
         situation = None if lanes is None else self._robot.situation(context)
-        errand = self._robot.parts.aim()
+        errand = self._robot.components.aim()
         self._urgent = errand is not None  # another system steers it, so it goes first and the others make way
         goal = errand if errand is not None or situation is None else situation.goal
         if lanes is not None and situation is not None and goal is not None:
@@ -133,8 +133,8 @@ class RightOfWay(SystemComponent):
             )
         if self._level is not None:
             pull = attraction(here, self._robot.planner.ahead(here, goal), goal, GAIN, situation.speed)
-            wish = climbing(pull, float(here[2]), self._level, situation.speed)
-            return Override(PreferredVelocity(wish, arrived=False, keeps_course=True))
+            preferred = climbing(pull, float(here[2]), self._level, situation.speed)
+            return Override(PreferredVelocity(preferred, arrived=False, keeps_course=True))
         if self._closed is not None or (self._past and not mine.home):
             pull = attraction(here, self._ways(lanes).waypoint(here, goal), goal, GAIN, situation.speed)
             return Override(PreferredVelocity(pull, arrived=False, keeps_course=mine.inside))

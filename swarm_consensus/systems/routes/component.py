@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.robot.part import SystemComponent
+from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 
 THERE = 0.3  # m, within which a waypoint is reached
@@ -21,22 +21,22 @@ class Route:
 
 class RouteComponent(SystemComponent):
     def __init__(self, route: Route, robot: RobotContext) -> None:
-        self._route, self._mandate, self._dims = route, robot.mandate, robot.config.vehicle.dims
-        self._mission = robot.mandate.task
+        self._route, self._active_orders, self._dims = route, robot.active_orders, robot.config.vehicle.dims
+        self._mission = robot.active_orders.task
         self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
 
     def act(self, position: Array | None) -> None:
         """Advance to the next waypoint after the wait. The route pauses while an operator's order is in force."""
-        mandate, places = self._mandate, self._route.places
-        if position is None or not self._is_in_force(mandate.task):
+        active_orders, places = self._active_orders, self._route.places
+        if position is None or not self._is_in_force(active_orders.task):
             return
         if length((position - places[self._next])[: self._dims]) < THERE:
             self._stayed += 1
             is_last = self._next == len(places) - 1 and not self._route.repeats
             if self._stayed > self._route.stay and not is_last:
                 self._next, self._stayed = (self._next + 1) % len(places), 0
-        if mandate.task.goal is not places[self._next]:
-            mandate.change(replace(mandate.task, goal=places[self._next]), mandate.area)
+        if active_orders.task.goal is not places[self._next]:
+            active_orders.change(replace(active_orders.task, goal=places[self._next]), active_orders.area)
 
     def _is_in_force(self, task: Task) -> bool:
         """Return whether no order has replaced the mission's goal or behaviour.

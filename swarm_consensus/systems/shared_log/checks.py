@@ -13,7 +13,7 @@ from swarm_consensus.scenario import Agreement, Scenario, When
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.losses import deaths_of, end_of_majority
 from swarm_consensus.scenario.roster import members, robot_names
-from swarm_consensus.systems.shared_log.configuration import facts_of, mesh_of, settings_of, times_of, voters_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of, settings_of, times_of, voters_of
 
 MOST = 7  # voters: each one costs messages, and 7 already tolerate three crashes
 LEAST = 96  # bytes that a job or permit entry needs with the longest names and largest numbers
@@ -138,7 +138,7 @@ def _setting_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]
 
 def notes(scenario: Scenario) -> Iterator[str]:
     """Yield warnings about the fault tolerance and availability that the voters give."""
-    log = facts_of(scenario)
+    log = log_config_of(scenario)
     if log is None or scenario.agreement is None:
         return
     config = log.config(len(robot_names(scenario)))

@@ -17,8 +17,8 @@ from swarm_consensus.agreement.turns import GIVEN, LOCKS, told
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.kinds import RULING, PacketHandler
 from swarm_consensus.plugins import PluginError
+from swarm_consensus.robot.component import Priority, Switch, SystemComponent
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.robot.part import Priority, Switch, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.jobs.worker import JOBS
@@ -98,7 +98,7 @@ class LogComponent(SystemComponent):
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
         swarm = b"" if trust is None else trust.swarm
-        self.teller = QueryServer(own, lambda: self.facts.state, self.journal, key, swarm)
+        self.query_server = QueryServer(own, lambda: self.facts.state, self.journal, key, swarm)
 
     def _join(self, alone: int) -> None:
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""
@@ -107,7 +107,7 @@ class LogComponent(SystemComponent):
         self.facts = LogNode(own, count, orders, config.rate, mesh, self.storage, self.machines, self._devices, alone)
         self._relay.readers.append(self.facts.take_in)
 
-    def takers(self) -> Mapping[bytes, PacketHandler]:
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {RULING: self._hear_executor} if self.facts.has_jobs else {}
 
     def _hear_executor(self, packet: bytes) -> None:
@@ -120,7 +120,7 @@ class LogComponent(SystemComponent):
     def act(self, position: Array | None) -> None:
         if self.reader is not None:
             self.facts.want(*self.reader.wanted(self._tick))
-        self.facts.act(self._robot.parts.value)
+        self.facts.act(self._robot.components.value)
         if self.reader is not None:
             self.reader.served(self.facts.reads)
 
@@ -130,7 +130,7 @@ class LogComponent(SystemComponent):
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Return a page of the log or of the journal."""
-        return self.teller.answer(question, now)
+        return self.query_server.answer(question, now)
 
     def switches(self) -> Mapping[str, Switch]:
         """Offer each named lock as a service."""
@@ -147,7 +147,7 @@ class LogComponent(SystemComponent):
         return {"facts": self.facts.standing(self._robot.config.names)}
 
     def refused(self) -> Mapping[str, int]:
-        questions = Counter({f"question {cause}": count for cause, count in self.teller.refused.items()})
+        questions = Counter({f"question {cause}": count for cause, count in self.query_server.refused.items()})
         return questions + self._devices.refused
 
     def close(self) -> None:

@@ -63,7 +63,7 @@ def condition_of(when: When, rate: int) -> Condition:
     return Condition(when.quantity, when.above, max(round(when.quiet_s * rate), 1))
 
 
-def facts_of(scenario: Scenario) -> LogConfig | None:
+def log_config_of(scenario: Scenario) -> LogConfig | None:
     """Return the log's settings, the same on all robots; None if the world has no log."""
     agreement = scenario.agreement
     if agreement is None:
@@ -85,7 +85,7 @@ def facts_of(scenario: Scenario) -> LogConfig | None:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    facts = facts_of(scenario)
+    facts = log_config_of(scenario)
     if facts is not None and layout_of(scenario).is_one:  # otherwise another system hosts the log
         from swarm_consensus.systems.shared_log.component import LogComponent  # noqa: PLC0415 - checks do not need it
 

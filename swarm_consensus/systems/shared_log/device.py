@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarm_consensus.robot.devices import EXECUTOR
-from swarm_consensus.scenario.identities import ears_of, voice_of
+from swarm_consensus.scenario.identities import verifier_of, voice_of
 from swarm_consensus.simulation.device import Device, Site
 from swarm_consensus.systems.jobs.device import JobExecutor
 
@@ -15,4 +15,4 @@ def devices(site: Site) -> Iterator[Device]:
     scenario = site.scenario
     if scenario.agreement is not None and scenario.agreement.jobs:
         loss, voice = scenario.radio.loss, voice_of(scenario, EXECUTOR)
-        yield JobExecutor(ears_of(scenario), site.rngs["answers"], loss, voice)
+        yield JobExecutor(verifier_of(scenario), site.rngs["answers"], loss, voice)

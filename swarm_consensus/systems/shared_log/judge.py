@@ -22,7 +22,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.shared_log.configuration import facts_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.layout import layout_of
 
 REPORT_S = 0.5  # s, status period over DDS
@@ -44,7 +44,7 @@ class LogJudge(Judge):
     """Tracks the log status of all robots."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        orders = facts_of(scenario)
+        orders = log_config_of(scenario)
         assert orders is not None
         self._scenario = scenario
         self._names = tuple(robot.name for robot in robots)

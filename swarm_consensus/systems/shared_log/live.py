@@ -23,7 +23,7 @@ from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.audit_log import fault
 from swarm_consensus.systems.operators.station import Seal
 from swarm_consensus.systems.shared_log.layout import layout_of
-from swarm_consensus.systems.shared_log.queries import is_told_by
+from swarm_consensus.systems.shared_log.queries import is_page_signed_by
 from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
@@ -98,7 +98,7 @@ def call(
     key = None if seal == "simulated" and (trust is None or trust.seal == "none") else signer
     accept: Callable[[bytes, bytes], bool] = lambda _, __: True  # noqa: E731
     if key is not None:
-        accept = lambda data, signature: is_told_by(data, signature, key, of)  # noqa: E731
+        accept = lambda data, signature: is_page_signed_by(data, signature, key, of)  # noqa: E731
     asker = QueryClient(names.index(robot), wanted, secrets.randbelow(FIRST), accept)
     return Call(scenario, names, robot, key, signer, of, asker)
 

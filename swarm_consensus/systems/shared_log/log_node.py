@@ -31,7 +31,7 @@ from swarm_consensus.agreement.sessions import Command, Machine, Outcome, Sessio
 from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
 from swarm_consensus.agreement.trigger import MissedRule, Times
-from swarm_consensus.agreement.turns import LOCKS, LockTurns
+from swarm_consensus.agreement.turns import LOCKS, LockClient
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.robot.devices import Devices
@@ -144,10 +144,10 @@ class LogNode:
         if orders.permits is not None:
             behind[PERMITS] = semaphores
             self.permits = self._dealings(orders.permits, semaphores)
-        self.locks: LockTurns | None = None
+        self.locks: LockClient | None = None
         if orders.locks:
             behind[LOCKS] = named = Semaphores(dict.fromkeys(orders.locks, 1))
-            self.locks = LockTurns(own, orders.lock_lease, named, lambda data: self.ask(pack(LOCKS, data)))
+            self.locks = LockClient(own, orders.lock_lease, named, lambda data: self.ask(pack(LOCKS, data)))
         self._machines = Machines(self._fenced(behind))
         self._requests = Requests(own, again=ROUND_TRIPS * 2 * max(orders.settings.delay_ticks, 1))
         self._storage: LogStorage = MemoryStorage(orders.config(count)) if storage is None else storage

@@ -102,7 +102,7 @@ def size_of(item: Entry | bytes) -> int:
     return len(_encoder.encode(item))
 
 
-def pack_told(told: LogPage, key: PrivateKey | None, swarm: bytes) -> bytes:
+def pack_page(told: LogPage, key: PrivateKey | None, swarm: bytes) -> bytes:
     """Encode a page, and sign it for a swarm if there is a key.
 
     Raises
@@ -114,7 +114,7 @@ def pack_told(told: LogPage, key: PrivateKey | None, swarm: bytes) -> bytes:
     return data if key is None else data + key.sign(PURPOSE + swarm, data)
 
 
-def read_told(data: bytes) -> tuple[LogPage, bytes]:
+def read_page(data: bytes) -> tuple[LogPage, bytes]:
     """Decode a page; return it with its unverified signature, or b'' if it has none.
 
     Raises
@@ -135,6 +135,6 @@ def read_told(data: bytes) -> tuple[LogPage, bytes]:
         raise FrameError("garbage") from None
 
 
-def is_told_by(data: bytes, signature: bytes, key: PublicKey, swarm: bytes) -> bool:
+def is_page_signed_by(data: bytes, signature: bytes, key: PublicKey, swarm: bytes) -> bool:
     """Verify the signature of a received page."""
     return key.verify(PURPOSE + swarm, data[: len(data) - len(signature)], signature)

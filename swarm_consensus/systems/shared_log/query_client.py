@@ -24,7 +24,7 @@ from swarm_consensus.systems.shared_log.queries import (
     LogQuestion,
     QueriedSection,
     pack_question,
-    read_told,
+    read_page,
 )
 
 AGAIN_S = 0.5  # retransmission timeout
@@ -101,7 +101,7 @@ class QueryClient:
         if self.done or self.fault:
             return
         try:
-            reply, signature = read_told(data)
+            reply, signature = read_page(data)
         except FrameError as error:
             self.refused[error.reason] += 1
             return

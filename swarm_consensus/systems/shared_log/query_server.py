@@ -23,7 +23,7 @@ from swarm_consensus.systems.shared_log.queries import (
     Lines,
     LogPage,
     LogQuestion,
-    pack_told,
+    pack_page,
     read_question,
     size_of,
 )
@@ -66,7 +66,7 @@ class QueryServer:
             elif not self._take_token(now):
                 self.refused["crowded"] += 1
             else:
-                return pack_told(self._page(question), self._key, self._swarm)
+                return pack_page(self._page(question), self._key, self._swarm)
         except FrameError as error:
             self.refused[error.reason] += 1
         return None

@@ -13,8 +13,8 @@ from swarm_consensus.network.authors import Authors
 from swarm_consensus.network.frame import Message, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.mesh_parts import AROUND, FRAGMENT, WIDEST
+from swarm_consensus.robot.component import Priority, SystemComponent
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.robot.part import Priority, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 
 PARCEL = FRAGMENT + WIDEST + AROUND  # bytes that one fragment may need
@@ -46,7 +46,7 @@ class Relay(SystemComponent):
     def say(self, room: int) -> tuple[Raw, ...]:
         return self.mesh.take(room)
 
-    def lacks(self) -> int:
+    def reserved_bytes(self) -> int:
         """Ask for the space of one fragment while any is waiting."""
         return PARCEL if self.mesh.waits else 0
 
@@ -83,12 +83,12 @@ class MeshChannel:
 
 def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:
     """Return the robot's relay. The first system that needs it creates it, with its settings."""
-    found = robot.parts.find(Relay)
+    found = robot.components.find(Relay)
     if found is None:
         config = robot.config
         authors = _authors(config.trust, robot.secrets)
         found = Relay(Mesh(config.index, len(config.roster), settings, config.rate, authors))
-        robot.parts.add(found)
+        robot.components.add(found)
     return found
 
 

@@ -9,7 +9,7 @@ from swarm_consensus.agreement.raft.membership import advice, members
 from swarm_consensus.agreement.raft.settings import LARGEST_MESSAGE
 from swarm_consensus.scenario import Agreement, Permits, Scenario, Squads
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.shared_log.configuration import facts_of, mesh_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of
 from swarm_consensus.systems.shared_log.log_node import SESSION
 from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, pack
 from swarm_consensus.systems.squads.logs import AROUND
@@ -94,7 +94,7 @@ def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
 
 def _state_size(scenario: Scenario, count: int) -> int:
     """Return an upper bound on the size of the entry that adopts a global state, bytes."""
-    log, large = facts_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
+    log, large = log_config_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
     if log is None:
         return 0
     things = (

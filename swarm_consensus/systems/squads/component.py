@@ -8,7 +8,7 @@ from typing import Any, cast
 
 from swarm_consensus.agreement.turns import GIVEN, told
 from swarm_consensus.arrays import Array
-from swarm_consensus.robot.part import Switch
+from swarm_consensus.robot.component import Switch
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.squads.ledger import CommonMachine
@@ -39,7 +39,7 @@ class SquadsComponent(LogComponent):
         self._member.begin(tick)
 
     def act(self, position: Array | None) -> None:
-        reader, value = self.reader, self._robot.parts.value
+        reader, value = self.reader, self._robot.components.value
         if reader is None:
             self._member.act(value)
             self.facts = self._member.log  # it may have changed squads

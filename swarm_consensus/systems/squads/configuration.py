@@ -14,7 +14,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, start_links
 from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.shared_log.configuration import facts_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.squads.formation import farther, form_squads
 from swarm_consensus.systems.squads.logs import AROUND, log_config
 from swarm_consensus.systems.squads.orders import SquadConfig
@@ -27,7 +27,7 @@ SILENCE = 4  # election timeouts after which a silent voter is replaced, by defa
 
 def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig | None:
     """Return the settings of all robots; None if the world has no squads."""
-    given, log = scenario.squads, facts_of(scenario)
+    given, log = scenario.squads, log_config_of(scenario)
     if given is None or log is None:
         return None
     rate = scenario.control.rate_hz

@@ -19,7 +19,7 @@ from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.layout import LogLayout
 from swarm_consensus.systems.squads.configuration import squads_of
-from swarm_consensus.systems.squads.ledger import SQUAD, OwnJobs, OwnPermits, SquadLedger, say_squad
+from swarm_consensus.systems.squads.ledger import SQUAD, OwnJobs, OwnPermits, SquadLedger, describe_squad_command
 from swarm_consensus.systems.squads.orders import SquadConfig
 
 
@@ -64,7 +64,7 @@ class SquadLogs(LogLayout):
 
     def say(self, machine: str, data: bytes) -> str:
         """Describe a command of the squad ledger."""
-        return say_squad(data) if machine == SQUAD else ""
+        return describe_squad_command(data) if machine == SQUAD else ""
 
     def settled(self, status: Status) -> int:
         """Return the number of applied global changes."""

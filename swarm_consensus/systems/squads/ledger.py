@@ -100,7 +100,7 @@ def read(data: bytes) -> _Request | None:
         return None
 
 
-def say_squad(data: bytes) -> str:
+def describe_squad_command(data: bytes) -> str:
     """Describe a command; return '' if it is malformed."""
     request = read(data)
     if isinstance(request, Mark):

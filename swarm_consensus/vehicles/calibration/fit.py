@@ -29,7 +29,7 @@ SHARPEST = 1000.0  # m/s^2, braking of a vehicle whose stopping distance is line
 TRACKING_FACTOR = 1.25  # safety factor on the tracking error: a mission turns differently from the zigzag
 CONTRADICTION = 1.5  # ratio above which two stopping distances from the same speed are inconsistent
 APART = 0.5  # m; gusts explain a difference of this plus 0.3 s of travel
-LONGEST_SILENCE_S = 5.0  # s, longest command timeout that a world file accepts
+MAX_COMMAND_TIMEOUT_S = 5.0  # s, longest command timeout that a world file accepts
 _NEAR = 5  # samples averaged to find the farthest point
 
 
@@ -118,7 +118,7 @@ def _gusts(stops: Sequence[Sequence[Stop]]) -> float:
     return math.sqrt(sum(squares) / len(squares))
 
 
-def fit_silence(silent: Stop, stops: Sequence[Sequence[Stop]], period: float) -> float:
+def fit_command_timeout(silent: Stop, stops: Sequence[Sequence[Stop]], period: float) -> float:
     """Return the command timeout, s, from the run `silent`, which is measured from the last command to rest.
 
     It is that run's distance minus the shortest stopping distance from the same speed (the last group of `stops`),
@@ -128,9 +128,9 @@ def fit_silence(silent: Stop, stops: Sequence[Sequence[Stop]], period: float) ->
     silence = (
         max(0.0, silent.distance + silent.uncertainty + STANDARD_ERRORS * _gusts(stops) - known) / silent.speed + period
     )
-    if silence > LONGEST_SILENCE_S:
+    if silence > MAX_COMMAND_TIMEOUT_S:
         raise CalibrationError(
-            f"the command timeout is {silence:.1f} s, must be at most {LONGEST_SILENCE_S:g}: shorten it in the "
+            f"the command timeout is {silence:.1f} s, must be at most {MAX_COMMAND_TIMEOUT_S:g}: shorten it in the "
             "driver or autopilot (ArduPilot: GUID_TIMEOUT)"
         )
     return silence

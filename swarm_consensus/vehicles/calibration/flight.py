@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 
 from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.vehicles.calibration.fit import (
-    LONGEST_SILENCE_S,
+    MAX_COMMAND_TIMEOUT_S,
     CalibrationError,
     Data,
     Stop,
-    fit_silence,
+    fit_command_timeout,
     fit_stops,
     fit_tracking,
     rounded,
@@ -97,7 +97,7 @@ class Flight:
         except CalibrationError as error:
             words = str(error)
         self.doing, self._stops = "stops", True
-        yield from self._pilot.rest(LONGEST_SILENCE_S + self._pilot.speed / SLOWEST)
+        yield from self._pilot.rest(MAX_COMMAND_TIMEOUT_S + self._pilot.speed / SLOWEST)
         return Ended(data, words)
 
     def _measure(self) -> Steps[Data]:
@@ -139,7 +139,7 @@ class Flight:
             self.doing = f"goes on without a command at {speed:.1f} m/s"
             yield from self._go_home()
             silent = yield from pilot.run(pilot.room.along * speed, silent=True)
-        return fit_silence(silent, stops, self._period)
+        return fit_command_timeout(silent, stops, self._period)
 
     def _follow(self, data: Data) -> Steps[Data]:
         """Fly the zigzag with the measured data, widening the tracking bound until the vehicle stays within it."""

@@ -13,8 +13,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import STOP, VelocityCommand
-from swarm_consensus.vehicles.calibration.fit import LONGEST_SILENCE_S, CalibrationError, Stop, measure_stop
-from swarm_consensus.vehicles.calibration.room import CRUISE_S, SPEED_UP_S, Room, least_room
+from swarm_consensus.vehicles.calibration.fit import MAX_COMMAND_TIMEOUT_S, CalibrationError, Stop, measure_stop
+from swarm_consensus.vehicles.calibration.room import CRUISE_S, SPEED_UP_S, Room, minimum_test_area
 from swarm_consensus.vehicles.calibration.track import OdometryTrack, Reading
 
 Kind = Literal["multirotor", "rover"]
@@ -79,7 +79,9 @@ class CalibrationPilot:
         speed = math.hypot(velocity[0], velocity[1])
         rest = place + velocity * (self.stopping_bound(speed) / max(speed, 1e-9))
         if self.room.beyond(rest) > 0.0:
-            least = max(least_room(self.speed, self._radius, *self._guess()), math.ceil(self.room.for_place(rest)))
+            least = max(
+                minimum_test_area(self.speed, self._radius, *self._guess()), math.ceil(self.room.for_place(rest))
+            )
             raise _OverrunError(
                 f"aborted at {speed:.1f} m/s: the vehicle would have left the test area of {self._length:.3g} "
                 f"m; use --room {least:g} or more, or a lower --speed"
@@ -208,7 +210,7 @@ class CalibrationPilot:
         """Repeat a command, or send none, until the vehicle stops moving along its course."""
         begin, passed, moves = self.time, 0.0, commanded
         while passed < REST_S or moves > 0.05 * commanded:
-            if passed > LONGEST_SILENCE_S + commanded / SLOWEST:
+            if passed > MAX_COMMAND_TIMEOUT_S + commanded / SLOWEST:
                 if moves < 0.3 * commanded + SPEED_TOLERANCE:  # in gusts it will not slow down further
                     return
                 raise _OverrunError(

@@ -12,7 +12,7 @@ from typing import TextIO
 from swarm_consensus.errors import InputError
 from swarm_consensus.vehicles.calibration.fit import Data
 from swarm_consensus.vehicles.calibration.pilot import Kind
-from swarm_consensus.vehicles.calibration.room import BEHIND, BESIDE, least_room
+from swarm_consensus.vehicles.calibration.room import BEHIND, BESIDE, minimum_test_area
 
 _SPEEDS, _RADII = (0.1, 50.0), (0.01, 10.0)  # m/s, m: the ranges of a world file; lower speeds are lost in noise
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*(/[A-Za-z][A-Za-z0-9_]*)*")
@@ -44,7 +44,7 @@ class Plan:
             problems.append(f"--radius is {self.radius:g} m, must be from {_RADII[0]:g} to {_RADII[1]:g}")
         if not (self.room > 0.0 and math.isfinite(self.room)):
             problems.append(f"--room is {self.room:g} m, must be the length of the test area in m")
-        if not problems and self.room < (least := least_room(self.speed, self.radius)):
+        if not problems and self.room < (least := minimum_test_area(self.speed, self.radius)):
             problems.append(
                 f"--room is {self.room:g} m, must be at least {least:g} for {self.speed:g} m/s and a radius of "
                 f"{self.radius:g} m: use a larger test area, or a lower --speed"

@@ -62,7 +62,7 @@ class Room:
         return self.start + along * self.along + left * self.left
 
 
-def least_room(
+def minimum_test_area(
     speed: float, radius: float, lag: float = _LAG, braking: float = _BRAKING, silence: float = _SILENCE
 ) -> float:
     """Return the length of test area, in whole m, that a calibration up to a speed needs.

@@ -15,7 +15,7 @@ from itertools import cycle, islice
 import numpy as np
 
 from swarm_consensus.arrays import Array, spatial
-from swarm_consensus.motion.safety.trail import beside_segment, pursue
+from swarm_consensus.motion.safety.trail import distance_to_segment, pursue
 from swarm_consensus.robot.following import Traits, admit, eased, follow, followed_point, rest_point
 from swarm_consensus.robot.vehicle import LEASH, VEHICLES, VehicleModel, pace
 from swarm_consensus.vehicles.calibration.fit import CalibrationError, Data
@@ -75,7 +75,7 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
 
 def _tracking_error(model: VehicleModel, point: Array, tail: Array, rest: Array) -> float:
     """Return the distance of the controlled point from the segment, m; horizontal only for a rover."""
-    return beside_segment(point[: model.dims], tail[: model.dims], rest[: model.dims])
+    return distance_to_segment(point[: model.dims], tail[: model.dims], rest[: model.dims])
 
 
 def _corners(room: Room, stopping_distance: float) -> Iterator[Array]:

@@ -30,15 +30,15 @@ from swarm_consensus.vehicles.crazyflie.requests import (
     Ascend,
     CrazyflieRequest,
     HandBack,
-    HeedVelocities,
     Land,
+    SelectVelocityController,
     SetMotors,
     WorldVelocity,
 )
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
-OBEYS_S = 0.5  # the firmware's command timeout
-HOVER_S = OBEYS_S - 0.1  # without a velocity command, after which the driver commands a hover
+FIRMWARE_TIMEOUT_S = 0.5  # the firmware's command timeout
+HOVER_S = FIRMWARE_TIMEOUT_S - 0.1  # without a velocity command, after which the driver commands a hover
 PATIENCE_S = 10.0  # hover time without commands before it lands
 LIFT_OFF_S = 10.0  # timeout from the first take-off request to the status that says it flies
 ODOMETRY_TIMEOUT_S = 0.5  # odometry timeout
@@ -233,7 +233,7 @@ class CrazyfliePilot:
             self._why = f"{self._failure}; {self._why}"
         if _idles(state) and self._orders.word == "disarmed":
             return self._again(now, SetMotors(False))
-        return [] if self._controller_set else self._again(now, HeedVelocities(), every=SLOW_RETRY_S)
+        return [] if self._controller_set else self._again(now, SelectVelocityController(), every=SLOW_RETRY_S)
 
     def _rising(self, now: float, state: CrazyflieState) -> list[CrazyflieRequest]:
         """Run the firmware's take-off. The firmware ignores repeated requests while it climbs."""

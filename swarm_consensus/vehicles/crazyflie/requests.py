@@ -44,8 +44,8 @@ class SetMotors:
 
 
 @dataclass(frozen=True, slots=True)
-class HeedVelocities:
+class SelectVelocityController:
     """Select the controller that accepts velocity setpoints. With any other, the first one causes a crash."""
 
 
-CrazyflieRequest: TypeAlias = WorldVelocity | HandBack | Ascend | Land | SetMotors | HeedVelocities
+CrazyflieRequest: TypeAlias = WorldVelocity | HandBack | Ascend | Land | SetMotors | SelectVelocityController

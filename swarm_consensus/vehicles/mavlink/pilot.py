@@ -33,7 +33,7 @@ from swarm_consensus.vehicles.mavlink.accuracy import Accuracy
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
 from swarm_consensus.vehicles.mavlink.parameters import Stated
-from swarm_consensus.vehicles.mavlink.place import Seen, VehiclePlace
+from swarm_consensus.vehicles.mavlink.place import Seen, WorldTransform
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE, TAKE_OFF, FlightOrder, Fly, Request, Stay
 from swarm_consensus.vehicles.mavlink.streams import Throttle, telemetry_requests
 from swarm_consensus.vehicles.mavlink.telemetry import IN_AIR, MULTIROTORS, ON_GROUND, TAKING_OFF, Telemetry
@@ -60,7 +60,7 @@ class FlightTask:
     speed: float  # m/s, the robot's limit
     altitude: float  # m, in the world frame, up to which the autopilot takes off
     origin: GeoPlace | None = None  # of the world frame
-    level: bool = True  # see `VehiclePlace`
+    level: bool = True  # see `WorldTransform`
     configure: bool = False  # correct wrong parameters
     extent: tuple[float, float] = (0.0, 0.0)  # m, distance and altitude that the autopilot's own fence must allow
 
@@ -88,7 +88,7 @@ class Pilot:
         self._orders = MotorOrders()
         self._throttle = Throttle()
         self._accuracy = Accuracy(task.origin is not None, task.level)
-        self._where = VehiclePlace(task.origin, task.model.height, task.level)
+        self._where = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
         self._asked = -math.inf  # when it last asked to arm
         self._had_mode = False  # while arming: the autopilot has been in our mode
@@ -105,7 +105,7 @@ class Pilot:
         heard.update(message, now)
         if heard.restarts != restarts:
             self._tuning, self._had_mode = None, False
-            self._where = VehiclePlace(self._task.origin, self._task.model.height, self._task.level)
+            self._where = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
         if heard.armed != armed:
             self._rising = heard.armed and now - self._asked < ANSWER_S
             self._flown = self._landing = self._had_mode = False

@@ -23,7 +23,7 @@ class Seen:
     time: float  # s, when it was measured, on the steady clock
 
 
-class VehiclePlace:
+class WorldTransform:
     """Transforms from the frame of a vehicle's estimator to the world frame.
 
     Parameters

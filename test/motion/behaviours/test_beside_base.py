@@ -53,9 +53,9 @@ def headings(relays: bool) -> list[float]:
             for i in range(2)
         ]
         wishes = [law(situation) for law, situation in zip(laws, seen_by, strict=True)]
-        said = tuple((index, Raw(wish.note)) for index, wish in enumerate(wishes) if wish.note)
+        said = tuple((index, Raw(preferred.note)) for index, preferred in enumerate(wishes) if preferred.note)
         handed = relay(seen(places[2], places[:2], own=2, tick=tick, notes=said, base=2)).note if relays else None
-    return [float(wish.velocity[1]) for wish in wishes]
+    return [float(preferred.velocity[1]) for preferred in wishes]
 
 
 def test_robots_connected_only_through_the_base_take_different_slots() -> None:

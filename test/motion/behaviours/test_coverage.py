@@ -9,7 +9,7 @@ from scipy.spatial import cKDTree
 from situations import SQUARE, brief, seen
 
 from swarm_consensus.motion.behaviour import Peak, Task
-from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, own_cell
+from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, voronoi_cell
 from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.safety.obstacles import Prism
 
@@ -18,15 +18,15 @@ BLOCK = Prism(np.array([[-1.0, -1.0], [1.0, -1.0], [1.0, 1.0], [-1.0, 1.0]]), 2.
 
 def test_single_robot_owns_everything_and_a_coincident_one_takes_nothing() -> None:
     samples = free_samples(SQUARE, (), 0.0)
-    assert own_cell(samples, np.ones(2), np.zeros((0, 2))).all()
-    assert own_cell(samples, np.ones(2), np.ones((3, 2))).all()
+    assert voronoi_cell(samples, np.ones(2), np.zeros((0, 2))).all()
+    assert voronoi_cell(samples, np.ones(2), np.ones((3, 2))).all()
 
 
 def test_cells_are_those_of_the_nearest_robot() -> None:
     samples, places = free_samples(SQUARE, (BLOCK,), 0.3), np.random.default_rng(0).uniform(-5, 5, (7, 2))
     _, nearest = cKDTree(places).query(samples)
     for index, place in enumerate(places):
-        mine = own_cell(samples, place, np.delete(places, index, axis=0))
+        mine = voronoi_cell(samples, place, np.delete(places, index, axis=0))
         np.testing.assert_array_equal(mine, nearest == index)
 
 
@@ -79,9 +79,9 @@ def test_known_peak_is_covered_better() -> None:
 @pytest.mark.parametrize("places", [np.zeros((0, 3)), np.zeros((4, 3)), np.full((2, 3), 40.0)])
 def test_preferred_velocity_is_finite_and_within_the_speed_limit(dims: int, places: np.ndarray) -> None:
     situation = seen(np.zeros(dims), places[:, :dims])
-    wish = Coverage(brief(Task("coverage"), dims=dims, obstacles=(BLOCK,)))(situation)
-    assert wish.velocity.shape == (dims,)
-    assert np.linalg.norm(wish.velocity) <= situation.speed + 1e-9
+    preferred = Coverage(brief(Task("coverage"), dims=dims, obstacles=(BLOCK,)))(situation)
+    assert preferred.velocity.shape == (dims,)
+    assert np.linalg.norm(preferred.velocity) <= situation.speed + 1e-9
 
 
 def test_robot_with_an_empty_cell_stays() -> None:

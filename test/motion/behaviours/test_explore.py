@@ -16,7 +16,7 @@ from swarm_consensus.evaluation.exploration import Exploration
 from swarm_consensus.motion.behaviour import PreferredVelocity, Task
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, AreaSurvey, in_sight
 from swarm_consensus.motion.behaviours.explore import HOME, Explore
-from swarm_consensus.motion.planning.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.robot.frame_builder import WORDS
 from swarm_consensus.scenario import Mission
@@ -89,7 +89,7 @@ def test_the_survey_of_a_large_area_fits_into_a_note() -> None:
 
 def test_grid_distance_accounts_for_walls() -> None:
     survey = AreaSurvey(SQUARE, (WALL,), 0.3)
-    cell = survey.nearest_way(np.array([3.0, 0.0]))
+    cell = survey.nearest_traversable(np.array([3.0, 0.0]))
     # the wall's end, (1, 4), and back: at least 2 sqrt(1 + 16) less what the grid's middles differ
     assert survey.distances(np.zeros((1, 2)))[0, cell] > 8.0
 
@@ -97,23 +97,23 @@ def test_grid_distance_accounts_for_walls() -> None:
 def test_robot_passes_a_door_narrower_than_a_cell() -> None:
     """The door is 1 cm wider than the robot and lies between cell centres."""
     walls = [Prism(np.array([[1.0, a], [1.2, a], [1.2, b], [1.0, b]]), 2.0) for a, b in ((-5, 0.0), (0.61, 5))]
-    ways = guidance_among([wall.polygon for wall in walls], SQUARE, 0.3)
+    ways = planner_for([wall.polygon for wall in walls], SQUARE, 0.3)
     briefing = replace(brief(TASK, index=1, obstacles=tuple(walls)), guidance=ways, way=ways.waypoint)
     survey = AreaSurvey(SQUARE, walls, 0.3)
     survey.seen[survey.centres[:, 0] < 1.2] = True
     here = np.array([-3.0, 4.0])
     assert np.isinf(survey.distances(here[None], survey.viewpoints())[0, survey.viewpoints()]).all()
-    wish = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.words()),))
+    preferred = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.words()),))
     door = np.array([1.1, 0.305]) - here
-    assert wish.velocity @ door > 0.99 * np.linalg.norm(wish.velocity) * np.linalg.norm(door) > 0.1
+    assert preferred.velocity @ door > 0.99 * np.linalg.norm(preferred.velocity) * np.linalg.norm(door) > 0.1
 
 
 def test_base_stays_and_reports_what_it_sees() -> None:
-    wish = Explore(brief(TASK))(seen(np.zeros(2), np.zeros((0, 2))))
-    assert not wish.velocity.any()
-    assert wish.note is not None
+    preferred = Explore(brief(TASK))(seen(np.zeros(2), np.zeros((0, 2))))
+    assert not preferred.velocity.any()
+    assert preferred.note is not None
     survey = AreaSurvey(SQUARE, (), 0.3)
-    assert survey.merge(msgspec.msgpack.decode(wish.note, type=bytes))
+    assert survey.merge(msgspec.msgpack.decode(preferred.note, type=bytes))
     assert survey.seen.any()
 
 
@@ -130,20 +130,20 @@ def test_robot_returns_to_the_base_when_done() -> None:
 def test_returning_robot_queues_behind_a_nearer_one(speed: float, stays: bool) -> None:
     base, other = [-4.0, 0.0], [-1.2, 0.0]
     moves = np.array([[0.0, 0.0], [-speed, 0.0]])
-    wish = asked(
+    preferred = asked(
         Explore(brief(TASK, index=1)),
         np.array([-0.4, 0.0]),
         np.array([base, other]),
         notes=(everything(),),
         other_velocity=moves,
     )
-    assert wish.arrived == stays
-    assert wish.velocity.any() != stays
+    assert preferred.arrived == stays
+    assert preferred.velocity.any() != stays
 
 
 def test_robot_stays_when_done_if_the_base_is_lost() -> None:
-    wish = asked(Explore(brief(TASK, index=1)), np.zeros(2), np.zeros((0, 2)), notes=(everything(),))
-    assert not wish.velocity.any()
+    preferred = asked(Explore(brief(TASK, index=1)), np.zeros(2), np.zeros((0, 2)), notes=(everything(),))
+    assert not preferred.velocity.any()
 
 
 def test_two_robots_take_their_nearer_sides() -> None:
@@ -161,7 +161,7 @@ def test_a_place_that_cannot_be_reached_is_left_for_a_while() -> None:
     law = Explore(brief(TASK, index=1))
     here, base = np.zeros(2), np.array([[0.0, -4.0]])
     wishes = [law(seen(here, base, own=1, tick=tick)).velocity for tick in range(400)]  # the robot stays blocked
-    directions = {tuple(np.round(wish / np.linalg.norm(wish), 1)) for wish in wishes if wish.any()}
+    directions = {tuple(np.round(preferred / np.linalg.norm(preferred), 1)) for preferred in wishes if preferred.any()}
     assert len(directions) > 1
 
 
@@ -170,24 +170,24 @@ def test_a_place_that_cannot_be_reached_is_left_for_a_while() -> None:
 def test_preferred_velocity_is_valid_for_any_note(dims: int, words: object) -> None:
     law = Explore(brief(TASK, index=1, dims=dims, obstacles=(WALL,)))
     for places in (np.zeros((0, dims)), np.zeros((4, dims)), np.full((2, dims), 40.0)):
-        wish = asked(law, np.zeros(dims), places, notes=(note(words),))
-        assert wish.velocity.shape == (dims,)
-        assert np.linalg.norm(wish.velocity) <= 0.6 + 1e-9
-        assert wish.note is None or len(wish.note) <= WORDS
+        preferred = asked(law, np.zeros(dims), places, notes=(note(words),))
+        assert preferred.velocity.shape == (dims,)
+        assert np.linalg.norm(preferred.velocity) <= 0.6 + 1e-9
+        assert preferred.note is None or len(preferred.note) <= WORDS
 
 
 def test_robot_follows_the_path_planner() -> None:
     law = Explore(replace(brief(TASK, index=1), way=lambda position, _: position + np.array([0.0, 1.0])))
-    wish = asked(law, np.zeros(2), np.zeros((0, 2)))
-    assert wish.velocity[0] == 0.0
-    assert wish.velocity[1] > 0.1
+    preferred = asked(law, np.zeros(2), np.zeros((0, 2)))
+    assert preferred.velocity[0] == 0.0
+    assert preferred.velocity[1] > 0.1
 
 
 def test_paths_avoid_lost_robots_where_possible() -> None:
     """A wall has two doors, and a lost robot blocks the nearer one."""
     walls = [Prism(np.array([[0, a], [0.2, a], [0.2, b], [0, b]]), 2.0) for a, b in ((-5, -4), (-2.5, 2.5), (4, 5))]
     survey, places = AreaSurvey(SQUARE, walls, 0.3), np.array([[-2.0, 3.0]])
-    cell = np.array([survey.nearest_way(np.array([2.0, 3.0]))])
+    cell = np.array([survey.nearest_traversable(np.array([2.0, 3.0]))])
     straight = survey.distances(places, cell)[0, cell[0]]
     doors = [Prism(np.array([[-1, y], [1, y], [1, y + 2.5], [-1, y + 2.5]], dtype=float), 2.0) for y in (2.0, -4.5)]
     survey.bury(doors[:1])

@@ -12,9 +12,9 @@ from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours.common.flock import (
     bump,
     flock_acceleration,
+    navigation_acceleration,
     phi_alpha,
     sigma_norm,
-    way_acceleration,
 )
 from swarm_consensus.motion.behaviours.flocking import Flocking
 
@@ -73,7 +73,7 @@ def test_velocities_are_evened_out() -> None:
 
 
 def test_feedback_vanishes_at_cruise_speed_far_from_the_goal() -> None:
-    push = way_acceleration(np.array([1e6, 0.0]), np.array([0.8, 0.0]), speed=0.8, gain=1.0)
+    push = navigation_acceleration(np.array([1e6, 0.0]), np.array([0.8, 0.0]), speed=0.8, gain=1.0)
     np.testing.assert_allclose(push, 0.0, atol=1e-9)
 
 
@@ -85,9 +85,9 @@ def test_preferred_velocity_is_finite_and_within_the_speed_limit(
 ) -> None:
     law = Flocking(brief(Task("flocking", goal=goal, spacing=1.0), dims=dims))
     situation = seen(np.zeros(dims), places[:, :dims], goal=None if goal is None else goal[:dims])
-    wish = law(situation)
-    assert wish.velocity.shape == (dims,)
-    assert np.linalg.norm(wish.velocity) <= situation.speed + 1e-9
+    preferred = law(situation)
+    assert preferred.velocity.shape == (dims,)
+    assert np.linalg.norm(preferred.velocity) <= situation.speed + 1e-9
 
 
 def test_one_robot_alone_without_a_goal_stays() -> None:

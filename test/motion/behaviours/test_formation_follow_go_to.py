@@ -57,8 +57,8 @@ def situation(
     return Situation(**(fields | changes))  # type: ignore[arg-type]
 
 
-def sound(wish: PreferredVelocity) -> bool:
-    return bool(np.isfinite(wish.velocity).all()) and float(np.linalg.norm(wish.velocity)) <= 0.6 + 1e-9
+def sound(preferred: PreferredVelocity) -> bool:
+    return bool(np.isfinite(preferred.velocity).all()) and float(np.linalg.norm(preferred.velocity)) <= 0.6 + 1e-9
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -82,7 +82,7 @@ def test_preferred_velocity_is_within_the_speed_limit(seed: int, dims: int, name
     for _ in range(3):
         others = rng.uniform(-3, 3, (3, dims))
         goal = rng.uniform(-3, 3, dims).tolist() if told else None
-        wish = act(
+        preferred = act(
             situation(
                 others.tolist(),
                 goal,
@@ -93,7 +93,7 @@ def test_preferred_velocity_is_within_the_speed_limit(seed: int, dims: int, name
                 other_velocity=rng.uniform(-1, 1, (3, dims)),
             )
         )
-        assert sound(wish)
+        assert sound(preferred)
 
 
 # --- formation --------------------------------------------------------------------------------------------------------
@@ -114,8 +114,8 @@ def drive(places: np.ndarray, goal: list[float] | None, ticks: int = 600) -> tup
             )
             for index, act in enumerate(acts)
         ]
-        places = places + 0.05 * np.array([wish.velocity for wish in wishes])
-        notes = tuple((index, Raw(wish.note)) for index, wish in enumerate(wishes) if wish.note)
+        places = places + 0.05 * np.array([preferred.velocity for preferred in wishes])
+        notes = tuple((index, Raw(preferred.note)) for index, preferred in enumerate(wishes) if preferred.note)
     return places, wishes
 
 
@@ -125,14 +125,14 @@ def test_formation_is_centred_on_the_goal() -> None:
     nearest = np.linalg.norm(places[:, None] - wanted[None], axis=-1)
     assert sorted(nearest.argmin(axis=1).tolist()) == [0, 1, 2, 3]
     assert nearest.min(axis=1).max() < 0.05
-    assert all(wish.arrived for wish in wishes)
+    assert all(preferred.arrived for preferred in wishes)
 
 
 def test_without_a_goal_it_forms_in_its_middle_and_does_not_drift() -> None:
     start = np.array([[-5.0, 1.0], [-4.0, 0.0], [-5.0, -1.0]])  # the first three slots of four robots: one died
     places, wishes = drive(start, None)
     np.testing.assert_allclose(places.mean(axis=0), start.mean(axis=0), atol=0.2)
-    assert all(wish.arrived for wish in wishes)
+    assert all(preferred.arrived for preferred in wishes)
 
 
 def test_converged_auction_is_sent_rarely() -> None:
@@ -148,8 +148,8 @@ def test_a_slot_hidden_from_where_the_centre_is_in_sight_is_reached_round_the_wa
     act = BEHAVIOURS["formation"](replace(told, task=Task("formation", slots=np.array([[2.0, 2.4, 0.0]]))))
     position = np.array([2.0, 0.2])
     for tick in range(400):
-        wish = act(situation([], [0.0, 0.0], tuple(position), tick=tick))
-        position = position + 0.05 * wish.velocity
+        preferred = act(situation([], [0.0, 0.0], tuple(position), tick=tick))
+        position = position + 0.05 * preferred.velocity
         assert not wall.contains(shapely.Point(position))  # it may graze: the filter keeps it clear
     np.testing.assert_allclose(position, [2.0, 2.4], atol=0.05)
 
@@ -160,21 +160,21 @@ def test_a_slot_hidden_from_where_the_centre_is_in_sight_is_reached_round_the_wa
 def test_the_others_head_for_the_leader_and_the_leader_for_the_goal() -> None:
     leader, follower = (BEHAVIOURS["follow"](briefing("follow", index)) for index in (0, 1))
     assert leader(situation([[-3.0, 0.0]], [5.0, 0.0])).velocity == pytest.approx([0.6, 0.0])
-    wish = follower(situation([[0.0, 4.0]], index=1))
-    assert wish.velocity == pytest.approx([0.0, 0.6])
-    assert not wish.arrived
+    preferred = follower(situation([[0.0, 4.0]], index=1))
+    assert preferred.velocity == pytest.approx([0.0, 0.6])
+    assert not preferred.arrived
 
 
 def test_followers_stop_without_the_leader() -> None:
-    wish = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[3.0, 0.0], [0.0, 3.0]], index=0))
-    assert wish.velocity == pytest.approx([0.0, 0.0])
-    assert wish.arrived
+    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[3.0, 0.0], [0.0, 3.0]], index=0))
+    assert preferred.velocity == pytest.approx([0.0, 0.0])
+    assert preferred.arrived
 
 
 def test_followers_near_the_leader_arrive_and_keep_their_distance() -> None:
-    wish = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[0.9, 0.0]], index=1))
-    assert wish.arrived
-    assert wish.velocity[0] < 0.0
+    preferred = BEHAVIOURS["follow"](briefing("follow", 1))(situation([[0.9, 0.0]], index=1))
+    assert preferred.arrived
+    assert preferred.velocity[0] < 0.0
 
 
 @pytest.mark.source
@@ -194,9 +194,9 @@ def test_hidden_leader_triggers_replanning_every_four_metres(monkeypatch: pytest
 
 
 def test_without_a_goal_and_without_links_a_robot_stays() -> None:
-    wish = BEHAVIOURS["go_to"](briefing("go_to"))(situation([[3.0, 0.0]], linked=np.array([False])))
-    assert wish.velocity == pytest.approx([0.0, 0.0])
-    assert wish.arrived
+    preferred = BEHAVIOURS["go_to"](briefing("go_to"))(situation([[3.0, 0.0]], linked=np.array([False])))
+    assert preferred.velocity == pytest.approx([0.0, 0.0])
+    assert preferred.arrived
 
 
 def test_duplicate_behaviour_name_is_refused() -> None:

@@ -42,8 +42,8 @@ def heard(position: np.ndarray, others: dict[int, tuple[float, float]], **change
     return replace(situation, others=np.array(list(others), dtype=np.intp), **changes)
 
 
-def word(wish: PreferredVelocity) -> int | None:
-    return None if wish.note is None else msgspec.msgpack.decode(wish.note, type=Links)
+def word(preferred: PreferredVelocity) -> int | None:
+    return None if preferred.note is None else msgspec.msgpack.decode(preferred.note, type=Links)
 
 
 # --- degenerate
@@ -53,43 +53,43 @@ def test_robot_without_an_informed_neighbour_stays_and_sends_its_count() -> None
     alone, ignorant = heard(WEST, {}), heard(WEST, {1: (3.0, 0.0)}, notes=((1, said(COUNT)),))
     strangers = heard(WEST, {1: (3.0, 0.0)}, notes=((1, said(0)),), linked=np.array([False]))
     for situation in (alone, ignorant, strangers):
-        wish = robot()(situation)
-        assert wish.velocity == pytest.approx([0.0, 0.0])
-        assert wish.arrived
-        assert word(wish) == COUNT
+        preferred = robot()(situation)
+        assert preferred.velocity == pytest.approx([0.0, 0.0])
+        assert preferred.arrived
+        assert word(preferred) == COUNT
 
 
 def test_no_notes_are_sent_if_all_are_informed() -> None:
-    wish = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(0)),)))
-    assert word(wish) is None
+    preferred = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(0)),)))
+    assert word(preferred) is None
 
 
 @given(st.binary(max_size=12))
 def test_arbitrary_notes_are_tolerated(words: bytes) -> None:
-    wish = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)), (9, said(0)))))
-    assert np.isfinite(wish.velocity).all()
+    preferred = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)), (9, said(0)))))
+    assert np.isfinite(preferred.velocity).all()
 
 
 @pytest.mark.parametrize("depth", [10, 900, 950, 970, 985])
 def test_deeply_nested_notes_are_tolerated(depth: int) -> None:
     words = b"\x91" * depth + b"\x00"
-    wish = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)),)))
-    assert np.isfinite(wish.velocity).all()
+    preferred = robot()(heard(WEST, {1: (3.0, 0.0)}, notes=((1, Raw(words)),)))
+    assert np.isfinite(preferred.velocity).all()
 
 
 # --- choice of the neighbour
 
 
 def test_informed_robot_answers_with_hop_count_zero() -> None:
-    wish = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(COUNT)),)))
-    assert word(wish) == 0
+    preferred = robot()(heard(WEST, {1: (3.0, 0.0)}, goal=np.array([4.0, 0.0]), notes=((1, said(COUNT)),)))
+    assert word(preferred) == 0
 
 
 def test_lowest_hop_count_is_followed_regardless_of_distance() -> None:
     others = {1: (-2.0, 0.0), 2: (3.0, 0.0), 3: (-1.0, 4.0)}
-    wish = robot()(heard(WEST, others, notes=((1, said(3)), (2, said(1)), (3, said(2)))))
-    assert wish.velocity[0] > 0.3
-    assert word(wish) == 2
+    preferred = robot()(heard(WEST, others, notes=((1, said(3)), (2, said(1)), (3, said(2)))))
+    assert preferred.velocity[0] > 0.3
+    assert word(preferred) == 2
 
 
 def test_choice_is_stable_and_silent_neighbours_expire() -> None:
@@ -111,16 +111,16 @@ def test_count_grows_until_all_stop_without_an_informed_robot() -> None:
             act(heard(WEST, {1 + own: (2.0, 0.0)}, notes=((1 + own, said(links[1 - own])),), tick=tick))
             for own, act in enumerate(acts)
         ]
-        links = [told for wish in wishes if (told := word(wish)) is not None]
+        links = [told for preferred in wishes if (told := word(preferred)) is not None]
     assert links == [COUNT, COUNT]
-    assert all(wish.arrived for wish in wishes)
+    assert all(preferred.arrived for preferred in wishes)
 
 
 def test_one_behind_a_wall_is_followed_round_it() -> None:
     act, place = robot(WALL), WEST
     for tick in range(400):
-        wish = act(heard(place, {1: (2.0, 0.5)}, notes=((1, said(0)),), tick=tick))
-        place = place + 0.05 * wish.velocity
+        preferred = act(heard(place, {1: (2.0, 0.5)}, notes=((1, said(0)),), tick=tick))
+        place = place + 0.05 * preferred.velocity
         assert not WALL.contains(shapely.Point(place))
     assert np.linalg.norm(place - [2.0, 0.5]) < 1.2
 

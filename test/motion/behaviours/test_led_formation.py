@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from situations import brief, seen
 
 from swarm_consensus.motion.behaviour import PreferredVelocity, Shape, Situation, Task
-from swarm_consensus.motion.behaviours.common.leader_track import LeaderNews, LeaderTrack
+from swarm_consensus.motion.behaviours.common.leader_track import LeaderState, LeaderTrack
 from swarm_consensus.motion.behaviours.common.mission_clock import MissionClock
 from swarm_consensus.motion.behaviours.common.slots import Places
 from swarm_consensus.motion.behaviours.formation import formation
@@ -30,8 +30,8 @@ def test_leader_is_unknown_before_the_first_update() -> None:
 
 def test_delayed_update_is_extrapolated() -> None:
     track = LeaderTrack(PERIOD)
-    track.hear(LeaderNews(10, (1000, 0), (500, 0)), 14)
-    track.hear(LeaderNews(8, (0, 0), (0, 0)), 15)  # overtaken
+    track.hear(LeaderState(10, (1000, 0), (500, 0)), 14)
+    track.hear(LeaderState(8, (0, 0), (0, 0)), 15)  # overtaken
     place, velocity = track.at(20) or (None, None)
     assert place == pytest.approx([1.25, 0.0])  # 10 ticks of 0.05 s at 0.5 m/s
     assert velocity == pytest.approx([0.5, 0.0])
@@ -39,14 +39,14 @@ def test_delayed_update_is_extrapolated() -> None:
 
 def test_silent_leader_is_assumed_stopped_after_a_second() -> None:
     track = LeaderTrack(PERIOD)
-    track.hear(LeaderNews(10, (1000, 0), (500, 0)), 10)
+    track.hear(LeaderState(10, (1000, 0), (500, 0)), 10)
     place, velocity = track.at(90) or (None, None)
     assert place == pytest.approx([1.5, 0.0])  # so that followers that have moved on need not turn back
     assert velocity == pytest.approx([0.0, 0.0])
 
 
-@pytest.mark.parametrize("news", [LeaderNews(99, (5, 5), (0, 0)), LeaderNews(9, (5, 5), (0, 0, 0)), None])
-def test_invalid_updates_are_ignored(news: LeaderNews | None) -> None:
+@pytest.mark.parametrize("news", [LeaderState(99, (5, 5), (0, 0)), LeaderState(9, (5, 5), (0, 0, 0)), None])
+def test_invalid_updates_are_ignored(news: LeaderState | None) -> None:
     track = LeaderTrack(PERIOD)
     track.hear(news, 10)
     assert track.news is None
@@ -119,9 +119,9 @@ def drive(spots: np.ndarray, ticks: int, delay: int = 4) -> tuple[np.ndarray, li
             others = np.array([other for other in range(len(spots)) if other != index])
             goal = np.array([50.0, 0.0]) if index == 0 else None
             wishes.append(law(replace(situation, others=others, velocity=velocity[index], goal=goal)))
-        velocity = np.array([wish.velocity for wish in wishes])
+        velocity = np.array([preferred.velocity for preferred in wishes])
         spots = spots + PERIOD * velocity
-        sent.append(tuple((index, Raw(wish.note)) for index, wish in enumerate(wishes) if wish.note))
+        sent.append(tuple((index, Raw(preferred.note)) for index, preferred in enumerate(wishes) if preferred.note))
     return spots, wishes
 
 
@@ -144,6 +144,6 @@ def test_robots_stay_without_leader_updates_or_a_goal() -> None:
     follower, leader = (formation(brief(LED, index=index, count=4)) for index in (1, 0))
     spots = np.array([[0.0, 0.0], [1.0, 0.0]])
     assert not follower(seen(spots[1], spots[:1], own=1)).velocity.any()
-    wish = leader(seen(spots[0], spots[1:]))
-    assert wish.arrived
-    assert not wish.velocity.any()
+    preferred = leader(seen(spots[0], spots[1:]))
+    assert preferred.arrived
+    assert not preferred.velocity.any()

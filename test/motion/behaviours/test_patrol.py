@@ -21,8 +21,8 @@ LATE = 1000  # tick
 def heading(patrol: Patrol, tick: int, other: np.ndarray, *told: object) -> str:
     """Return where a robot here goes, given another robot's position and note."""
     notes = tuple((1, Raw(msgspec.msgpack.encode(words))) for words in told)
-    wish = patrol(seen(HERE, other[None], tick=tick, notes=notes))
-    return "east" if wish.velocity[0] > 0.0 else "west"
+    preferred = patrol(seen(HERE, other[None], tick=tick, notes=notes))
+    return "east" if preferred.velocity[0] > 0.0 else "west"
 
 
 def said(going: int, *idle: int) -> list[object]:
@@ -80,8 +80,8 @@ def test_relayed_visit_still_ages() -> None:
     robots = [Patrol(brief(Task("patrol", points=np.array([EAST, WEST])))) for _ in range(2)]
     words: bytes | None = None
     for tick in range(LATE, 4 * LATE):
-        wish = robots[tick % 2](seen(WEST, WEST[None], tick=tick, notes=((1, Raw(words)),) if words else ()))
-        words = wish.note or words
+        preferred = robots[tick % 2](seen(WEST, WEST[None], tick=tick, notes=((1, Raw(words)),) if words else ()))
+        words = preferred.note or words
     assert max(int(robot._visited[0]) for robot in robots) <= 0
 
 
@@ -100,5 +100,5 @@ def test_unreachable_points_do_not_starve_the_others() -> None:
 @pytest.mark.parametrize("law", [Patrol, Coverage])
 def test_fallen_drone_climbs_back_to_its_starting_altitude(law: type) -> None:
     task = Task("patrol", points=np.array([EAST, WEST]), altitude=1.5)
-    wish = law(brief(task, dims=3))(seen(np.array([0.0, 1.0, 0.4]), np.zeros((0, 3))))
-    assert wish.velocity[2] > 0.0
+    preferred = law(brief(task, dims=3))(seen(np.array([0.0, 1.0, 0.4]), np.zeros((0, 3))))
+    assert preferred.velocity[2] > 0.0

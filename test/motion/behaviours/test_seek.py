@@ -22,5 +22,5 @@ def test_it_spreads_first_and_then_gathers(start: int) -> None:
 
 def test_restarted_robot_joins_the_gathered_swarm() -> None:
     law, place = Seek(brief(Task("seek", spread=5.0), count=2)), np.array([1.0, 0.0])
-    wish = law(seen(place, np.array([[-1.0, 0.0]]), tick=600, goal=np.array([-4.0, 0.0])))
-    assert wish.velocity[0] < 0.0
+    preferred = law(seen(place, np.array([[-1.0, 0.0]]), tick=600, goal=np.array([-4.0, 0.0])))
+    assert preferred.velocity[0] < 0.0

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from shapely import MultiPolygon, box, union_all
 
-from swarm_consensus.motion.planning.kept_corner import GOALS, NOTICED, KeptCorner
+from swarm_consensus.motion.planning.kept_corner import GOALS, NOTICED, WaypointCache
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 
 FENCE = np.array([[-9.0, -9.0], [9.0, -9.0], [9.0, 9.0], [-9.0, 9.0]])
@@ -32,7 +32,7 @@ class Counted:
 
 
 def test_planner_is_queried_once_per_corner_and_for_the_goal(monkeypatch: pytest.MonkeyPatch) -> None:
-    counted, kept = Counted(monkeypatch), KeptCorner(WAYS)
+    counted, kept = Counted(monkeypatch), WaypointCache(WAYS)
     here, goal = np.array([-8.0, -8.0]), np.array([8.0, 7.0])
     corners = len(WAYS.way(here, goal)) - 1
     steps = 0
@@ -48,28 +48,28 @@ def test_planner_is_queried_once_per_corner_and_for_the_goal(monkeypatch: pytest
 def test_path_stays_nearly_shortest_under_disturbance(
     here: np.ndarray, goal: np.ndarray, pushes: list[tuple[float, float]]
 ) -> None:
-    kept = KeptCorner(WAYS)
-    here, goal = WAYS.room_at(here), WAYS.room_at(goal)
+    kept = WaypointCache(WAYS)
+    here, goal = WAYS.nearest_free_point(here), WAYS.nearest_free_point(goal)
     for push in pushes:
         ahead = kept.waypoint(here, goal)
         over = float(np.hypot(*(ahead - here))) + (0.0 if ahead is goal else WAYS.distance(ahead, goal))
         assert over <= WAYS.distance(here, goal) + NOTICED + 1e-3  # walls are shrunk slightly for visibility tests
-        here = WAYS.room_at(here + 0.3 * (ahead - here) / max(float(np.hypot(*(ahead - here))), 0.3) + push)
+        here = WAYS.nearest_free_point(here + 0.3 * (ahead - here) / max(float(np.hypot(*(ahead - here))), 0.3) + push)
 
 
 def test_waypoint_does_not_depend_on_other_robots() -> None:
     places = np.random.default_rng(0).uniform(-8.0, 8.0, (40, 2))
     goal = np.array([8.0, 7.0])
-    alone = KeptCorner(WAYS)
+    alone = WaypointCache(WAYS)
     expected = [alone.waypoint(place, goal) for place in places]
-    one, other = KeptCorner(WAYS), KeptCorner(WAYS)
+    one, other = WaypointCache(WAYS), WaypointCache(WAYS)
     for place, ahead in zip(places, expected, strict=True):
         other.waypoint(-place, goal)
         np.testing.assert_array_equal(one.waypoint(place, goal), ahead)
 
 
 def test_it_keeps_corners_for_a_few_goals_only() -> None:
-    kept, here = KeptCorner(WAYS), np.array([-8.0, -8.0])
+    kept, here = WaypointCache(WAYS), np.array([-8.0, -8.0])
     for x in np.linspace(2.0, 8.0, 3 * GOALS):
         kept.waypoint(here, np.array([x, 8.0]))
     assert len(kept._headings) <= GOALS
@@ -77,7 +77,7 @@ def test_it_keeps_corners_for_a_few_goals_only() -> None:
 
 def test_waypoint_is_the_goal_without_walls() -> None:
     goal = np.array([3.0, 4.0, 1.0])
-    assert KeptCorner(ShortestPaths(MultiPolygon(), FENCE, 0.3)).waypoint(np.zeros(3), goal) is goal
+    assert WaypointCache(ShortestPaths(MultiPolygon(), FENCE, 0.3)).waypoint(np.zeros(3), goal) is goal
 
 
 def test_robot_just_past_a_corner_continues_around_it() -> None:

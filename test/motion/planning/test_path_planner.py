@@ -18,7 +18,7 @@ from scipy.sparse.csgraph import dijkstra
 from shapely import LineString, box
 
 from swarm_consensus.motion.planning import visibility_graph
-from swarm_consensus.motion.planning.path_planner import ROUND, ShortestPaths, guidance_among
+from swarm_consensus.motion.planning.path_planner import ROUND, ShortestPaths, planner_for
 
 FENCE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 U = shapely.union_all([box(1, -2, 1.5, 2), box(-1, 1.5, 1.5, 2), box(-1, -2, 1.5, -1.5)])  # open to the west
@@ -84,16 +84,16 @@ def test_evicted_goals_are_recomputed(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_robots_that_know_the_same_walls_share_a_map() -> None:
     wall = np.array([[1.0, -2.0], [1.5, -2.0], [1.5, 2.0], [1.0, 2.0]])
-    one = guidance_among([wall], FENCE, 0.3)
-    assert guidance_among([wall.copy()], FENCE.copy(), 0.3) is one
-    assert guidance_among([wall + 0.1], FENCE, 0.3) is not one
-    assert guidance_among([wall], FENCE, 0.31) is not one
-    assert guidance_among([wall], 0.9 * FENCE, 0.3) is not one
+    one = planner_for([wall], FENCE, 0.3)
+    assert planner_for([wall.copy()], FENCE.copy(), 0.3) is one
+    assert planner_for([wall + 0.1], FENCE, 0.3) is not one
+    assert planner_for([wall], FENCE, 0.31) is not one
+    assert planner_for([wall], 0.9 * FENCE, 0.3) is not one
 
 
 def test_path_avoids_a_concave_corner_of_the_geofence() -> None:
     angle = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 0.0], [0.0, 0.0], [0.0, 5.0], [-5.0, 5.0]])
-    path = walk(guidance_among([], angle, 0.3), np.array([-1.0, 4.0]), np.array([4.0, -1.0]))
+    path = walk(planner_for([], angle, 0.3), np.array([-1.0, 4.0]), np.array([4.0, -1.0]))
     assert np.linalg.norm(path[-1] - [4.0, -1.0]) < 0.1
     assert shapely.Polygon(angle).buffer(-0.15).covers(LineString(path))
 

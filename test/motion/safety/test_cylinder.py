@@ -23,10 +23,10 @@ def at(reference, tail=None):
     return place
 
 
-def filtered(own, other, wish, bounds=(5.0, 1.4), rho=1.0, column=False, escapes=False):
+def filtered(own, other, preferred, bounds=(5.0, 1.4), rho=1.0, column=False, escapes=False):
     into = Constraints(3, SPEED)
     keep_outside(into, Gap(own, other, *bounds, column), APART, rho, GAIN, False, escapes, "near")
-    passed = into.nearest(*wish)
+    passed = into.nearest(*preferred)
     assert passed.feasible
     return np.array([passed.x, passed.y, passed.z])
 
@@ -55,11 +55,11 @@ def closest(seed):
             if rng.random() > loss:
                 news[robot] = ends[1 - robot], tick
             known, since = news[robot]
-            wish = ends[1 - robot][0] - reference
-            wish = wish / np.linalg.norm(wish) + aside[robot]
-            wish *= SPEED / np.linalg.norm(wish)
+            preferred = ends[1 - robot][0] - reference
+            preferred = preferred / np.linalg.norm(preferred) + aside[robot]
+            preferred *= SPEED / np.linalg.norm(preferred)
             rho = SPEED * PERIOD * (tick + 1 - since)
-            ahead = reference + PERIOD * filtered(at(reference, tail), at(*known), wish, bounds, rho)
+            ahead = reference + PERIOD * filtered(at(reference, tail), at(*known), preferred, bounds, rho)
             moved.append((ahead, pursue(tail, ahead, 0.5, 2.9, PERIOD)))
         ends = moved
         least = min(least, true_distance(ends, *bounds))

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.limits import Limit, Limits, kind_said
+from swarm_consensus.motion.safety.limits import Limit, Limits, kind_of_label
 
 
 def rows(axis: np.ndarray, slope: float, bound: float) -> tuple[np.ndarray, np.ndarray]:
@@ -38,7 +38,7 @@ def unit(rng: np.random.Generator, dims: int) -> np.ndarray:
 )
 def test_label_names_the_kind_and_the_robot(limit: Limit, words: str) -> None:
     assert limit.words(("rover_1", "rover_2")) == words
-    assert kind_said(words) == limit.kind
+    assert kind_of_label(words) == limit.kind
 
 
 def test_a_half_space_that_cannot_bind_gives_no_row() -> None:

@@ -50,7 +50,7 @@ def distances(
     law: Law,
     rng: np.random.Generator,
     start: float,
-    wish: Callable[[np.ndarray, np.ndarray], np.ndarray],
+    preferred: Callable[[np.ndarray, np.ndarray], np.ndarray],
     *,
     ticks: int = 400,
     loss: float = 0.5,
@@ -76,7 +76,7 @@ def distances(
             uncertainty = speeds[1 - i] * PERIOD * (tick + 1 - news[i])
             limits = Constraints(dims, speeds[i])
             law(limits, measured(place(here[i]), place(other)), uncertainty, speeds[i])
-            moved[i, :dims] = let_through(limits, speeds[i] * wish(here[i], here[1 - i])[:dims])
+            moved[i, :dims] = let_through(limits, speeds[i] * preferred(here[i], here[1 - i])[:dims])
         for part in np.arange(1, 11) / 10:
             at = here + moved * PERIOD * part
             seen.append(np.linalg.norm(at[0] - at[1]))
@@ -93,8 +93,8 @@ def unit(rng: np.random.Generator, dims: int) -> np.ndarray:
 def circling(me: np.ndarray, other: np.ndarray) -> np.ndarray:
     """Circle the midpoint and drift outwards, which delay turns into a spiral."""
     out = (me - other) / np.linalg.norm(me - other)
-    wish = np.array([-out[1], out[0], out[2]]) + 0.3 * out
-    return wish / np.linalg.norm(wish)
+    preferred = np.array([-out[1], out[0], out[2]]) + 0.3 * out
+    return preferred / np.linalg.norm(preferred)
 
 
 def fleeing(me: np.ndarray, other: np.ndarray) -> np.ndarray:
@@ -129,10 +129,10 @@ class Wandering:
 )
 def test_a_link_never_exceeds_its_range(seed: int, dims: int, loss: float, delay: int, kind: str) -> None:
     rng = np.random.default_rng(seed)
-    wish = {"circling": circling, "fleeing": fleeing, "wandering": Wandering(rng)}[kind]
+    preferred = {"circling": circling, "fleeing": fleeing, "wandering": Wandering(rng)}[kind]
     start = rng.uniform(0.5, RANGE)
     speeds = (1.0, float(rng.uniform(0.2, 1.0)))
-    seen = distances(kept, rng, start, wish, loss=loss, delay=delay, dims=dims, tilted=True, speeds=speeds)
+    seen = distances(kept, rng, start, preferred, loss=loss, delay=delay, dims=dims, tilted=True, speeds=speeds)
     assert seen.max() <= RANGE + 1e-9
 
 
@@ -149,10 +149,10 @@ def test_bodies_never_come_nearer_than_their_separation(
     seed: int, dims: int, loss: float, delay: int, kind: str
 ) -> None:
     rng = np.random.default_rng(seed)
-    wish = {"chasing": chasing, "circling": circling, "wandering": Wandering(rng)}[kind]
+    preferred = {"chasing": chasing, "circling": circling, "wandering": Wandering(rng)}[kind]
     start = rng.uniform(APART, 3.0)
     speeds = (1.0, float(rng.uniform(0.2, 1.0)))
-    seen = distances(apart, rng, start, wish, loss=loss, delay=delay, dims=dims, tilted=True, speeds=speeds)
+    seen = distances(apart, rng, start, preferred, loss=loss, delay=delay, dims=dims, tilted=True, speeds=speeds)
     assert seen.min() >= APART - 1e-9
 
 

@@ -110,7 +110,7 @@ def run(
     law: Law,
     rng: np.random.Generator,
     kinds: tuple[Kind, Kind],
-    wish: str,
+    preferred: str,
     *,
     start: float = 4.0,
     ticks: int = 300,
@@ -143,8 +143,8 @@ def run(
             seen = measured(place(heads[i], tails[i]), place(known[1][1 - i], known[0][1 - i]))
             limits = Constraints(dims, kind.speed)
             law(limits, seen, rho, kind)
-            if tick % 10 == 0 or wish != "wandering":
-                wished[i] = WISHES[wish](heads, tails, i, rng)
+            if tick % 10 == 0 or preferred != "wandering":
+                wished[i] = WISHES[preferred](heads, tails, i, rng)
             asked = wished[i][:dims] * kind.speed / max(float(np.linalg.norm(wished[i][:dims])), 1e-9)
             share = rng.choice([1.0, rng.random()])  # a lagging vehicle slows its setpoint
             velocity[i, :dims] = share * let_through(limits, asked)
@@ -177,22 +177,22 @@ WORST = (
 @pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(*WORST)
-def test_segments_stay_apart(seed: int, dims: int, loss: float, delay: int, wish: str, silent: bool) -> None:
+def test_segments_stay_apart(seed: int, dims: int, loss: float, delay: int, preferred: str, silent: bool) -> None:
     rng = np.random.default_rng(seed)
     kinds, start = (drawn(rng, silent), drawn(rng, silent)), float(rng.uniform(APART, 8.0))
     dies = int(rng.integers(5, 200)) if silent else None
-    least, _ = run(apart, rng, kinds, wish, start=start, loss=loss, delay=delay, dims=dims, tilt=0.3, dies=dies)
+    least, _ = run(apart, rng, kinds, preferred, start=start, loss=loss, delay=delay, dims=dims, tilt=0.3, dies=dies)
     assert least >= APART - 1e-6
 
 
 @pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(*WORST)
-def test_links_are_kept(seed: int, dims: int, loss: float, delay: int, wish: str, silent: bool) -> None:
+def test_links_are_kept(seed: int, dims: int, loss: float, delay: int, preferred: str, silent: bool) -> None:
     rng = np.random.default_rng(seed)
     kinds, start = (drawn(rng, silent), drawn(rng, silent)), float(rng.uniform(1.0, RANGE))
     dies = int(rng.integers(5, 200)) if silent else None
-    _, most = run(kept, rng, kinds, wish, start=start, loss=loss, delay=delay, dims=dims, tilt=0.3, dies=dies)
+    _, most = run(kept, rng, kinds, preferred, start=start, loss=loss, delay=delay, dims=dims, tilt=0.3, dies=dies)
     assert most <= RANGE + 1e-6
 
 
@@ -200,17 +200,17 @@ SLOW = Kind(speed=3.0, lag=0.5, braking=2.0)
 
 
 @pytest.mark.parametrize(("mutant", "preferred"), [(trusting, "chasing"), (sudden, "hunting")])
-def test_mutants_come_too_near(mutant: Callable[[Law], Law], wish: str) -> None:
+def test_mutants_come_too_near(mutant: Callable[[Law], Law], preferred: str) -> None:
     kinds = Kind(3.0, 0.8, 1.0), Kind(4.0, 0.1, 8.0)  # the first one's body is 7 m behind at full speed
-    least = min(run(mutant(apart), np.random.default_rng(s), kinds, wish, start=8.0)[0] for s in range(8))
+    least = min(run(mutant(apart), np.random.default_rng(s), kinds, preferred, start=8.0)[0] for s in range(8))
     assert least < APART - 0.1
 
 
 @pytest.mark.parametrize("mutant", [trusting, sudden])
 def test_mutants_lose_the_link(mutant: Callable[[Law], Law]) -> None:
-    wish = "wandering" if mutant is trusting else "travelling"
+    preferred = "wandering" if mutant is trusting else "travelling"
     kinds = SLOW, Kind(speed=2.0, lag=0.5, braking=1.0)
-    most = max(run(mutant(kept), np.random.default_rng(s), kinds, wish, start=7.0)[1] for s in range(10))
+    most = max(run(mutant(kept), np.random.default_rng(s), kinds, preferred, start=7.0)[1] for s in range(10))
     assert most > RANGE + 0.1
 
 

@@ -71,8 +71,8 @@ class Wandering:
         if self._rng.random() < 0.05:
             self._kind, self._way = int(self._rng.integers(4)), self._rng.normal(size=3)
         link = (other - me) / max(float(np.linalg.norm(other - me)), 1e-9)
-        wish = [self._way, wall + 0.5 * self._way, wall + link, wall - link][self._kind]
-        return np.asarray(wish / np.linalg.norm(wish))
+        preferred = [self._way, wall + 0.5 * self._way, wall + link, wall - link][self._kind]
+        return np.asarray(preferred / np.linalg.norm(preferred))
 
 
 class Blind(Sight):
@@ -154,13 +154,13 @@ def run(
             if stay[i]:
                 continue
             rho = speeds[1 - i] * PERIOD * max(0, tick + 1 - max(news[i], said[news[i]][1 - i]))
-            wish = speeds[i] * wishes[i](here[i], here[1 - i], push(pieces, here))[: dims[i]]
+            preferred = speeds[i] * wishes[i](here[i], here[1 - i], push(pieces, here))[: dims[i]]
             limits = Constraints(dims[i], speeds[i])
             space.keep_clear(limits, place(here[i]), CLEARANCE, 1.0, GAIN)
             known, rho_of, margin = other[None], np.array([rho]), np.array([MARGIN])
             keep_in_sight(limits, sight.limits(here[i], known, rho_of, margin, speeds[i], PERIOD, GAIN, dims[i]))
             share = rng.choice([1.0, rng.random()])  # a lagging vehicle slows its setpoint
-            moved[i, : dims[i]] = share * let_through(limits, wish)
+            moved[i, : dims[i]] = share * let_through(limits, preferred)
         seen += [measure(pieces, heights, here + moved * PERIOD * part) for part in (0.2, 0.4, 0.6, 0.8, 1.0)]
         here = here + moved * PERIOD
         past.append(here.copy())
@@ -350,11 +350,11 @@ def test_a_chain_bends_round_the_end_of_a_wall() -> None:
 
     def to(goal: np.ndarray) -> Wish:
         # round the end of the wall, then to the goal
-        def wish(me: np.ndarray, *_: np.ndarray) -> np.ndarray:
+        def preferred(me: np.ndarray, *_: np.ndarray) -> np.ndarray:
             way = (goal if me[0] > 0.4 else np.array([0.5, 0.6, 0.06])) - me
             return np.asarray(way / max(1.0, float(np.linalg.norm(way))))
 
-        return wish
+        return preferred
 
     start = np.array([[-1.0, 0.6, 0.06], [-2.5, 0.6, 0.06]])
     seen, last = run(np.random.default_rng(0), WALL, start, (to(goals[0]), to(goals[1])), loss=0.3, delay=3, ticks=400)

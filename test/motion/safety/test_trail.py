@@ -11,7 +11,7 @@ from filtered import measured, place
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from swarm_consensus.motion.safety.trail import beside_segment, pursue
+from swarm_consensus.motion.safety.trail import distance_to_segment, pursue
 
 SEEDS = st.integers(0, 2**32)
 
@@ -25,7 +25,7 @@ def test_tail_moves_straight_to_the_setpoint_without_overshoot(
     tail, reference = rng.normal(size=(2, 3)) * rng.choice([1e-4, 0.1, 10.0])
     for _ in range(20):
         moved = pursue(tail, reference, lag, braking, period)
-        assert beside_segment(moved, tail, reference) <= 1e-9
+        assert distance_to_segment(moved, tail, reference) <= 1e-9
         tail = moved
     assert np.linalg.norm(pursue(reference, reference, lag, braking, period) - reference) == 0.0
 

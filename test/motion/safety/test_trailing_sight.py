@@ -73,8 +73,8 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             if rng.random() < 0.05:
                 wishes[i] = rng.normal(size=3)
             wall = push(pieces, np.array([rng.choice([0.0, 1.0]) * (tails - heads) + heads])[0])
-            wish = (wall + (0.0 if squeeze else 0.5) * wishes[i])[: dims[i]]
-            wish *= me.speed / max(float(np.linalg.norm(wish)), 1e-9)
+            preferred = (wall + (0.0 if squeeze else 0.5) * wishes[i])[: dims[i]]
+            preferred *= me.speed / max(float(np.linalg.norm(preferred)), 1e-9)
             both = tails[i], known[0][1 - i][None]
             limits, margin = Constraints(dims[i], me.speed), np.array([MARGIN])
             space.keep_clear(limits, place(heads[i], tails[i]), CLEARANCE, me.speed / gain, gain)
@@ -82,7 +82,7 @@ def run(seed: int, loss: float, delay: int, *, squeeze: bool, silent: bool, kind
             seen = sight.limits(heads[i], there, rho, margin, me.speed, ahead, gain, dims[i], both)
             keep_in_sight(limits, seen)
             share = rng.choice([1.0, rng.random()])
-            velocity[i, : dims[i]] = share * let_through(limits, wish)
+            velocity[i, : dims[i]] = share * let_through(limits, preferred)
         after = heads + PERIOD * velocity
         moved = np.array([pursue(tails[i], after[i], kinds[i].lag, kinds[i].braking, PERIOD) for i in (0, 1)])
         for part in (0.5, 1.0):

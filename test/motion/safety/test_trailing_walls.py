@@ -41,11 +41,11 @@ def run(seed: int, dims: int, *, whole: bool = True) -> float:
     head = np.zeros(3)
     while gap(walls, head, head) < CLEARANCE:
         head = np.array([*rng.uniform(-4.0, 4.0, 2), rng.uniform(0.3, 3.0) if dims == 3 else 0.06])
-    tail, least, wish = head, np.inf, rng.normal(size=3)
+    tail, least, preferred = head, np.inf, rng.normal(size=3)
     for _ in range(400):
         if rng.random() < 0.03:
-            wish = rng.normal(size=3)
-        asked = speed * wish[:dims] / np.linalg.norm(wish[:dims])
+            preferred = rng.normal(size=3)
+        asked = speed * preferred[:dims] / np.linalg.norm(preferred[:dims])
         limits = Constraints(dims, speed)
         space.keep_clear(limits, place(head, tail if whole else None), CLEARANCE, speed / gain, gain)
         velocity = np.zeros(3)

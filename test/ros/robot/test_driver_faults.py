@@ -32,8 +32,8 @@ class Flight:
         self.steady.pass_s(100.0)
         FromClock(self.node, RATE, CLOCK, self._tick, self.steady)
 
-    def _tick(self, stimulus: TickInput) -> None:
-        self.answers.append(self.agent.tick(stimulus))
+    def _tick(self, tick_input: TickInput) -> None:
+        self.answers.append(self.agent.tick(tick_input))
 
     def fly(self, ticks: int) -> None:
         for tick in range(START, START + ticks):

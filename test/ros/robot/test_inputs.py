@@ -68,8 +68,8 @@ def test_a_robot_with_sensors_waits_for_its_readings_of_the_same_tick() -> None:
     node.hear("readings", Float64MultiArray(data=[5.0]))  # has no tick
     assert stimuli == []
     node.hear("readings", readings(1, 9.0, 8.5))
-    (stimulus,) = stimuli
-    assert (stimulus.tick, stimulus.readings) == (1, (9.0, 8.5))
+    (tick_input,) = stimuli
+    assert (tick_input.tick, tick_input.readings) == (1, (9.0, 8.5))
 
 
 def test_stale_readings_are_dropped() -> None:
@@ -80,7 +80,7 @@ def test_stale_readings_are_dropped() -> None:
         node.clock.pass_s(passed)
         steady.pass_s(passed)
         source._look()
-    assert [stimulus.readings for stimulus in stimuli] == [(5.0,), ()]
+    assert [tick_input.readings for tick_input in stimuli] == [(5.0,), ()]
 
 
 def charged(tick: int, share: float) -> BatteryState:
@@ -108,7 +108,7 @@ def test_stale_charge_is_dropped() -> None:
         node.clock.pass_s(passed)
         steady.pass_s(passed)
         source._look()
-    assert [stimulus.charge for stimulus in stimuli] == [0.5, None]
+    assert [tick_input.charge for tick_input in stimuli] == [0.5, None]
 
 
 def test_odometry_or_bundle_alone_gives_no_input() -> None:
@@ -118,25 +118,25 @@ def test_odometry_or_bundle_alone_gives_no_input() -> None:
     node.hear("rx", heard(0))
     assert stimuli == []
     node.hear("rx", heard(1))
-    (stimulus,) = stimuli
-    assert stimulus.tick == 1
-    assert stimulus.odometry is not None
-    assert stimulus.odometry.position[0] == 1.0
-    assert stimulus.frames == (b"frame 1",)
+    (tick_input,) = stimuli
+    assert tick_input.tick == 1
+    assert tick_input.odometry is not None
+    assert tick_input.odometry.position[0] == 1.0
+    assert tick_input.frames == (b"frame 1",)
 
 
 def test_late_message_does_not_replace_a_newer_one() -> None:
     node, stimuli = from_world()
     for topic, message in (("odom", odometry(5)), ("odom", odometry(4)), ("rx", heard(5))):
         node.hear(topic, message)
-    assert [stimulus.tick for stimulus in stimuli] == [5]
+    assert [tick_input.tick for tick_input in stimuli] == [5]
 
 
 def test_silent_sensor_still_completes_an_input() -> None:
     node, stimuli = from_world()
     node.hear("odom", odometry_to_ros(None, 3, RATE, FRAMES))
     node.hear("rx", heard(3))
-    assert [(stimulus.tick, stimulus.odometry) for stimulus in stimuli] == [(3, None)]
+    assert [(tick_input.tick, tick_input.odometry) for tick_input in stimuli] == [(3, None)]
 
 
 @given(st.lists(st.tuples(st.sampled_from(["odom", "rx"]), st.integers(0, 6)), max_size=30))
@@ -144,12 +144,12 @@ def test_inputs_are_complete_unique_and_ordered_for_any_arrival_order(arrivals: 
     node, stimuli = from_world()
     for topic, tick in arrivals:
         node.hear(topic, odometry(tick) if topic == "odom" else heard(tick))
-    ticks = [stimulus.tick for stimulus in stimuli]
+    ticks = [tick_input.tick for tick_input in stimuli]
     assert ticks == sorted(set(ticks))
-    for stimulus in stimuli:
-        assert stimulus.odometry is not None
-        assert stimulus.odometry.tick == stimulus.tick
-        assert stimulus.frames == (b"frame %d" % stimulus.tick,)
+    for tick_input in stimuli:
+        assert tick_input.odometry is not None
+        assert tick_input.odometry.tick == tick_input.tick
+        assert tick_input.frames == (b"frame %d" % tick_input.tick,)
     newest = {topic: max((tick for name, tick in arrivals if name == topic), default=-1) for topic in ("odom", "rx")}
     if newest["odom"] == newest["rx"] >= 0:
         assert ticks[-1] == newest["rx"]
@@ -164,7 +164,7 @@ def test_non_bundle_is_ignored_in_lockstep(garbage: bytes) -> None:
         rubbish = frame_to_ros(garbage)
         for topic, message in (("odom", odometry(0)), ("rx", rubbish), ("rx", heard(0)), ("rx", rubbish)):
             node.hear(topic, message)
-        assert [stimulus.tick for stimulus in stimuli] == [0]
+        assert [tick_input.tick for tick_input in stimuli] == [0]
 
 
 class ByTheClock:
@@ -196,7 +196,7 @@ def test_unstarted_paused_or_rewound_clock_gives_no_tick(by_the_clock: ByTheCloc
     assert by_the_clock.look(0) == []  # simulated time before the first /clock message
     assert len(by_the_clock.look(50)) == 1
     assert [by_the_clock.look(tick) for tick in (50, 49, 0, 50)] == [[]] * 4
-    assert [stimulus.tick for stimulus in by_the_clock.look(51)] == [51]
+    assert [tick_input.tick for tick_input in by_the_clock.look(51)] == [51]
 
 
 def test_odometry_is_none_before_the_first_message_and_after_the_timeout(by_the_clock: ByTheClock) -> None:
@@ -216,8 +216,8 @@ def test_odometry_with_an_old_stamp_is_rejected_with_a_reason(by_the_clock: ByTh
     late = round(DEADMAN_S * RATE)
     by_the_clock.look(100)
     by_the_clock.node.hear("odom", odometry(100 - late))
-    (stimulus,) = by_the_clock.look(101)
-    assert (stimulus.odometry, stimulus.fault) == (None, "its stamp is 0.5 s behind this computer's ROS time")
+    (tick_input,) = by_the_clock.look(101)
+    assert (tick_input.odometry, tick_input.fault) == (None, "its stamp is 0.5 s behind this computer's ROS time")
     by_the_clock.node.hear("odom", odometry(102 - late))
     by_the_clock.node.hear("odom", odometry(100 - late))  # it does not replace a timely message either
     assert by_the_clock.look(102)[0].odometry.tick == 102 - late
@@ -260,9 +260,9 @@ def test_bundle_does_not_displace_frames(by_the_clock: ByTheClock) -> None:
 def test_damaged_bundle_is_passed_to_the_agent_as_a_frame(by_the_clock: ByTheClock) -> None:
     damaged = bundle(1, (b"frame",))[:-2]
     by_the_clock.node.hear("rx", frame_to_ros(damaged))
-    (stimulus,) = by_the_clock.look(1)
-    assert stimulus.frames == (damaged,)
-    response = Agent(orders()).tick(stimulus)
+    (tick_input,) = by_the_clock.look(1)
+    assert tick_input.frames == (damaged,)
+    response = Agent(orders()).tick(tick_input)
     assert response.status is not None
     assert response.status.dropped == 1
 

@@ -20,7 +20,14 @@ from swarm_consensus.robot.state import Odometry, TickInput
 from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
 from swarm_consensus.ros.parameters import check_types, read_parameters
 from swarm_consensus.ros.robot import robot_node
-from swarm_consensus.ros.robot.robot_parameters import TYPES, RobotParameters, Seal, check_orders, load_agent, warning
+from swarm_consensus.ros.robot.robot_parameters import (
+    TYPES,
+    RobotParameters,
+    Seal,
+    check_parameters,
+    load_agent,
+    warning,
+)
 from swarm_consensus.ros.sim import world_node
 from swarm_consensus.ros.sim.world_node import check_options
 from swarm_consensus.systems.shared_log.relay import Relay
@@ -104,20 +111,20 @@ def test_int_is_not_accepted_as_float_nor_bool_as_int() -> None:
 )
 def test_invalid_parameter_values_are_refused(given: dict[str, Any], namespace: str, said: str) -> None:
     with pytest.raises(SwarmError) as error:
-        check_orders(given, namespace)
+        check_parameters(given, namespace)
     assert sentence(error).startswith(said)
 
 
 def test_frames_fit_the_mtu() -> None:
     """IP and UDP take 28 bytes, RTPS 148 and authentication 81."""
     parameters = {"scenario": SWAP, "robot": "rover_west", "seal": "simulated"}
-    rooms = [load_agent(check_orders(parameters | more, "/")).config.room for more in ({}, {"mtu": 1420})]
+    rooms = [load_agent(check_parameters(parameters | more, "/")).config.room for more in ({}, {"mtu": 1420})]
     assert rooms == [1500 - 28 - 148 - 81, 1420 - 28 - 148 - 81]
 
 
 def test_robot_parameter_overrides_the_namespace() -> None:
-    assert check_orders({"scenario": "w"}, "/fleet/rover_1") == RobotParameters(Path("w"), "rover_1")
-    assert check_orders({"scenario": "w", "robot": "b"}, "/a").robot == "b"
+    assert check_parameters({"scenario": "w"}, "/fleet/rover_1") == RobotParameters(Path("w"), "rover_1")
+    assert check_parameters({"scenario": "w", "robot": "b"}, "/a").robot == "b"
 
 
 def test_every_field_has_a_parameter_type() -> None:

@@ -128,10 +128,10 @@ def test_odometry_is_published_every_tick_while_subscribed() -> None:
     told = [odometry_from_ros(data, RATE) for data in world.node.sent["/a/odom"]]
     given_ = [unpack_input(frame_from_ros(data)) for data in world.node.sent[f"/a/{TICK}"]]
     assert len(told) == 20
-    for (tick, odometry), stimulus in zip(told, given_, strict=True):
-        assert stimulus is not None
-        assert tick == stimulus.tick
-        assert same(odometry, stimulus.odometry)
+    for (tick, odometry), tick_input in zip(told, given_, strict=True):
+        assert tick_input is not None
+        assert tick == tick_input.tick
+        assert same(odometry, tick_input.odometry)
 
 
 def test_unreadable_reply_or_reply_to_another_tick_is_ignored() -> None:

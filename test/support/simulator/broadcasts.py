@@ -11,7 +11,7 @@ from simulator.dice import Dice
 from simulator.notary import Notary
 from swarm_consensus.agreement.byzantine.broadcast import Broadcast, BroadcastState, Say
 from swarm_consensus.agreement.byzantine.votes import Kind, cast, digest_of, is_proof
-from swarm_consensus.agreement.quorum import liars_tolerated
+from swarm_consensus.agreement.quorum import max_byzantine_faults
 
 VALUES = (b"north", b"south")
 
@@ -40,7 +40,7 @@ class Run:
         self.parts = parts or Components()
         self.dice = dice = Dice(seed)
         self.members = dice.pick((4, 4, 5, 7, 7, 10))
-        self.tolerated = liars_tolerated(self.members)
+        self.tolerated = max_byzantine_faults(self.members)
         shuffled = sorted(range(self.members), key=lambda _: dice.share())
         self.liars = tuple(shuffled[: self.tolerated + self.parts.extra_liars])
         self.sender = self.liars[0] if dice.chance(0.7) else shuffled[-1]

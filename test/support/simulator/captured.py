@@ -18,7 +18,7 @@ from simulator.notary import Notary
 from swarm_consensus.agreement.byzantine.decision import Decider, Timing
 from swarm_consensus.agreement.byzantine.messages import DecisionState, Letter, Message
 from swarm_consensus.agreement.byzantine.votes import is_proof
-from swarm_consensus.agreement.quorum import liars_tolerated
+from swarm_consensus.agreement.quorum import max_byzantine_faults
 
 BAD = 60  # ticks of a bad radio
 END = 4000  # ticks after which all must have decided; the doubled patience of a few views
@@ -72,7 +72,7 @@ class Run:
         self.dice = dice = Dice(seed)
         self.clock = Clock()
         members = dice.pick((4, 4, 5, 7, 7, 10))
-        tolerated = liars_tolerated(members)
+        tolerated = max_byzantine_faults(members)
         count = tolerated + self.parts.extra_liars
         shuffled = sorted(range(members), key=lambda _: dice.share())
         names = tuple(WAYS)

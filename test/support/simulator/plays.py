@@ -20,7 +20,7 @@ from swarm_consensus.agreement.byzantine.messages import (
     certificate_digest,
 )
 from swarm_consensus.agreement.byzantine.votes import Kind, SignedVote, cast, digest_of
-from swarm_consensus.agreement.quorum import liars_tolerated
+from swarm_consensus.agreement.quorum import max_byzantine_faults
 
 A, B = b"commit", b"abort"
 PLAY = b"play"
@@ -50,7 +50,7 @@ class Stage:
                 self.members[number] = parts.decider(
                     number,
                     members,
-                    liars_tolerated(members),
+                    max_byzantine_faults(members),
                     PLAY,
                     values.get(number, A),
                     lambda value: value in (A, B),

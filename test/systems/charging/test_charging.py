@@ -195,8 +195,8 @@ def drive(agent: Agent, at: Callable[..., object], charge: float, ticks: int, si
     """Simulate a robot that tracks its setpoint exactly."""
     path, place = [], (-6.0, 0.0, 0.06)
     for tick in range(since, since + ticks):
-        stimulus = replace(at(tick, place), charge=charge)
-        status = agent.tick(stimulus).status
+        tick_input = replace(at(tick, place), charge=charge)
+        status = agent.tick(tick_input).status
         assert status is not None
         place = behind(status.reference)
         path.append(status.reference[:2].copy())

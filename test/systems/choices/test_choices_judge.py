@@ -89,9 +89,9 @@ def test_robot_that_skips_a_frame_keeps_its_choice() -> None:
         agent = Agent(config, **parts)
         tick = agent.tick
 
-        def quiet(stimulus: TickInput, *, report: bool = True) -> TickOutput:
-            response = tick(stimulus, report=report)
-            return msgspec.structs.replace(response, frame=b"") if stimulus.tick == 130 else response
+        def quiet(tick_input: TickInput, *, report: bool = True) -> TickOutput:
+            response = tick(tick_input, report=report)
+            return msgspec.structs.replace(response, frame=b"") if tick_input.tick == 130 else response
 
         agent.tick = quiet  # type: ignore[method-assign]
         return agent

@@ -33,7 +33,7 @@ from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.frame_builder import WORDS
 from swarm_consensus.robot.state import TickInput
 from swarm_consensus.systems.estimates.component import EstimatesComponent
-from swarm_consensus.systems.estimates.quantities import MOST, Quantities, ToldValue, read, values_in, write
+from swarm_consensus.systems.estimates.quantities import MOST, Quantities, ValueEntry, read, values_in, write
 from swarm_consensus.systems.estimates.rounds import LAWS, QuantityConfig
 
 Orders = Callable[..., AgentConfig]
@@ -191,7 +191,7 @@ GARBAGE = st.one_of(
     ).map(msgspec.msgpack.encode),
     st.tuples(st.lists(NUMBERS, max_size=3), st.integers(-1, 300)).map(msgspec.msgpack.encode),
     st.builds(
-        lambda robot, age, value: msgspec.msgpack.encode(ToldValue((1.0,), 1, (Input(robot, age, tuple(value)),))),
+        lambda robot, age, value: msgspec.msgpack.encode(ValueEntry((1.0,), 1, (Input(robot, age, tuple(value)),))),
         st.integers(0, 300),
         st.integers(-2, 2**53 + 1),
         st.lists(NUMBERS, max_size=2),
@@ -231,7 +231,7 @@ def test_one_byzantine_robot_moves_the_plain_average() -> None:
         for tick in range(200):
             messages = [robot.tick(tick, (), NOWHERE, ()) for robot in robots]
             for j, robot in enumerate(robots):
-                robot.take_values(9, tick + 1, Values((write(ToldValue((100.0,), 4)),)))
+                robot.take_values(9, tick + 1, Values((write(ValueEntry((100.0,), 4)),)))
                 for i, message in enumerate(messages):
                     if i != j:
                         robot.take_values(i, tick + 1, spoken(message))
@@ -241,8 +241,8 @@ def test_one_byzantine_robot_moves_the_plain_average() -> None:
 def test_malformed_value_counts_among_the_f_faults() -> None:
     # F = 1 and the NaN exposes the one Byzantine robot, so the other neighbour is trusted at once
     (robot,) = swarm("resilient", [0.0], liars=1)
-    robot.take_values(1, 1, Values((write(ToldValue((math.nan,), 2)),)))
-    robot.take_values(2, 1, Values((write(ToldValue((4.0,), 2)),)))
+    robot.take_values(1, 1, Values((write(ValueEntry((math.nan,), 2)),)))
+    robot.take_values(2, 1, Values((write(ValueEntry((4.0,), 2)),)))
     robot.tick(1, (), NOWHERE, ())
     assert believed([robot]) == [2.0]
 
@@ -257,7 +257,7 @@ def longest(count: int, size: int) -> Raw:
     late = 2**40
     for tick in range(late, late + 3):
         for sender in range(100):
-            told = write(ToldValue((1e6,) * size, 255, (Input(sender + 150, 99, (1e6,) * size),)))
+            told = write(ValueEntry((1e6,) * size, 255, (Input(sender + 150, 99, (1e6,) * size),)))
             robot.take_values(sender + 150, tick, Values((told,) * count))
         message = robot.tick(tick, (), NOWHERE, ())
     return message
@@ -287,7 +287,7 @@ def test_the_longest_message_fits_beside_the_longest_note_and_everything_else(co
 
 def saying(tick: int, value: float) -> bytes:
     """Return a frame of robot 1 with a value and degree 1."""
-    values = packed(Values((write(ToldValue((value,), 1)),)))
+    values = packed(Values((write(ValueEntry((value,), 1)),)))
     return encode(Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values,)))
 
 
@@ -308,7 +308,7 @@ def test_the_goal_of_a_robot_may_be_what_the_swarm_agrees_on(orders: Orders, at:
     )
     agent.tick(at(0))
     for tick in range(1, 60):
-        values = packed(Values((write(ToldValue((9.0, 2.0), 1)),)))
+        values = packed(Values((write(ValueEntry((9.0, 2.0), 1)),)))
         frame = Frame(1, tick, tick, (0.0, 2.0, 1.0), (0.0, 0.0, 0.0), b"\x01", False, (values,))
         response = agent.tick(at(tick, frames=(encode(frame),)))
     np.testing.assert_allclose(response.status.values[0].value, [9.0, 2.0])

@@ -20,7 +20,7 @@ from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.systems.estimates.configuration import inputs, quantities_of, strength
 from swarm_consensus.systems.estimates.device import QuantitySensors
 from swarm_consensus.systems.estimates.liars import Liars
-from swarm_consensus.systems.estimates.quantities import ToldValue, values_in, write
+from swarm_consensus.systems.estimates.quantities import ValueEntry, values_in, write
 
 FIELD = {"base": 10, "peaks": [{"at_m": [1, 0], "width_m": 2, "weight": 6}]}
 MEETING = {"name": "meeting", "source": "position", "law": "resilient", "liars": 1}
@@ -193,7 +193,7 @@ def test_readings_are_the_truth_with_bias_and_noise_and_draw_the_same_whoever_th
 
 
 def spoken(sender: int, tick: int = 40) -> bytes:
-    entries = (write(ToldValue((5.0, 6.0), 3)), write(ToldValue((20.0,), 3)))
+    entries = (write(ValueEntry((5.0, 6.0), 3)), write(ValueEntry((20.0,), 3)))
     news = Sightings((Sighting(2, 7, 1.0, 2.0, 3.0),))
     return encode(
         Frame(

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from systems.operators.desks import CONFIG, FENCE
 
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.motion.planning.path_planner import guidance_among
+from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.robot.active_orders import Area
@@ -167,11 +167,11 @@ def test_robot_stays_inside_for_any_preferred_velocity(corners: list[fences.Corn
     assert enclosure.told == "inside"
     assert enclosure.wall is not None
     for _ in range(40):
-        wish = np.array(data.draw(st.tuples(st.floats(-0.6, 0.6), st.floats(-0.6, 0.6))))
+        preferred = np.array(data.draw(st.tuples(st.floats(-0.6, 0.6), st.floats(-0.6, 0.6))))
         limits = Constraints(2, 0.6)
         enclosure.wall.keep_clear(limits, place(here), CLEAR, 0.2, 3.0)
-        wish = let_through(limits, wish)
-        here[:2] += wish / 20.0
+        preferred = let_through(limits, preferred)
+        here[:2] += preferred / 20.0
     reach = shapely.Polygon(corners).exterior.distance(shapely.Point(here[:2]))
     assert shapely.Polygon(corners).contains(shapely.Point(here[:2]))
     assert reach >= CLEAR - 5e-3  # a corner that points inwards is rounded by short straight pieces
@@ -202,9 +202,9 @@ def test_what_behaviours_say_goes_by_a_topic_that_a_frame_takes_with_any_fence()
 
     agent = Agent(CONFIG)
     for name in BEHAVIOURS:
-        agent._mandate.change(Task(name, leader=1, base=1, slots=np.zeros((3, 3)), spread=1.0), None)
+        agent._active_orders.change(Task(name, leader=1, base=1, slots=np.zeros((3, 3)), spread=1.0), None)
         agent._geofence.order(Area(2**40 + 999, SQUARE))
-        agent._arbiter.take_up()
+        agent._arbiter.reconfigure()
         assert len(agent._arbiter.topic) <= 16
         assert agent._arbiter.topic.startswith(f"{name} ")
 
@@ -213,8 +213,8 @@ def test_ways_in_an_ordered_fence_are_those_of_a_map_made_for_it() -> None:
     wall = Prism(np.array([[-1.0, -2.0], [0.5, -2.0], [0.5, 1.0], [-1.0, 1.0]]), 2.0)
     ordered = np.array([[-4.0, -3.5], [3.5, -4.0], [4.0, 3.0], [0.0, 2.8], [-3.5, 4.0]])
     planner = PathPlanner(replace(CONFIG, obstacles=(wall,)), CLEAR)
-    planner.take_up(Task("go_to", goal=np.array([3.0, 0.0, 0.0])), ordered, 3.0)
-    anew = guidance_among([wall.polygon], ordered, CLEAR)
+    planner.reconfigure(Task("go_to", goal=np.array([3.0, 0.0, 0.0])), ordered, 3.0)
+    anew = planner_for([wall.polygon], ordered, CLEAR)
     free = shapely.Polygon(ordered).buffer(-CLEAR - 0.01).difference(shapely.Polygon(wall.polygon).buffer(CLEAR + 0.01))
     spots = np.random.default_rng(0).uniform(-4.0, 4.0, (60, 2))
     spots = spots[shapely.contains_xy(free, *spots.T)]

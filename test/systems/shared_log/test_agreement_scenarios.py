@@ -11,7 +11,7 @@ from swarm_consensus.evaluation.weaker import weaker
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.reading.form import form_problems
-from swarm_consensus.systems.shared_log.configuration import facts_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of
 
 
 def content(count: int = 5, **parts: Any) -> dict[str, Any]:
@@ -38,7 +38,7 @@ def scenario(count: int = 5, **parts: Any) -> Scenario:
 def test_choice_of_voters(count: int, voters: list[str] | None, chosen: tuple[int, ...]) -> None:
     world = scenario(count, agreement={"voters": voters})
     assert check(world) == []
-    orders = facts_of(world)
+    orders = log_config_of(world)
     assert orders is not None
     assert orders.voters == chosen
     config = orders.config(count)
@@ -47,7 +47,8 @@ def test_choice_of_voters(count: int, voters: list[str] | None, chosen: tuple[in
 
 def test_times_become_ticks_and_a_slow_radio_makes_the_mesh_patient() -> None:
     fast, slow = (
-        facts_of(scenario(radio={"range_m": 8, "delay_s": delay}, agreement={"report_s": 2})) for delay in (0.0, 0.2)
+        log_config_of(scenario(radio={"range_m": 8, "delay_s": delay}, agreement={"report_s": 2}))
+        for delay in (0.0, 0.2)
     )
     assert fast is not None
     assert slow is not None
@@ -66,7 +67,7 @@ def test_times_become_ticks_and_a_slow_radio_makes_the_mesh_patient() -> None:
     ],
 )
 def test_signed_messages_have_twice_the_room_unless_somebody_says_otherwise(parts: dict[str, Any], budget: int) -> None:
-    orders = facts_of(scenario(**parts))
+    orders = log_config_of(scenario(**parts))
     assert orders is not None
     assert orders.mesh.bytes_s == budget
 

@@ -31,7 +31,7 @@ from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs
 from swarm_consensus.systems.operators.journal import journal_table, rulings_table
 from swarm_consensus.systems.operators.station import Seal
 from swarm_consensus.systems.shared_log.live import Call, believed, call, check, flaw, log_of, refusals, standing
-from swarm_consensus.systems.shared_log.queries import Entries, Known, LogPage, pack_told, read_question
+from swarm_consensus.systems.shared_log.queries import Entries, Known, LogPage, pack_page, read_question
 from swarm_consensus.systems.shared_log.query_client import AGAIN_S, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, entries_table, read_log
 
@@ -253,7 +253,7 @@ def lying(asking: Call, snapshot: Snapshot, entries: Sequence[Entry]) -> None:
         question = asking.asker.due(0.0)
         assert question is not None
         told = LogPage(read_question(question).number, 0, known, page)
-        asking.asker.take_page(pack_told(told, None, b""), 0.0)
+        asking.asker.take_page(pack_page(told, None, b""), 0.0)
     assert asking.asker.done
 
 

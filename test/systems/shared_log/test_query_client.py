@@ -23,10 +23,10 @@ from swarm_consensus.systems.shared_log.queries import (
     Known,
     Lines,
     LogPage,
-    is_told_by,
-    pack_told,
+    is_page_signed_by,
+    pack_page,
+    read_page,
     read_question,
-    read_told,
 )
 from swarm_consensus.systems.shared_log.query_client import AGAIN_S, RESTARTS, QueryClient, Wanted
 from swarm_consensus.systems.shared_log.query_server import QueryServer
@@ -39,7 +39,7 @@ STEP_S, MOST_S = 0.01, 600.0
 
 
 def by_key(data: bytes, signature: bytes) -> bool:
-    return is_told_by(data, signature, KEY.public, SWARM)
+    return is_page_signed_by(data, signature, KEY.public, SWARM)
 
 
 def asker(wanted: Wanted = "log", accept: Callable[[bytes, bytes], bool] = by_key) -> QueryClient:
@@ -58,7 +58,7 @@ class Robot:
     ) -> None:
         self.state = State(OWN, Settings(), Saved(Vote(9), snapshot, tuple(entries)))
         self.journal = list(journal)
-        self.teller = QueryServer(OWN, lambda: self.state, lambda: self.journal, KEY, SWARM)
+        self.query_server = QueryServer(OWN, lambda: self.state, lambda: self.journal, KEY, SWARM)
 
     @property
     def saved(self) -> Saved:
@@ -117,7 +117,7 @@ class Air:
             client.take_page(data, now)
             return
         self.between(self.answers)
-        page = robot.teller.answer(data, now)
+        page = robot.query_server.answer(data, now)
         if page is not None:
             self.answers += 1
             for each in self.forge(page):
@@ -251,7 +251,7 @@ def test_it_asks_again_and_no_sooner_and_knows_for_how_long_nothing_came() -> No
     assert client.due(10.0 + AGAIN_S) is None
     assert client.silence(13.0) == 3.0
     assert client.sent == 2
-    page = Robot(commands(3)).teller.answer(first, 0.0)
+    page = Robot(commands(3)).query_server.answer(first, 0.0)
     assert page is not None
     client.take_page(page, 13.0)
     assert client.silence(14.0) == 1.0
@@ -268,8 +268,8 @@ def flipped(page: bytes, place: int) -> bytes:
 
 
 def resigned(page: bytes, key: PrivateKey, swarm: bytes) -> bytes:
-    told = read_told(page)[0]
-    return pack_told(msgspec.structs.replace(told, page=Entries(0, (Entry(1, COMMAND, b"forged"),))), key, swarm)
+    told = read_page(page)[0]
+    return pack_page(msgspec.structs.replace(told, page=Entries(0, (Entry(1, COMMAND, b"forged"),))), key, swarm)
 
 
 @pytest.mark.parametrize(
@@ -312,11 +312,11 @@ def test_client_without_verification_accepts_forged_pages() -> None:
     client = asker(accept=lambda _, __: True)
 
     def forge(page: bytes) -> list[bytes]:
-        told = read_told(page)[0]
+        told = read_page(page)[0]
         if not isinstance(told.page, Entries):
             return [page]
         lie = Entries(0, tuple(commands(20, term=8)))
-        return [pack_told(msgspec.structs.replace(told, page=lie), OTHER, SWARM), page]
+        return [pack_page(msgspec.structs.replace(told, page=lie), OTHER, SWARM), page]
 
     air.forge = forge
     air.talk(client, robot)
@@ -330,18 +330,18 @@ def test_an_older_page_and_one_of_another_robot_answer_nothing() -> None:
     for now in range(3):
         question = client.due(float(now))
         assert question is not None
-        page = robot.teller.answer(question, float(now))
+        page = robot.query_server.answer(question, float(now))
         assert page is not None
         for each in old:
             client.take_page(each, float(now))
         assert client.refused["late"] == sum(range(now + 1))
         client.take_page(page, float(now))
         old.append(page)
-        pages.append(read_told(page)[0].number)
+        pages.append(read_page(page)[0].number)
     assert pages == [NUMBER, NUMBER + 1, NUMBER + 2]
-    stranger = msgspec.structs.replace(read_told(old[0])[0], robot=2, number=NUMBER + 3)
+    stranger = msgspec.structs.replace(read_page(old[0])[0], robot=2, number=NUMBER + 3)
     client.due(9.0)
-    client.take_page(pack_told(stranger, KEY, SWARM), 9.0)
+    client.take_page(pack_page(stranger, KEY, SWARM), 9.0)
     assert client.refused["stranger"] == 1
 
 
@@ -351,14 +351,14 @@ def test_a_robot_that_has_more_and_does_not_tell_it_is_given_up(part: str) -> No
     client, air = asker("journal" if part == "journal" else "log"), Air()
 
     def forge(page: bytes) -> list[bytes]:
-        told = read_told(page)[0]
+        told = read_page(page)[0]
         empty = {
             "log": Entries(0, ()),
             "journal": Lines(9, ()),
             "state": told.page if not isinstance(told.page, Chunk) else msgspec.structs.replace(told.page, data=b""),
         }[part]
         is_meant = type(told.page) is type(empty) and (part != "state" or told.page.offset > 0)  # type: ignore[union-attr]
-        return [pack_told(msgspec.structs.replace(told, page=empty), KEY, SWARM) if is_meant else page]
+        return [pack_page(msgspec.structs.replace(told, page=empty), KEY, SWARM) if is_meant else page]
 
     air.forge = forge
     air.talk(client, robot)
@@ -403,7 +403,7 @@ def test_no_bytes_and_no_page_make_it_raise(wanted: Wanted, heard: list[bytes | 
             client.take_page(each, now)
         elif question is not None:
             told = LogPage(read_question(question).number, OWN, *each)
-            client.take_page(pack_told(told, None, b""), now)
+            client.take_page(pack_page(told, None, b""), now)
     assert not client.done or not client.fault
     if client.done and wanted == "log":
         assert client.saved
@@ -420,5 +420,5 @@ def test_index_out_of_range_is_a_fault() -> None:
         if question is not None and not client.fault:
             asked = read_question(question)
             page = piece if asked.part == "state" else Entries(None, ())
-            client.take_page(pack_told(LogPage(asked.number, OWN, known, page), None, b""), float(now))
+            client.take_page(pack_page(LogPage(asked.number, OWN, known, page), None, b""), float(now))
     assert client.fault == "it sent entry 9007199254740992, which is out of range"

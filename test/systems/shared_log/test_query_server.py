@@ -29,9 +29,9 @@ from swarm_consensus.systems.shared_log.queries import (
     LogPage,
     LogQuestion,
     QueriedSection,
+    pack_page,
     pack_question,
-    pack_told,
-    read_told,
+    read_page,
 )
 from swarm_consensus.systems.shared_log.query_server import ANSWERS_S, BURST, QueryServer
 
@@ -46,7 +46,7 @@ def standing(entries: Sequence[Entry] = (), snapshot: Snapshot = START) -> State
     return State(OWN, Settings(), Saved(Vote(7), snapshot, tuple(entries)))
 
 
-def teller(state: State, journal: Sequence[bytes] = (), key: PrivateKey | None = KEY) -> QueryServer:
+def query_server(state: State, journal: Sequence[bytes] = (), key: PrivateKey | None = KEY) -> QueryServer:
     return QueryServer(OWN, lambda: state, lambda: journal, key, SWARM)
 
 
@@ -54,7 +54,7 @@ def asked(robot: QueryServer, part: QueriedSection, place: int, now: float = 0.0
     data = robot.answer(pack_question(LogQuestion(5, OWN, part, place)), now)
     assert data is not None
     assert len(data) <= LARGEST
-    told, signature = read_told(data)
+    told, signature = read_page(data)
     assert (told.number, told.robot) == (5, OWN)
     assert KEY.public.verify(PURPOSE + SWARM, data[:-64], signature)
     return told.page
@@ -65,7 +65,7 @@ def commands(count: int, size: int = 40) -> list[Entry]:
 
 
 def test_of_an_empty_log_there_is_a_snapshot_and_nothing_behind_it() -> None:
-    robot = teller(standing())
+    robot = query_server(standing())
     piece = asked(robot, "state", 0)
     assert isinstance(piece, Chunk)
     assert Incoming().add(piece) == START
@@ -77,7 +77,7 @@ def test_of_an_empty_log_there_is_a_snapshot_and_nothing_behind_it() -> None:
     ("part", "place"), [("log", 0), ("log", 12), ("log", MOST), ("journal", 2), ("journal", MOST), ("state", MOST)]
 )
 def test_position_out_of_range_gives_an_empty_page(part: QueriedSection, place: int) -> None:
-    page = asked(teller(standing(commands(10)), [b"line"]), part, place)
+    page = asked(query_server(standing(commands(10)), [b"line"]), part, place)
     told = page.data if isinstance(page, Chunk) else page.lines if isinstance(page, Lines) else page.entries
     assert not told
     assert not isinstance(page, Entries) or page.previous is None
@@ -85,7 +85,7 @@ def test_position_out_of_range_gives_an_empty_page(part: QueriedSection, place: 
 
 def test_pages_follow_on_each_other_and_are_full() -> None:
     entries = commands(300)
-    robot, found = teller(standing(entries)), []
+    robot, found = query_server(standing(entries)), []
     pages = 0
     while len(found) < len(entries):
         page = asked(robot, "log", len(found) + 1, now=float(pages))
@@ -103,7 +103,7 @@ def test_the_largest_of_everything_fits_into_a_page() -> None:
     full = Entries(MOST, (Entry(MOST, COMMAND, b"x" * (asking.ROOM - 14)),))  # 1 + 9 (term) + 1 + 3 (length)
     assert asking.size_of(full.entries[0]) == asking.ROOM
     for page in (piece, full, Lines(MOST, (b"x" * (asking.ROOM - 3),))):
-        assert len(pack_told(LogPage(MOST, 255, known, page), KEY, SWARM)) <= LARGEST
+        assert len(pack_page(LogPage(MOST, 255, known, page), KEY, SWARM)) <= LARGEST
     assert len(pack_question(LogQuestion(MOST, 255, "journal", MOST))) <= QUESTION
     assert asking.size_of(Entry(MOST, COMMAND, b"x" * LARGEST_MESSAGE)) <= asking.ROOM  # so every entry can be told
 
@@ -113,7 +113,7 @@ def test_what_a_snapshot_covers_is_told_as_long_as_it_is_kept() -> None:
     log = state.log
     log.commit = log.applied = 90
     log.compact(Snapshot(90, 2, CONFIG, b"state" * 2000), kept=10)
-    robot = teller(state)
+    robot = query_server(state)
     assert asked(robot, "log", 80) == Entries(None, ())
     page = asked(robot, "log", 81)
     assert isinstance(page, Entries)
@@ -129,16 +129,16 @@ def test_what_a_snapshot_covers_is_told_as_long_as_it_is_kept() -> None:
 def test_unstored_entries_are_not_sent() -> None:
     state = standing(commands(2))
     state.append(commands(1))
-    page = asked(teller(state), "log", 1)
+    page = asked(query_server(state), "log", 1)
     assert isinstance(page, Entries)
     assert len(page.entries) == 2
-    data = teller(state).answer(pack_question(LogQuestion(5, OWN, "log", 1)), 0.0)
+    data = query_server(state).answer(pack_question(LogQuestion(5, OWN, "log", 1)), 0.0)
     assert data is not None
-    assert read_told(data)[0].known == Known(7, None, 0, 0, 2)
+    assert read_page(data)[0].known == Known(7, None, 0, 0, 2)
 
 
 def test_replies_are_rate_limited() -> None:
-    robot = teller(standing())
+    robot = query_server(standing())
     question = pack_question(LogQuestion(5, OWN, "log", 1))
     answered = sum(robot.answer(question, k / 10_000) is not None for k in range(10_000))
     assert BURST + ANSWERS_S - 1 <= answered <= BURST + ANSWERS_S
@@ -166,16 +166,16 @@ GOOD = pack_question(LogQuestion(5, OWN, "log", 1))
     ],
 )
 def test_invalid_request_is_counted_and_not_answered(data: bytes, cause: str) -> None:
-    robot = teller(standing(commands(3)))
+    robot = query_server(standing(commands(3)))
     assert robot.answer(data, 0.0) is None
     assert robot.refused == {cause: 1}
     assert asked(robot, "log", 1)  # and takes nothing from those who ask
 
 
 def test_without_a_key_pages_are_not_signed() -> None:
-    data = teller(standing(), key=None).answer(GOOD, 0.0)
+    data = query_server(standing(), key=None).answer(GOOD, 0.0)
     assert data is not None
-    assert read_told(data)[1] == b""
+    assert read_page(data)[1] == b""
 
 
 anything = st.binary(max_size=2 * QUESTION)
@@ -194,7 +194,7 @@ def test_no_bytes_make_it_raise_or_say_more_than_a_page_or_change_what_it_holds(
 ) -> None:
     state = standing(commands(200), Snapshot(9, 1, CONFIG, bytes(9000)))
     before = (state.log.last, state.log.commit, state.term, state.outbox, state.log.between(10, 209))
-    robot = teller(state, [b"line"] * 9)
+    robot = query_server(state, [b"line"] * 9)
     answers = [robot.answer(packet, now) for packet in packets]
     assert all(answer is None or len(answer) <= LARGEST for answer in answers)
     assert sum(robot.refused.values()) == answers.count(None)
@@ -210,7 +210,7 @@ def test_a_robot_that_never_ticked_and_one_whose_disk_failed_answer_all_the_same
     def known(now: float) -> Known:
         data = robot.answer(pack_question(LogQuestion(1, 0, "log", 1)), now)
         assert data is not None
-        return read_told(data)[0].known
+        return read_page(data)[0].known
 
     assert known(0.0) == Known(0, None, 0, 0, 0)
     for tick in range(1, 60):

@@ -88,7 +88,7 @@ class Body:
     def _change(self, wished: list[float]) -> None:
         """Approach a velocity with the lag and the acceleration limit."""
         share = _share(self.traits.lag)
-        change = [(wish - speed) * share for wish, speed in zip(wished, self._velocity, strict=True)]
+        change = [(preferred - speed) * share for preferred, speed in zip(wished, self._velocity, strict=True)]
         scale = min(1.0, self.traits.acceleration * STEP / max(math.hypot(*change), 1e-12))
         self._velocity = [speed + scale * more for speed, more in zip(self._velocity, change, strict=True)]
 

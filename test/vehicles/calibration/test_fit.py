@@ -15,7 +15,7 @@ from swarm_consensus.vehicles.calibration.fit import (
     CalibrationError,
     Data,
     Stop,
-    fit_silence,
+    fit_command_timeout,
     fit_stops,
     measure_stop,
     rounded,
@@ -76,7 +76,7 @@ def test_inconsistent_stops_are_reported() -> None:
 
 
 def test_command_timeout_follows_from_the_extra_distance() -> None:
-    found = fit_silence(SILENT, [exact(DEFAULT[2]), [TOLD]], 0.05)
+    found = fit_command_timeout(SILENT, [exact(DEFAULT[2]), [TOLD]], 0.05)
     assert found == pytest.approx((11.98 - 3.06 * 3.03 / 3.02) / 3.03 + 0.05)
 
 

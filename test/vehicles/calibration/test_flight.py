@@ -17,7 +17,7 @@ from swarm_consensus.robot.state import STOP, Odometry, VelocityCommand
 from swarm_consensus.vehicles.calibration.fit import CAUTION
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.pilot import STOPPING_S
-from swarm_consensus.vehicles.calibration.room import least_room
+from swarm_consensus.vehicles.calibration.room import minimum_test_area
 from swarm_consensus.vehicles.calibration.track import Reading
 from swarm_consensus.vehicles.mavlink.parameters import LATENCY, SHORTEST
 
@@ -49,7 +49,9 @@ def bodies(draw: st.DrawFn) -> tuple[Traits, float, float]:
 @example((Traits(kind="rover", dead=0.05, lag=0.1, acceleration=2.0), 0.6, 0.2), 0)
 def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float, float], seed: int) -> None:
     traits, speed, radius = drawn
-    room = 1.5 * least_room(speed, radius, max(traits.lag, 0.7), min(traits.acceleration, 2.5), 1.0) + 10.0 * radius
+    room = (
+        1.5 * minimum_test_area(speed, radius, max(traits.lag, 0.7), min(traits.acceleration, 2.5), 1.0) + 10.0 * radius
+    )
     body = Body(traits, seed)
     ended = calibrate(body, Flight(traits.kind, speed, room, radius))
     assert ended.data is not None, ended.words
@@ -184,5 +186,5 @@ def test_abort_stops_the_vehicle_and_keeps_the_reason() -> None:
     ],
 )
 def test_the_minimum_test_area_is_sufficient(traits: Traits, speed: float, radius: float) -> None:
-    ended = calibrate(Body(traits), Flight(traits.kind, speed, least_room(speed, radius), radius))
+    ended = calibrate(Body(traits), Flight(traits.kind, speed, minimum_test_area(speed, radius), radius))
     assert ended.data is not None, ended.words

@@ -86,7 +86,7 @@ def pair_weights(distance2: Array, spacing: float) -> tuple[Array, Array]:
     return weight * _action(reach, spacing) / stretch, weight
 
 
-def way_acceleration(behind: Array, velocity: Array, speed: float, gain: float) -> Array:
+def navigation_acceleration(behind: Array, velocity: Array, speed: float, gain: float) -> Array:
     r"""Return the navigational feedback to a stationary gamma agent, (..., d) m/s^2: eq. (24) with a bounded pull.
 
     .. math:: u = c_2 (V \sigma_1(q_\gamma - q_i) - p_i)

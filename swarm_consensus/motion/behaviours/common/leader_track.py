@@ -15,14 +15,14 @@ from msgspec import Meta
 from swarm_consensus.arrays import Array
 
 STANDS = 1.0  # s, extrapolation horizon, after which the leader is assumed to have stopped
-PASSED_ON = 4  # ticks between relays by a follower; the leader sends at every tick
+RELAY_TICKS = 4  # ticks between relays by a follower; the leader sends at every tick
 _EARLY = 2  # ticks of tolerated clock skew
 _MM = 1000.0
 _Millimetres = Annotated[int, Meta(ge=-(2**31), le=2**31)]
 _Triple = Annotated[tuple[_Millimetres, ...], Meta(min_length=2, max_length=3)]
 
 
-class LeaderNews(msgspec.Struct, array_like=True, frozen=True):
+class LeaderState(msgspec.Struct, array_like=True, frozen=True):
     """The leader's state at a tick, with two coordinates for a ground robot."""
 
     tick: int
@@ -35,13 +35,13 @@ class LeaderTrack:
 
     def __init__(self, period: float) -> None:
         self._period = period
-        self.news: LeaderNews | None = None  # the latest update
+        self.news: LeaderState | None = None  # the latest update
 
     def note(self, tick: int, place: Array, velocity: Array) -> None:
         """Record the state of this robot as the leader, (d,) m and m/s."""
-        self.news = LeaderNews(tick, _whole(place), _whole(velocity))
+        self.news = LeaderState(tick, _whole(place), _whole(velocity))
 
-    def hear(self, news: LeaderNews | None, tick: int) -> None:
+    def hear(self, news: LeaderState | None, tick: int) -> None:
         """Store a received update if it is valid and newer."""
         if news is None or len(news.place) != len(news.velocity) or news.tick > tick + _EARLY:
             return

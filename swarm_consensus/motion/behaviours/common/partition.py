@@ -51,7 +51,7 @@ def density(places: Array, peaks: Sequence[Peak]) -> Array:
     return np.asarray(total)
 
 
-def own_cell(samples: Array, position: Array, others: Array) -> NDArray[np.bool_]:
+def voronoi_cell(samples: Array, position: Array, others: Array) -> NDArray[np.bool_]:
     r"""Return which samples q, (s, 2) m, lie in the Voronoi cell of `position` p, (2,) m.
 
     .. math:: 2 (p_j - p) \cdot q \le |p_j|^2 - |p|^2 \quad \text{for all } j

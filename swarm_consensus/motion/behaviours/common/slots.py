@@ -25,7 +25,7 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.allocation.auction import Auction
 from swarm_consensus.motion.behaviour import Briefing, Situation
-from swarm_consensus.motion.behaviours.common.leader_track import PASSED_ON, LeaderNews, LeaderTrack
+from swarm_consensus.motion.behaviours.common.leader_track import RELAY_TICKS, LeaderState, LeaderTrack
 from swarm_consensus.motion.behaviours.common.mission_clock import MissionClock
 
 UNIT = 0.01  # m^2, of benefits and prices
@@ -45,7 +45,7 @@ class _FormationNote(msgspec.Struct, array_like=True, frozen=True):
     begun: int  # start tick of the mission
     shape: int  # number of the shape that the table belongs to
     table: Raw  # or nil
-    leader: LeaderNews | None
+    leader: LeaderState | None
 
 
 _NIL = b"\xc0"
@@ -172,7 +172,7 @@ class Places:
         tick, leader = situation.tick, None
         if self._leads:
             self.leader.note(tick, situation.position, situation.velocity)
-        if self._leads or (tick + self._briefing.index) % PASSED_ON == 0:
+        if self._leads or (tick + self._briefing.index) % RELAY_TICKS == 0:
             leader = self.leader.news
         if table is None and leader is None:
             return None

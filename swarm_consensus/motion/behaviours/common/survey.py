@@ -31,7 +31,7 @@ def cell_size(fence: Array) -> float:
     return max(FINEST, math.sqrt(float(np.prod(np.ptp(fence, axis=0))) / CELLS))
 
 
-def least_sight(fence: Array, clearance: float) -> float:
+def min_sensing_range(fence: Array, clearance: float) -> float:
     """Return the minimum sensing range, m, to see into the corners of the area while keeping `clearance`, m."""
     return STRAY + math.sqrt(2.0) * clearance + cell_size(fence)
 
@@ -107,7 +107,7 @@ class AreaSurvey:
 
         Paths avoid lost robots, unless that cuts the first position off from all of `cells`.
         """
-        starts = [self.nearest_way(place) for place in places]
+        starts = [self.nearest_traversable(place) for place in places]
         if self._past_dead is not None:
             length = np.asarray(dijkstra(self._past_dead, directed=False, indices=starts))
             if np.isfinite(length[0, cells]).any():
@@ -118,7 +118,7 @@ class AreaSurvey:
         """Return the frontier: the traversable cells from which an unexplored cell is visible at close range."""
         return np.unique(self._viewpoints[~self.seen & (self._viewpoints >= 0)])
 
-    def nearest_way(self, place: Array) -> int:
+    def nearest_traversable(self, place: Array) -> int:
         """Return the traversable cell nearest to `place`, (2,) m, or the nearest cell if none is traversable."""
         away = self.centres - place
         distance2 = inner(away, away)

@@ -129,7 +129,7 @@ class Sight:
             sure[link[(pairs.slack < 0.0) & (pairs.drop < 0.0)]] = False
         return sure
 
-    def way_out(self, own: Array, least: float) -> Array | None:
+    def escape_velocity(self, own: Array, least: float) -> Array | None:
         """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
 
         `own` is the setpoint, (3,) m, and `least` the distance from walls that line of sight requires, m.

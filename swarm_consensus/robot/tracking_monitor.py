@@ -25,7 +25,7 @@ def most_room(reach: float) -> float:
     return farthest(reach) - reach
 
 
-class Stray:
+class TrackingMonitor:
     def __init__(self, config: AgentConfig) -> None:
         vehicle, speed = config.vehicle, config.roster[config.index].speed
         self._bound: float = vehicle.reach

@@ -11,8 +11,8 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
+from swarm_consensus.robot.component import Override, Priority, Switch, SystemComponent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.part import Override, Priority, Switch, SystemComponent
 from swarm_consensus.robot.safety import Closed, VelocityConstraint
 from swarm_consensus.robot.tick_context import TickContext
 
@@ -34,8 +34,8 @@ class Components:
                 self._all.append(part)
         for part in self._all:
             part.complete()
-        takers = {kind: taker for part in self._all for kind, taker in part.takers().items()}
-        self._kinds = Demultiplexer(takers) if takers else None
+        packet_handlers = {kind: taker for part in self._all for kind, taker in part.packet_handlers().items()}
+        self._kinds = Demultiplexer(packet_handlers) if packet_handlers else None
 
     def add(self, part: SystemComponent) -> None:
         """Add a shared component, ahead of the one that is being created."""
@@ -66,9 +66,9 @@ class Components:
         for part in self._all:
             part.act(position)
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         for part in self._all:
-            part.attend(context)
+            part.observe(context)
 
     def reason_to_hold(self, binding: bool) -> str | None:
         """Return the first reason to stop among the binding components, or among the others."""
@@ -104,8 +104,8 @@ class Components:
                 found.append(messages)
         return found
 
-    def lacks(self) -> int:
-        return sum([part.lacks() for part in self._all]) if self._all else 0
+    def reserved_bytes(self) -> int:
+        return sum([part.reserved_bytes() for part in self._all]) if self._all else 0
 
     def value(self, name: str) -> Array | None:
         return _first([part.value(name) for part in self._all])

@@ -39,7 +39,7 @@ class Priority(IntEnum):
 class Override(msgspec.Struct, frozen=True):
     """A preferred velocity that replaces the behaviour's."""
 
-    wish: PreferredVelocity
+    preferred: PreferredVelocity
     turn: int | None = None  # rank in yield requests, lowest first; None: neither sends nor follows them
     waits: bool = False  # the robot has no target, and follows any yield request
     hurries: bool = False  # ignore a lower speed that the swarm agreed on
@@ -54,7 +54,7 @@ class SystemComponent:
     def complete(self) -> None:
         """Finish the set-up. All components of the robot exist now; the first tick has not run."""
 
-    def takers(self) -> Mapping[bytes, PacketHandler]:
+    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         """Return handlers for packets other than frames, by their first two bytes (`network.kinds`)."""
         return {}
 
@@ -70,7 +70,7 @@ class SystemComponent:
     def act(self, position: Array | None) -> None:
         """Update, whether or not the robot is localised. `position` is the setpoint, (3,) m, or None."""
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         """Update with the state of the neighbours. Called only once the robot has passed its start check."""
 
     def reason_to_hold(self) -> str | None:
@@ -97,7 +97,7 @@ class SystemComponent:
         """Return messages for this tick's frame, at most `room` bytes. They may be lost: repeat what matters."""
         return ()
 
-    def lacks(self) -> int:
+    def reserved_bytes(self) -> int:
         """Return how many bytes relayed states should leave free for this component in every second frame."""
         return 0
 

@@ -19,8 +19,8 @@ from swarm_consensus.motion.laws import checked, topic_of
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message, Note, packed
 from swarm_consensus.plugins import PluginError, where
+from swarm_consensus.robot.component import Override, SystemComponent
 from swarm_consensus.robot.lazy_situation import whole
-from swarm_consensus.robot.part import Override, SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.safety import Closed, VelocityConstraint
 from swarm_consensus.robot.tick_context import TickContext
@@ -43,7 +43,7 @@ class PartAdapter(SystemComponent):
             for payload in payloads:
                 self._part.hear(sender, payload)
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         self._part.act(whole(self._situation(context)))
 
     def reason_to_hold(self) -> Any:
@@ -116,13 +116,13 @@ class GuardedComponent(SystemComponent):
             if getattr(type(inner), hook) is not getattr(SystemComponent, hook):
                 setattr(self, hook, partial(self._call, hook, convert))
 
-    def takers(self) -> Any:
+    def packet_handlers(self) -> Any:
         return self._call("packet_handlers", lambda found: self._guard_all(found, _ignore, None))
 
     def switches(self) -> Any:
         return self._call("switches", lambda found: self._guard_all(found, _reply, (False, "the system failed")))
 
-    def attend(self, context: TickContext) -> None:
+    def observe(self, context: TickContext) -> None:
         """Update, and fetch the constraints at once: if that fails, the robot stops in this same tick."""
         self._call("observe", _ignore, context)
         self._closed = self._call("closed", lambda discs: [self._disc(each) for each in discs])
@@ -150,7 +150,7 @@ class GuardedComponent(SystemComponent):
     def _override(self, situation: Situation, found: Override | None) -> Override | None:
         if found is None:
             return None
-        preferred = checked(found.wish, situation, f"system {self._name}")
+        preferred = checked(found.preferred, situation, f"system {self._name}")
         return Override(
             preferred, None if found.turn is None else int(found.turn), bool(found.waits), bool(found.hurries)
         )
