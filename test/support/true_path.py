@@ -23,7 +23,7 @@ class _Path:
 
 
 def true_path(scenario: Scenario, seed: int) -> np.ndarray:
-    """Run a scenario in the kinematic world; return all places, (ticks, physics steps of a tick, robots, 3) m."""
+    """Run a scenario in the kinematic world; return positions, (ticks, physics steps per tick, robots, 3) m."""
     robots = place(scenario, np.random.default_rng(seed))
     simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(seed))
     path = _Path()

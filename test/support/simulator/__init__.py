@@ -1,1 +1,1 @@
-"""Whole clusters on a simulated clock, network and disk, repeatable by seed: the same code as on robots."""
+"""Deterministic simulation testing: the robots' agreement code on a simulated clock, network and disk."""

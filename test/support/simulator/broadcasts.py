@@ -1,4 +1,4 @@
-"""Reliable broadcasts with captured robots: messages in any order, lost and doubled; from a seed."""
+"""Seeded simulation of Byzantine reliable broadcast under message reordering, loss and duplication."""
 
 from __future__ import annotations
 
@@ -18,23 +18,15 @@ VALUES = (b"north", b"south")
 
 @dataclass
 class Components:
-    """What a run is made of; a mutant puts a broken part in."""
+    """The implementation under test. Mutation tests substitute a faulty component."""
 
     broadcast: type[Broadcast] = Broadcast
-    forgets: bool = False  # the disk, at a crash
-    extra_liars: int = 0  # beyond what n bears
+    forgets: bool = False  # a crash erases the disk
+    extra_liars: int = 0  # Byzantine members beyond the number that n tolerates
 
 
 class Run:
-    """One broadcast.
-
-    Parameters
-    ----------
-    seed
-        Everything follows from it.
-    parts
-        What the robots are made of.
-    """
+    """One broadcast, fully determined by the seed."""
 
     def __init__(self, seed: int, parts: Components | None = None) -> None:
         self.parts = parts or Components()
@@ -47,16 +39,16 @@ class Run:
         self.instance = b"broadcast %d" % seed
         self.notary = Notary(self.members)
         self.flight: list[tuple[int, Say]] = []
-        self.heard: list[Say] = []  # by any liar
+        self.heard: list[Say] = []  # messages received by any Byzantine member
         self.sent = 0
         self.disks: dict[int, BroadcastState] = {}
         self.honest = {
             number: self._make(number, BroadcastState()) for number in range(self.members) if number not in self.liars
         }
         self.two_faced = dice.chance(0.7)
-        self.both = dice.chance(0.3)  # the sender tells everybody both values
+        self.both = dice.chance(0.3)  # the sender sends both values to every member
         self.half = {number: int(dice.chance(0.5)) for number in self.honest}
-        self.silent = {number for number in self.honest if dice.chance(0.25)}  # of these the liars say nothing to
+        self.silent = {number for number in self.honest if dice.chance(0.25)}  # get no initial messages from attackers
 
     def _make(self, number: int, saved: BroadcastState) -> Broadcast:
         return self.parts.broadcast(
@@ -71,7 +63,7 @@ class Run:
         )
 
     def _say(self, number: int, says: list[Say], loss: float) -> None:
-        """Store, then send to all, oneself included."""
+        """Persist the member's state, then send to all members, including itself."""
         self.disks[number] = self.honest[number].saved
         for say in says:
             for to in range(self.members):
@@ -80,18 +72,12 @@ class Run:
                     self.flight += [(to, say)] * (1 + self.dice.chance(loss))
 
     def run(self) -> Run:
-        """Run to the end and check everything.
-
-        Raises
-        ------
-        Violation
-            If a property did not hold.
-        """
+        """Run to completion; raise `Violation` if a property does not hold."""
         if self.sender in self.honest:
             self._say(self.sender, self.honest[self.sender].begin(VALUES[0]), 0.1)
         self._lie()
         self._drain(loss=0.15)
-        for _ in range(4):  # the radio is good now: what was lost is said again, and what that causes
+        for _ in range(4):  # retransmit without packet loss; several rounds, since replies trigger further messages
             for number, member in self.honest.items():
                 self._say(number, member.again(), 0.0)
             self._drain(loss=0.0)
@@ -116,7 +102,7 @@ class Run:
             self._say(to, self.honest[to].step(say), loss)
 
     def _lie(self) -> None:
-        """Tell each half its own value, by all liars, in every kind."""
+        """Equivocate: all Byzantine members send each half of the honest members its own value, in every phase."""
         signer = self.notary.signer(self.sender) if self.sender in self.liars else None
         for to, half in self.half.items():
             digest = digest_of(VALUES[half if self.two_faced else 0])
@@ -136,7 +122,7 @@ class Run:
                         self.flight.append((to, Say(vote, value, vouched)))
 
     def _forge(self) -> None:
-        """Say something old again, altered or not."""
+        """Replay a received message, possibly altered."""
         dice = self.dice
         say = dice.pick(self.heard)
         liar, victim = dice.pick(self.liars), dice.pick(tuple(self.honest))
@@ -171,7 +157,7 @@ class Run:
 
 
 def run(seed: int, parts: Components | None = None) -> Run:
-    """Run one seed; a violation names it."""
+    """Run one seed. A `Violation` includes the seed in its message."""
     one = Run(seed, parts)
     try:
         return one.run()

@@ -1,8 +1,8 @@
-"""Decisions with captured robots: honest members, liars in one hand, a radio that is bad and then good; from a seed.
+"""Seeded simulation of Byzantine consensus with colluding attackers, on a network that is faulty and then recovers.
 
-Safety is checked all the time: no two honest members decide differently, none decides a value that makes no sense,
-every proof of a lie names a liar and can be checked. Progress is checked at the end: once messages get through all
-honest members decide.
+Safety is checked throughout: honest members never decide different or invalid values, and every equivocation proof is
+verifiable and accuses a Byzantine member. Liveness is checked at the end: all honest members decide once the network
+delivers messages.
 """
 
 from __future__ import annotations
@@ -20,24 +20,24 @@ from swarm_consensus.agreement.byzantine.messages import DecisionState, Letter, 
 from swarm_consensus.agreement.byzantine.votes import is_proof
 from swarm_consensus.agreement.quorum import max_byzantine_faults
 
-BAD = 60  # ticks of a bad radio
-END = 4000  # ticks after which all must have decided; the doubled patience of a few views
+BAD = 60  # ticks during which the network is faulty
+END = 4000  # deadline for all decisions, in ticks; allows for the doubling timeouts of several views
 TIMING = Timing(patience=12, doublings=5, again=5)
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """What kind of run a seed gives."""
+    """The cluster size and attackers drawn from a seed."""
 
     members: int
-    tolerated: int  # liars for which the quorums are made
+    tolerated: int  # Byzantine faults that the quorums are sized for
     liars: tuple[int, ...]
-    ways: tuple[str, ...]  # of each liar
+    ways: tuple[str, ...]  # attack strategy of each Byzantine member
 
 
 @dataclass
 class Host:
-    """An honest robot, its disk and its decider."""
+    """An honest robot with its disk and its decider."""
 
     number: int
     value: bytes
@@ -47,24 +47,17 @@ class Host:
 
 @dataclass
 class Components:
-    """What a run is made of; a mutant puts a broken part in."""
+    """The implementation under test. Mutation tests substitute a faulty component."""
 
     decider: type[Decider] = Decider
-    forgets: bool = False  # the disk, at a crash
-    extra_liars: int = 0  # beyond what n bears
+    forgets: bool = False  # a crash erases the disk
+    extra_liars: int = 0  # Byzantine members beyond the number that n tolerates
 
 
 class Run:
-    """One decision.
+    """One consensus instance, fully determined by the seed.
 
-    Parameters
-    ----------
-    seed
-        Everything follows from it.
-    parts
-        What the robots are made of.
-    ways
-        How the liars lie; None: as the seed decides.
+    `ways` names the attack strategies; by default they are drawn at random.
     """
 
     def __init__(self, seed: int, parts: Components | None = None, ways: tuple[str, ...] | None = None) -> None:
@@ -83,8 +76,8 @@ class Run:
         self.tally: Counter[str] = Counter()
         self.sent: Counter[str] = Counter()
         self.is_bad = True
-        self.cut: frozenset[int] = frozenset()  # a group that the others don't reach while the radio is bad
-        # What liars tell each other part; in half of the runs the honest of one part don't reach the other at first.
+        self.cut: frozenset[int] = frozenset()  # partitioned from the others while the network is faulty
+        # Attackers send different values to the two halves. In half of the runs the halves also start partitioned.
         self.half = {number: int(dice.chance(0.5)) for number in range(members)}
         self.split = dice.chance(0.5)
         self.hosts = {
@@ -100,7 +93,7 @@ class Run:
     def make(
         self, number: int, value: bytes, saved: DecisionState | None = None, kind: type[Decider] | None = None
     ) -> Decider:
-        """Return a member; also liars play some, as they should or with two faces."""
+        """Create a decider. Attackers use deciders too, either to follow the protocol or to equivocate."""
         setting = self.setting
         return (kind or Decider)(
             number,
@@ -118,10 +111,10 @@ class Run:
     def _host(self, number: int, value: bytes) -> Host:
         return Host(number, value, self.make(number, value, kind=self.parts.decider))
 
-    # the radio
+    # Network
 
     def send(self, sender: int, letter: Letter, extra: int = 0) -> None:
-        """Send a letter; liars have the better radio, and may hold a letter back for some moments."""
+        """Send a message with an `extra` delay. Attackers' messages suffer neither loss nor partitions."""
         self.sent[type(letter.message).__name__] += 1
         if letter.to in self.liars:
             self.clock.after(1 + extra, self._arrive, letter)
@@ -152,7 +145,7 @@ class Run:
         for letter in letters:
             self.send(host.number, letter)
 
-    # time
+    # Time
 
     def _tick(self, host: Host) -> None:
         self.clock.after(TICK + self.dice.between(-TICK // 20, TICK // 20), self._tick, host)
@@ -162,7 +155,7 @@ class Run:
         self._pump(host)
 
     def _restart(self, host: Host) -> None:
-        """Crash, and start from the disk; what was heard is forgotten, and proofs with it."""
+        """Crash and restart from disk, losing received messages and equivocation proofs."""
         self.tally["restarts"] += 1
         saved = None if self.parts.forgets else host.disk
         host.decider = self.make(host.number, host.value, saved, self.parts.decider)
@@ -172,13 +165,7 @@ class Run:
         liar.tick()
 
     def run(self) -> Run:
-        """Run to the end and check everything.
-
-        Raises
-        ------
-        Violation
-            If a property did not hold; it names no seed.
-        """
+        """Run to completion; raise `Violation` if a property does not hold."""
         for host in self.hosts.values():
             self._pump(host)
             self.clock.after(self.dice.between(1, TICK), self._tick, host)
@@ -204,7 +191,7 @@ class Run:
             self._check_proofs(host)
         return self
 
-    # checks
+    # Checks
 
     def _check(self, host: Host) -> None:
         value = host.decider.decided
@@ -226,7 +213,7 @@ class Run:
 
 
 def run(seed: int, parts: Components | None = None, ways: tuple[str, ...] | None = None) -> Run:
-    """Run one seed; a violation names it."""
+    """Run one seed. A `Violation` includes the seed in its message."""
     one = Run(seed, parts, ways)
     try:
         return one.run()

@@ -1,4 +1,4 @@
-"""What must hold in every run: the five properties of Raft (section 3.2, figure 3.2) and equal state machines."""
+"""Invariants of every run: Raft's five safety properties (section 3.2, figure 3.2) and identical state machines."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from swarm_consensus.agreement.sessions import Outcome, Sessions
 
 
 class Violation(Exception):  # noqa: N818
-    """A property that did not hold; the first word names it."""
+    """A violated property. The message begins with the property's name."""
 
 
 def _digest(state: bytes) -> bytes:
@@ -19,32 +19,29 @@ def _digest(state: bytes) -> bytes:
 
 
 class Checks:
-    """Sees everything that all members store and apply.
+    """Observes everything that the members store and apply.
 
-    Parameters
-    ----------
-    machine
-        Makes a reference state machine in its first state; it goes through the committed entries once.
+    `machine` creates a reference state machine in its initial state, which applies each committed entry once.
     """
 
     def __init__(self, machine: Callable[[], Sessions]) -> None:
         self.leaders: dict[int, int] = {}  # by term
-        self._terms_of_leader: dict[int, dict[int, int]] = {}  # by term of office and index, as it was elected
-        self._begin: dict[int, int] = {}  # first index in memory, by term of office
+        self._terms_of_leader: dict[int, dict[int, int]] = {}  # leader's term -> index -> entry's term, at election
+        self._begin: dict[int, int] = {}  # leader's term -> first index in memory
         self.applied: dict[int, Entry] = {}
-        self._committed_in: dict[int, int] = {}  # term of who applied it first: its leader, who alone can know
+        self._committed_in: dict[int, int] = {}  # index -> term of the member that applied it first (the leader)
         self._entries: dict[
             tuple[int, int], tuple[Entry, int]
-        ] = {}  # by index and term: the entry, and the term before
-        self._stored_by_leader: dict[tuple[int, int], int] = {}  # by member and term: last index
+        ] = {}  # (index, term) -> the entry and the previous entry's term
+        self._stored_by_leader: dict[tuple[int, int], int] = {}  # (member, term) -> last index
         self._reference = machine()
         self._reached = 0
         self._outcomes: dict[int, Outcome | None] = {}
         self._states = {0: _digest(self._reference.snapshot())}
-        self._asked: dict[int, int] = {}  # by token of a read: what it must see
+        self._asked: dict[int, int] = {}  # read token -> lowest index that the read must reflect
 
     def look(self, member: int, node: Node) -> None:
-        """Look at a member that may have just been elected."""
+        """Check election safety and leader completeness for a member that may have just been elected."""
         if node.lead is None:
             return
         term = node.state.term
@@ -60,10 +57,9 @@ class Checks:
             self._complete(term, index)
 
     def _complete(self, term: int, index: int) -> None:
-        """Check that a leader has had a committed entry from the start, if it was committed in an earlier term.
+        """Check that a leader held an entry at its election, if the entry was committed in an earlier term.
 
-        Of later terms a leader need not have anything: maybe the last vote for it was long under way, and its
-        successor is in office already.
+        Entries of later terms are exempt: the deciding vote may have been delayed until after a successor was elected.
         """
         if term <= self._committed_in[index] or index < self._begin[term]:
             return
@@ -72,7 +68,7 @@ class Checks:
             raise Violation(f"leader completeness: leader {member} of term {term} lacks committed entry {index}")
 
     def stored(self, member: int, node: Node, ready: Ready) -> None:
-        """Look at what a member has just stored."""
+        """Check the leader append-only and log matching properties for newly stored entries."""
         if not ready.entries:
             return
         key = (member, node.state.term)
@@ -89,7 +85,7 @@ class Checks:
             before = entry.term
 
     def apply(self, member: int, node: Node, index: int, entry: Entry, outcome: Outcome | None) -> None:
-        """Look at an entry that a member has just applied."""
+        """Check state machine safety for a newly applied entry."""
         if index > self._reached:
             if index != self._reached + 1:
                 raise Violation(f"state machine safety: member {member} applied {index} after {self._reached}")
@@ -106,16 +102,16 @@ class Checks:
             raise Violation(f"state machine safety: member {member} came to another outcome of entry {index}")
 
     def restored(self, member: int, index: int, state: bytes) -> None:
-        """Look at a state that a member takes over from a snapshot."""
+        """Check a state that a member restores from a snapshot."""
         if self._states.get(index) != _digest(state):
             raise Violation(f"state machine safety: member {member} restored another state at entry {index}")
 
     def ask(self, token: int) -> None:
-        """Take note of a read that is asked for now: whatever anybody has applied may be known to somebody."""
+        """Record the start of a read, which must reflect every entry that any member has applied so far."""
         self._asked[token] = self._reached
 
     def serve(self, member: int, node: Node, token: int) -> None:
-        """Look at a read that a member serves from its state."""
+        """Check that a read served by a member is not stale."""
         if node.state.log.applied < self._asked.get(token, 0):
             raise Violation(
                 f"linearizability: member {member} reads at entry {node.state.log.applied}, "

@@ -1,4 +1,4 @@
-"""Clients: each does one thing at a time, asks again until it is answered, and writes down what it saw."""
+"""Simulated clients: each runs one operation at a time, retries until it gets a reply, and records the history."""
 
 from __future__ import annotations
 
@@ -11,35 +11,23 @@ from simulator.linearizability import Operation
 from simulator.network import TICK, Clock
 from swarm_consensus.agreement.sessions import Command, Open, Outcome, pack
 
-PATIENCE = 30 * TICK  # after which it goes to another robot
-AGAIN = 8 * TICK  # after which it asks again
+PATIENCE = 30 * TICK  # timeout before switching to another robot
+AGAIN = 8 * TICK  # retry interval
 KEYS = 2
 
 
 class Client:
-    """A program on a robot that adds to counters and reads them.
-
-    Parameters
-    ----------
-    number
-        Its own.
-    hosts
-        Robots it may be on.
-    clock, dice
-        Of the run.
-    history
-        Where it writes down what it did.
-    """
+    """A program on one of the `hosts` that increments and reads counters, and appends its operations to `history`."""
 
     def __init__(self, number: int, hosts: Sequence[Host], clock: Clock, dice: Dice, history: list[Operation]) -> None:
         self.number = number
         self.done = 0
-        self.resting = False  # begins nothing new
+        self.resting = False  # starts no new operations
         self._hosts, self._clock, self._dice, self._history = hosts, clock, dice, history
         self._host = dice.pick(hosts)
         self._session = 0
         self._nonce = 0
-        self._command = 0  # number of the last in this session
+        self._command = 0  # sequence number of the session's last command
         self._operation: Operation | None = None
         self._request = b""
         self._token = 0
@@ -48,11 +36,10 @@ class Client:
 
     @property
     def is_idle(self) -> bool:
-        """Tell whether it waits for nothing."""
         return self._operation is None
 
     def _turn(self) -> None:
-        """Begin something, or ask again, or go elsewhere."""
+        """Start an operation, retry it, or switch to another robot."""
         now = self._clock.now
         self._clock.after(self._dice.between(TICK // 2, 2 * TICK), self._turn)
         if self._operation is None:
@@ -70,7 +57,7 @@ class Client:
         key = dice.between(0, KEYS - 1)
         if dice.chance(0.5):
             self._operation = Operation(self.number, key, None, now)
-            self._token = 0  # a late copy of an answer must not pass for this read's, which may not be asked at once
+            self._token = 0  # this read may be sent later; a delayed duplicate reply must not match it
         else:
             amount = dice.between(1, 9)
             self._operation = Operation(self.number, key, amount, now)
@@ -94,11 +81,11 @@ class Client:
             self._nonce = self._nonce or self._clock.fresh()
             taken = node.propose(pack(Open(self._nonce)))
         if not taken:
-            self._moved = -PATIENCE  # this robot knows no leader
+            self._moved = -PATIENCE  # this robot knows no leader: switch at once
         host.pump()
 
     def hear(self, host: Host, outcomes: Sequence[Outcome], reads: Sequence[int]) -> None:
-        """Look at what came out at a robot."""
+        """Process the outcomes and served reads of one robot."""
         operation = self._operation
         if operation is None or host is not self._host:
             return
@@ -126,12 +113,12 @@ class Client:
             self.done += 1
 
     def _give_up(self) -> None:
-        """Leave open what became of the operation, and begin a new session."""
+        """Record the operation's outcome as unknown and start a new session."""
         self.leave_open()
         self._operation = None
         self._session = self._nonce = 0
 
     def leave_open(self) -> None:
-        """Write down an operation whose answer was not heard."""
+        """Record the pending operation, which got no reply."""
         if self._operation is not None:
             self._history.append(self._operation)

@@ -1,4 +1,4 @@
-"""A whole cluster, from a seed: a time in which everything goes wrong, then one in which it must recover."""
+"""Seeded simulation of a Raft cluster: a phase of fault injection, then a phase in which it must recover."""
 
 from __future__ import annotations
 
@@ -19,24 +19,17 @@ from swarm_consensus.agreement.raft.messages import MEMBERS, Config, Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import ReplicaNews
 
-BAD = 300  # ticks in which everything goes wrong
-LOSING = (4, 1)  # of so many seeds one, with this rest, has disks that get lost
-GOOD = 200  # ticks in which everybody must get on again
-# Clocks drift a lot, and windows, messages and snapshots are small, so that little time shows much.
+BAD = 300  # ticks of fault injection
+LOSING = (4, 1)  # (modulus, remainder) of the seeds that include disk loss
+GOOD = 200  # ticks within which every client must make progress again
+# Large clock drift and small windows, messages and snapshots make short runs reach the edge cases.
 SETTINGS = Settings(clock_drift=0.1, message_bytes=64, window=8, snapshot_entries=12)
 
 
 class Cluster:
-    """Robots, clients and faults of one run.
+    """The robots, clients and faults of one run, fully determined by the seed.
 
-    Parameters
-    ----------
-    seed
-        Everything follows from it.
-    parts
-        What the robots are made of.
-    settings
-        Of the log; by default with lease reads or without, as the seed decides.
+    Without `settings`, the seed also decides whether lease reads are enabled.
     """
 
     def __init__(self, seed: int, parts: Components | None = None, settings: Settings | None = None) -> None:
@@ -58,7 +51,6 @@ class Cluster:
         self.clients = [Client(number, self.hosts, self.clock, dice, self.history) for number in range(4)]
 
     def deliver(self, message: Message) -> None:
-        """Let a message arrive."""
         self.hosts[message.to].hear(message)
 
     def _report(self, host: Host, news: ReplicaNews) -> None:
@@ -69,9 +61,9 @@ class Cluster:
                 client.hear(host, news.outcomes, news.reads)
 
     def is_whole(self) -> bool:
-        """Tell whether all voters of a settled configuration, and no newer one is known, have the disks it names.
+        """Return whether the latest configuration is committed and all its voters still have the disks that it lists.
 
-        More than one voter without its memory is more than three can stand, as two that are dead for ever.
+        A lost disk counts as a permanent failure, and three voters tolerate only one.
         """
         known = [entry for host in self.hosts for entry in host.storage.load().entries if entry.kind == MEMBERS]
         settled = [entry for entry in self.checks.applied.values() if entry.kind == MEMBERS]
@@ -81,13 +73,7 @@ class Cluster:
         return len(config.voters) > 2 and all(self.hosts[v].disk == config.disk_of(v) for v in config.voters)
 
     def run(self) -> None:
-        """Run both times and check everything.
-
-        Raises
-        ------
-        Violation
-            If a property did not hold.
-        """
+        """Run both phases; raise `Violation` if a property does not hold."""
         self.faults = Faults(self)
         self.clock.run(BAD * TICK)
         self.faults.end()
@@ -101,7 +87,7 @@ class Cluster:
             raise Violation(f"linearizability: no order of the operations explains the answers about key {faulty[0]}")
 
     def _settle(self) -> None:
-        """Let the clients finish, and see that all members come to the same end."""
+        """Let the clients finish, and check that all members catch up with a single leader."""
         for client in self.clients:
             client.resting = True
         self.clock.run((BAD + GOOD + 100) * TICK)
@@ -118,7 +104,7 @@ class Cluster:
 
 
 def run(seed: int, parts: Components | None = None) -> Cluster:
-    """Run one seed; a violation names it."""
+    """Run one seed. A `Violation` includes the seed in its message."""
     cluster = Cluster(seed, parts)
     try:
         cluster.run()

@@ -1,4 +1,4 @@
-"""Chance, from one seed."""
+"""Seeded random numbers."""
 
 from __future__ import annotations
 
@@ -11,26 +11,25 @@ T = TypeVar("T")
 
 
 class Dice:
-    """Draws, a thousand at a time from the generator: one at a time would take most of a run."""
+    """Draws random numbers in batches, because single draws from NumPy would dominate the run time."""
 
     def __init__(self, seed: int) -> None:
         self.rng = np.random.default_rng(seed)
         self._drawn: list[float] = []
 
     def share(self) -> float:
-        """Return a number from 0 to below 1."""
+        """Return a uniform number in [0, 1)."""
         if not self._drawn:
             self._drawn = self.rng.random(1024).tolist()
         return self._drawn.pop()
 
     def chance(self, probability: float) -> bool:
-        """Tell whether something of a probability happens."""
+        """Return True with the given probability."""
         return self.share() < probability
 
     def between(self, low: int, high: int) -> int:
-        """Return a whole number, both ends included."""
+        """Return a uniform integer in [low, high]."""
         return low + int(self.share() * (high - low + 1))
 
     def pick(self, choices: Sequence[T]) -> T:
-        """Return one of several."""
         return choices[int(self.share() * len(choices))]

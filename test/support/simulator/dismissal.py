@@ -1,8 +1,8 @@
-"""An operator is dismissed while everything goes wrong, and goes on commanding every robot within reach; from a seed.
+"""Seeded simulation of revoking an operator's role under faults, while the operator keeps commanding every robot.
 
-The check: after the revocation committed, no robot obeys him later than the stated bound. Robots are members of a real
-log; they crash, sleep, are cut off; clocks drift to the bound; messages are lost, late and doubled. The operator is
-heard by each robot in each of its ticks: the worst case.
+The property: once the revocation is committed, no robot obeys the operator later than the documented bound. The robots
+run the real replicated log. They crash, are suspended and are partitioned; clocks drift up to their bound; messages are
+lost, delayed and duplicated. In the worst case simulated here, every robot receives an order in every tick.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.roles import Revoke, Roles, ruling_of, sign
 
 END = 260  # ticks
-HEALED = 180  # tick from which on the radio is good
+HEALED = 180  # tick at which the network recovers
 DRIFT = 0.1
 SETTINGS = Settings(clock_drift=DRIFT, snapshot_entries=4)
 FRESH = Freshness(fresh_ticks=16, ask_ticks=3, delay_ticks=6, clock_drift=DRIFT)
@@ -34,7 +34,7 @@ REVOCATION = sign(ALICE, 1, Revoke(BOB.public.raw), SWARM)
 
 
 def founders() -> dict[bytes, Person]:
-    """Return who has a role at the beginning."""
+    """Return the initial role assignments."""
     return {
         ALICE.public.raw: Person("alice", "administrator", 0, 0),
         BOB.public.raw: Person("bob", "operator", 0, 0),
@@ -43,22 +43,22 @@ def founders() -> dict[bytes, Person]:
 
 @dataclass(frozen=True, slots=True)
 class Components:
-    """What a run is made of; a mutant puts a broken part in."""
+    """The implementation under test. Mutation tests substitute a faulty component."""
 
     gate: type[FreshnessGate] = FreshnessGate
-    counts_sleep: bool = True  # whether a robot counts the ticks it slept through before it obeys
-    reads: bool = True  # whether it asks the log, or just takes its own view for fresh
+    counts_sleep: bool = True  # whether a robot accounts for the time it was suspended before it obeys
+    reads: bool = True  # whether it confirms freshness with a log read, instead of trusting its local state
 
 
 class Robot:
-    """A robot with its member of the log, its register and its gate."""
+    """A robot with its log replica, role registry and freshness gate."""
 
     def __init__(self, number: int, config: Config, run: Run) -> None:
         self.number, self._run = number, run
         self.storage = MemoryStorage(config)
-        self.obeyed = 0  # times while the operator had his role
-        self.last_obeyed: int | None = None  # moment
-        self.denied = ""  # why, last
+        self.obeyed = 0  # orders obeyed before the revocation was committed
+        self.last_obeyed: int | None = None  # simulated time
+        self.denied = ""  # reason for the last rejection
         self.now = 0
         self.up = False
         self._asleep_until = self._missed = 0
@@ -69,27 +69,26 @@ class Robot:
         run.clock.after(run.dice.between(1, self.tick_length), self._tick)
 
     def start(self) -> None:
-        """Start from the disk; the gate knows nothing."""
+        """Start from disk, with a new freshness gate."""
         self.roles = Roles(founders(), SWARM)
         self.gate = self._run.parts.gate(FRESH, self.roles)
         self.replica = Replica(self.number, SETTINGS, self.storage, Sessions(self.roles), self._run.dice.rng)
         self.up = True
 
     def crash(self) -> None:
-        """Lose everything but the disk, for a while."""
+        """Lose all state except the disk."""
         self.storage.crash()
         self.up = False
         self._asleep_until = self._missed = 0
         self._heard.clear()
 
     def sleep(self, moments: int) -> None:
-        """Be suspended for a while."""
+        """Suspend the robot for a span of simulated time."""
         self._asleep_until = self._run.clock.now + moments
         self._run.clock.after(moments, self._wake)
 
     @property
     def is_awake(self) -> bool:
-        """Tell whether it does anything at the moment."""
         return self.up and self._run.clock.now >= self._asleep_until
 
     def _wake(self) -> None:
@@ -97,7 +96,7 @@ class Robot:
             return
         if self._run.parts.counts_sleep:
             self.now += self._missed
-        for _ in range(self._missed):  # the log's own clock is not what is tested here
+        for _ in range(self._missed):  # the log's own timekeeping is not under test here
             self.replica.node.tick()
         self._missed = 0
         heard, self._heard = self._heard, []
@@ -122,11 +121,11 @@ class Robot:
                 self.gate.served(token)
         self.pump()
         self.command()
-        # and once more late in the tick: just before the next one is the worst moment
+        # Send another order just before the next tick, which is the worst case.
         self._run.clock.after(self.tick_length - 2, self.command)
 
     def command(self) -> None:
-        """Hear the operator, who never gives up."""
+        """Receive an order from the operator."""
         if not self.is_awake:
             return
         self.denied = self.gate.judge(BOB.public.raw, "goto", self.now)
@@ -139,7 +138,7 @@ class Robot:
             raise Violation("halt: a robot that knows the operator did not obey")
 
     def hear(self, message: Message) -> None:
-        """Take in a message of the log."""
+        """Receive a log message, or queue it while suspended."""
         if not self.up:
             return
         if not self.is_awake:
@@ -149,7 +148,7 @@ class Robot:
         self.pump()
 
     def pump(self) -> None:
-        """Store, send, apply, serve."""
+        """Persist, send messages, apply entries and serve reads."""
         news = self.replica.pump()
         for message in news.messages:
             self._run.network.send(message)
@@ -160,43 +159,29 @@ class Robot:
 
 
 class Run:
-    """One dismissal.
-
-    Parameters
-    ----------
-    seed
-        Everything follows from it.
-    parts
-        What the robots are made of.
-    """
+    """One revocation, fully determined by the seed."""
 
     def __init__(self, seed: int, parts: Components | None = None) -> None:
         self.parts = parts or Components()
         self.dice = dice = Dice(seed)
         self.clock = Clock()
         self.network = Network(self.clock, dice, lambda message: self.robots[message.to].hear(message))
-        self.committed: int | None = None  # moment at which the revocation was first known to be committed
+        self.committed: int | None = None  # time at which the revocation was first known to be committed
         self.session = 0
-        self.latest = 0  # moments after the commit at which somebody obeyed last
+        self.latest = 0  # time from the commit to the last obeyed order
         count = dice.pick((3, 5, 5))
-        self.when = dice.between(60, 140)  # tick at which it is asked for
+        self.when = dice.between(60, 140)  # tick at which the revocation is proposed
         self.robots = [Robot(number, members(range(count)), self) for number in range(count)]
 
     def see(self, verdict: str, session: int, answer: bytes) -> None:
-        """Look at what a robot applied."""
+        """Record the outcome of an entry that a robot applied."""
         if verdict == "opened":
             self.session = session
         elif verdict == "done" and self.committed is None and ruling_of(answer).allowed:
             self.committed = self.clock.now
 
     def check(self, robot: Robot) -> None:
-        """See that a robot may still obey.
-
-        Raises
-        ------
-        Violation
-            If it is too late for that.
-        """
+        """Raise `Violation` if the robot has just obeyed later than the bound allows."""
         if self.committed is None:
             return
         late = self.clock.now - self.committed
@@ -208,13 +193,7 @@ class Run:
             )
 
     def run(self) -> Run:
-        """Run to the end.
-
-        Raises
-        ------
-        Violation
-            If a property did not hold.
-        """
+        """Run to completion; raise `Violation` if a property does not hold."""
         for tick in range(END):
             if tick == 30:
                 self._spoil()
@@ -269,7 +248,7 @@ class Run:
 
 
 def run(seed: int, parts: Components | None = None) -> Run:
-    """Run one seed; a violation names it."""
+    """Run one seed. A `Violation` includes the seed in its message."""
     one = Run(seed, parts)
     try:
         return one.run()
@@ -278,7 +257,7 @@ def run(seed: int, parts: Components | None = None) -> Run:
 
 
 def split_run(seed: int = 0) -> Run:
-    """Run the world `dismissed` in small: five robots, two of them cut off before the revocation, healed later."""
+    """Run a reduced `dismissed` world: two of five robots are partitioned before the revocation and rejoin later."""
     one = Run(seed)
     while len(one.robots) != 5:
         seed += 1
@@ -298,12 +277,9 @@ def split_run(seed: int = 0) -> Run:
 
 
 def late_answer(parts: Components) -> None:
-    """Play without chance: a read asked at tick 10 is answered at 25; at 11 the revocation committed, out of reach.
+    """Script a delayed read: it starts at tick 10 and is served at 25; the revocation commits elsewhere at 11.
 
-    Raises
-    ------
-    Violation
-        If the robot obeys beyond the bound.
+    Raises `Violation` if the robot obeys beyond the bound.
     """
     gate = parts.gate(FRESH, Roles(founders(), SWARM))
     for now in range(10, 100):

@@ -1,7 +1,7 @@
-"""What goes wrong: at random, and on purpose at the worst moment.
+"""Fault injection, both random and targeted.
 
-Chance alone misses bugs that need several things in a row. So part of the faults wait for a moment that matters: a
-member has just become leader, given its vote, appended a configuration, handed over.
+Random faults miss bugs that need a specific sequence of events. Targeted faults therefore wait for a critical moment: a
+member has just become leader, granted a vote, appended a configuration or transferred leadership.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ if TYPE_CHECKING:
 
 
 class Faults:
-    """The one who wants the swarm to fail."""
+    """Injects faults into a cluster, at rates drawn from its seed."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._dice = cluster.dice
         self._active = True
-        self.lost = 0  # disks
-        self._kept: list[Message] = []  # to be delivered again much later
+        self.lost = 0  # number of lost disks
+        self._kept: list[Message] = []  # replayed much later
         dice = self._dice
         self._crashes = dice.pick((0.0, 0.02, 0.08))
         self._splits = dice.pick((0.0, 0.03, 0.1))
@@ -44,7 +44,7 @@ class Faults:
         self._changes = dice.pick((0.0, 0.1, 0.5))
         self._replays = dice.pick((0.0, 0.1))
         self._hunts = dice.pick((0.0, 0.03))
-        self._malice = dice.pick((0.0, 0.3, 0.8))  # how often a moment that matters is used
+        self._malice = dice.pick((0.0, 0.3, 0.8))  # probability of exploiting a critical moment
         cluster.network.weather = Weather(
             loss=dice.pick((0.0, 0.05, 0.3)),
             duplicate=dice.pick((0.0, 0.1, 0.3)),
@@ -52,12 +52,12 @@ class Faults:
             straggler=dice.pick((0.0, 0.02, 0.1)),
         )
         cluster.clock.after(TICK, self._turn)
-        self._disks = Dice(cluster.seed)  # of its own: the other faults come as they would without
+        self._disks = Dice(cluster.seed)  # a separate stream, so that disk loss does not shift the other draws
         if cluster.loses_disks:
             cluster.clock.after(TICK, self._lose)
 
     def end(self) -> None:
-        """Stop, mend the network, and start everybody who is down."""
+        """Stop injecting faults, heal the network and restart all crashed members."""
         self._active = False
         self._cluster.network.heal()
         for host in self._cluster.hosts:
@@ -66,7 +66,7 @@ class Faults:
             host.crowd(False)
 
     def _turn(self) -> None:
-        """Roll the dice once a tick."""
+        """Inject this tick's random faults."""
         if not self._active:
             return
         dice, cluster = self._dice, self._cluster
@@ -89,10 +89,10 @@ class Faults:
             for _ in range(dice.between(1, 5)):
                 cluster.deliver(dice.pick(self._kept))
 
-    # at random
+    # Random faults
 
     def _crash(self, host: Host) -> None:
-        """Crash now or in the middle of the next write, and come back later."""
+        """Crash now or during the next write, and restart later."""
         dice = self._dice
         if dice.chance(0.5):
             host.storage.power_cut = dice.pick(("before", "after"))
@@ -101,7 +101,7 @@ class Faults:
         self._cluster.clock.after(dice.between(1, 40) * TICK, self._revive, host)
 
     def _lose(self) -> None:
-        """Put an empty disk into a robot, and let it start again."""
+        """Occasionally replace a robot's disk with an empty one and restart the robot."""
         dice, cluster = self._disks, self._cluster
         if not self._active:
             return
@@ -117,7 +117,7 @@ class Faults:
             host.start()
 
     def _split(self) -> None:
-        """Cut the network in two, or links one way only, or around a leader."""
+        """Partition the network in two, cut random directed links, or isolate a leader."""
         dice, cluster = self._dice, self._cluster
         network, numbers = cluster.network, range(len(cluster.hosts))
         network.cut.clear()
@@ -132,7 +132,7 @@ class Faults:
             self._isolate(dice.pick(leaders or numbers), one_way=kind == 3)
 
     def _isolate(self, number: int, one_way: bool = False) -> None:
-        """Cut one member off, or one member and another, or only what it hears."""
+        """Isolate a member, possibly together with a second one. With `one_way`, cut only inbound links."""
         dice, cluster = self._dice, self._cluster
         group = {number} | ({dice.between(0, len(cluster.hosts) - 1)} if dice.chance(0.5) else set())
         others = {host.number for host in cluster.hosts} - group
@@ -142,9 +142,10 @@ class Faults:
             cluster.network.split(group, others)
 
     def _hunt(self) -> None:
-        """Hunt for a stale read: let one member miss a leader for a while, then cut the leader off in mid-lease.
+        """Provoke a stale read: cut the leader's link to one member, then isolate the leader during its lease.
 
-        Maybe those who heard the leader last start anew at that moment, and have forgotten it.
+        In half of the cases the other followers restart at that moment, and so forget their last contact with the
+        leader.
         """
         dice, cluster = self._dice, self._cluster
         leaders = [host.number for host in cluster.hosts if host.leads()]
@@ -167,7 +168,7 @@ class Faults:
             cluster.hosts[number].start()
 
     def _change(self) -> None:
-        """Ask a leader for a change of members, or to hand over."""
+        """Request a membership change or a leadership transfer."""
         dice, cluster = self._dice, self._cluster
         leaders = [host for host in cluster.hosts if host.node and host.node.lead and not host.is_asleep]
         if not leaders:
@@ -192,10 +193,10 @@ class Faults:
             return
         host.pump()
 
-    # on purpose
+    # Targeted faults
 
     def see(self, host: Host, messages: list[Message]) -> None:
-        """Look at what a member sends, and use the moment."""
+        """Inspect a member's outgoing messages for a critical moment to inject a fault."""
         if not self._active:
             return
         if self._replays and messages:
@@ -205,7 +206,7 @@ class Faults:
                 self._use(host, message)
 
     def _keep(self, message: Message) -> None:
-        """Keep messages for later, some for very long."""
+        """Store a message for replay. The first ten are never evicted."""
         if len(self._kept) < 60:
             self._kept.append(message)
         else:
@@ -214,10 +215,10 @@ class Faults:
     def _use(self, host: Host, message: Message) -> None:
         dice = self._dice
         if isinstance(message, VoteReply) and message.granted and not message.pre:
-            if dice.chance(self._malice / 2):  # the vote is on its way: does the voter remember it?
+            if dice.chance(self._malice / 2):  # tests that the vote is durable
                 host.crash()
                 self._cluster.clock.after(dice.between(0, 2) * TICK, self._revive, host)
-            if dice.chance(self._malice):  # is it counted twice?
+            if dice.chance(self._malice):  # tests that a duplicated vote counts once
                 self._cluster.network.send(message)
         elif isinstance(message, VoteRequest):
             self._use_candidacy(message)
@@ -226,14 +227,14 @@ class Faults:
         elif isinstance(message, TimeoutNow) and dice.chance(self._malice):
             self._cluster.clock.after(dice.between(5, 40) * TICK, self._cluster.deliver, message)
         elif isinstance(message, AppendReply) and message.success and dice.chance(self._malice / 50):
-            if dice.chance(0.5):  # it says that it has stored: does it still know?
+            if dice.chance(0.5):  # tests that acknowledged entries are durable
                 host.crash()
                 self._cluster.clock.after(dice.between(0, 2) * TICK, self._revive, host)
-            else:  # does an old yes count for something new?
+            else:  # tests that a stale acknowledgement does not count for newer entries
                 self._cluster.clock.after(dice.between(5, 60) * TICK, self._cluster.deliver, message)
 
     def _use_candidacy(self, request: VoteRequest) -> None:
-        """Cut off whoever leads while another stands for election, and let the voters start anew."""
+        """Isolate the leader while another member campaigns; during a pre-vote, also restart the other voters."""
         dice, cluster = self._dice, self._cluster
         leaders = [host.number for host in cluster.hosts if host.leads()]
         if not leaders:

@@ -1,4 +1,4 @@
-"""One simulated robot: its disk, its clock that drifts, its replica while it is up."""
+"""One simulated robot: a disk, a drifting clock, and a replica while the robot is up."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from swarm_consensus.agreement.sessions import Sessions
 
 @dataclass(frozen=True, slots=True)
 class Components:
-    """What a run is made of; a mutant puts a broken part in."""
+    """The implementation under test. Mutation tests substitute a faulty component."""
 
     node: type[Node] = Node
     sessions: type[Sessions] = Sessions
@@ -28,7 +28,7 @@ class Components:
 
 
 class Watched(Replica):
-    """A replica that shows everything it does to the checks."""
+    """A replica that reports everything it does to the invariant checks."""
 
     checks: Checks
 
@@ -47,22 +47,10 @@ class Watched(Replica):
 
 
 class Host:
-    """A robot.
+    """A simulated robot that runs one log replica.
 
-    Parameters
-    ----------
-    number
-        Its place in the roster.
-    settings, config
-        Of the log.
-    parts
-        What it is made of.
-    clock, dice, network, checks
-        Of the run.
-    report
-        Takes what came out.
-    disk
-        Number of its disk; 0: it is never lost, and nobody asks for one.
+    `number` is the robot index, and `report` receives the replica's output. `disk` is the disk's identifier; 0 means
+    that disks are never lost and identifiers are not checked.
     """
 
     def __init__(
@@ -89,7 +77,7 @@ class Host:
         self._asleep_until = 0
         self._missed = 0  # ticks
         self._heard: list[Message] = []
-        # A clock at either end of what is allowed is the hardest case, and so the most frequent.
+        # Drift at either bound is the hardest case, so it is drawn most often.
         drift = dice.pick((-1.0, 1.0, 2 * dice.share() - 1)) * settings.clock_drift
         self.tick_length = round(TICK * (1 + drift))
         self.start()
@@ -97,15 +85,15 @@ class Host:
 
     @property
     def node(self) -> Node | None:
-        """The member of the log, while it is up."""
+        """The Raft node, or None while the robot is down."""
         return self.replica.node if self.replica else None
 
     def leads(self) -> bool:
-        """Tell whether it believes itself to be the leader."""
+        """Return whether the robot considers itself the leader."""
         return self.replica is not None and self.replica.node.lead is not None
 
     def start(self) -> None:
-        """Start from what the disk holds."""
+        """Start from the state on disk."""
         if self.replica:
             return
         self.counters = Counters()
@@ -118,30 +106,30 @@ class Host:
         self.replica = replica
 
     def crash(self) -> None:
-        """Lose everything but what the disk holds."""
+        """Lose all state except the disk."""
         self.storage.crash()
         self.replica = None
         self._heard.clear()
         self._asleep_until = self._missed = 0
 
     def lose_disk(self, disk: int) -> None:
-        """Crash, and find an empty disk at the next start."""
+        """Crash and replace the disk with an empty one."""
         self.crash()
         self.disk, self.storage = disk, self._parts.storage(self._config, disk)
 
     def crowd(self, crowded: bool) -> None:
-        """Have more to say than the air takes, or no more: entries wait."""
+        """Set whether the radio channel is congested, in which case log entries wait."""
         if self.replica:
             self.replica.node.state.crowded = crowded
 
     def sleep(self, moments: int) -> None:
-        """Do nothing for a while: the disk is slow, or the program is suspended."""
+        """Pause, as with a slow disk or a suspended process."""
         if self.replica:
             self._asleep_until = self._clock.now + moments
             self._clock.after(moments, self._wake)
 
     def _wake(self) -> None:
-        """Catch up: first the time that has passed, then what was heard, only then anything else."""
+        """Resume: process the missed ticks first, then the queued messages."""
         if self.replica is None or self._clock.now < self._asleep_until:
             return
         while self._missed and self.replica:
@@ -165,17 +153,15 @@ class Host:
         self.pump()
 
     def read(self, token: int) -> bool:
-        """Ask for a read."""
         self._checks.ask(token)
         return self.replica is not None and self.replica.node.read(token)
 
     @property
     def is_asleep(self) -> bool:
-        """Tell whether it does nothing at the moment."""
         return self._clock.now < self._asleep_until
 
     def hear(self, message: Message) -> None:
-        """Take in a message, at once or when it wakes up."""
+        """Receive a message, or queue it while suspended."""
         if self.replica is None:
             return
         if self.is_asleep:
@@ -185,7 +171,7 @@ class Host:
         self.pump()
 
     def pump(self) -> None:
-        """Store, send, apply; a refusing disk is a crash."""
+        """Persist, send messages and apply entries. A storage error crashes the robot."""
         if self.replica is None:
             return
         try:

@@ -1,6 +1,6 @@
-"""Attackers: what a captured robot may do to a decision. They sign with their own keys, together if they are several.
+"""Attack strategies of Byzantine robots against one consensus instance.
 
-All liars of a run share a pool of everything that any of them heard, and each other's signers.
+The attackers of a run collude: they share their signing keys and a pool of all messages that any of them received.
 """
 
 from __future__ import annotations
@@ -34,38 +34,26 @@ NONSENSE = b"nonsense"
 
 
 class Liar:
-    """Says nothing: the simplest one.
-
-    Parameters
-    ----------
-    number
-        Its place.
-    run
-        The run.
-    pool
-        What all liars heard.
-    """
+    """The simplest attacker, which sends nothing. `number` is its robot index and `pool` the shared message pool."""
 
     def __init__(self, number: int, run: Run, pool: Pool) -> None:
         self.number, self.run, self.pool = number, run, pool
         self.others = [each for each in range(run.setting.members) if each not in run.setting.liars]
 
     def hear(self, message: Message) -> None:
-        """Take in a message."""
         heard = self.pool.setdefault("heard", [])
         if len(heard) < 400:
             heard.append(message)
 
     def tick(self) -> None:
-        """Do something."""
+        """Do nothing; subclasses attack here."""
 
     def post(self, to: int, message: Message, extra: int = 0) -> None:
-        """Send."""
         self.run.send(self.number, Letter(to, message), extra)
 
 
 class Delayer(Liar):
-    """Plays by the rules, but some get its messages late, and some others not at all."""
+    """Follows the protocol, but delays its messages to some members and withholds them from others."""
 
     def __init__(self, number: int, run: Run, pool: Pool) -> None:
         super().__init__(number, run, pool)
@@ -74,13 +62,11 @@ class Delayer(Liar):
         self._never = {each for each in self.others if run.dice.chance(0.2)}
 
     def hear(self, message: Message) -> None:
-        """Take in a message as one should."""
         super().hear(message)
         self._face.step(message)
         self._say()
 
     def tick(self) -> None:
-        """Let time pass as one should."""
         self._face.tick()
         self._say()
 
@@ -91,7 +77,7 @@ class Delayer(Liar):
 
 
 class Twins(Liar):
-    """Two members with one key and two opinions, each for some of the others (Bano et al., "Twins", OPODIS 2021)."""
+    """Two members with one key and different values, each visible to some peers (Bano et al., "Twins", OPODIS 2021)."""
 
     def __init__(self, number: int, run: Run, pool: Pool) -> None:
         super().__init__(number, run, pool)
@@ -99,14 +85,13 @@ class Twins(Liar):
         self._side = dict(run.half)
 
     def hear(self, message: Message) -> None:
-        """Let both take in a message."""
         super().hear(message)
         for face in self._faces:
             face.step(message)
         self._say()
 
     def tick(self) -> None:
-        """Let time pass for both, and now and then change who sees whom."""
+        """Tick both twins, and occasionally switch the twin that a peer sees."""
         if self.run.dice.chance(0.02):
             self._side[self.run.dice.pick(self.others)] ^= 1
         for face in self._faces:
@@ -121,24 +106,22 @@ class Twins(Liar):
 
 
 class Replayer(Delayer):
-    """Plays by the rules, and says again what others said, of this decision and of another."""
+    """Follows the protocol and replays other members' messages, some relabelled for another consensus instance."""
 
     def tick(self) -> None:
-        """Repeat something old."""
         super().tick()
         heard, dice = self.pool.get("heard", []), self.run.dice
         for _ in range(2 if heard else 0):
             message = dice.pick(heard)
-            if isinstance(message, SignedVote) and dice.chance(0.3):  # as it would be in another decision
+            if isinstance(message, SignedVote) and dice.chance(0.3):
                 message = msgspec.structs.replace(message, instance=b"another")
             self.post(dice.pick(self.others), message)
 
 
 class Forger(Liar):
-    """Speaks in the name of others: with its own signature, with theirs from elsewhere, with certificates made up."""
+    """Impersonates other members, using its own signature, signatures from other messages and forged certificates."""
 
     def tick(self) -> None:
-        """Forge something."""
         dice, heard = self.run.dice, self.pool.get("heard", [])
         view = self.run.hosts[self.others[0]].decider.view
         digest, victim = digest_of(dice.pick(VALUES)), dice.pick(self.others)
@@ -159,7 +142,7 @@ class Forger(Liar):
                 break
         for message in islice((m for m in heard if isinstance(m, Proposal)), 1):
             forged.append(msgspec.structs.replace(message, value=dice.pick(VALUES)))
-        if view == 0 == self.number:  # a proposal in order, but for its value
+        if view == 0 == self.number:  # a well-formed proposal of an invalid value
             vote = cast(self.run.notary.signer(0), "propose", self.run.instance, 0, digest_of(NONSENSE), 0)
             forged = [Proposal(vote, NONSENSE)]
             for to in self.others:
@@ -168,7 +151,7 @@ class Forger(Liar):
 
 
 class Schemer(Liar):
-    """Knows the protocol: two values for two halves, votes for both, and changes that keep a certificate back."""
+    """Equivocates: proposes a different value to each half, votes for both, and omits certificates in view changes."""
 
     def __init__(self, number: int, run: Run, pool: Pool) -> None:
         super().__init__(number, run, pool)
@@ -176,7 +159,7 @@ class Schemer(Liar):
         self._done: set[tuple[str, int, int]] = set()
 
     def tick(self) -> None:
-        """Attack the newest view that it knows of."""
+        """Attack the newest known view and a random one."""
         heard = self.pool.get("heard", [])
         views = [_view_of(message) for message in heard[-60:]]
         for view in {max(views, default=0), self.run.dice.pick(views or [0])}:
@@ -195,12 +178,12 @@ class Schemer(Liar):
                     self._once(kind, view, to, vote if kind == "commit" else self._prepare(vote, primary))
             if view and self.run.dice.chance(0.3):
                 self._once("change", view, to, self._empty_change(self.number, view))
-        if self.run.dice.chance(0.05):  # push the others on
+        if self.run.dice.chance(0.05):  # push the others towards the next view
             for to in self.others:
                 self._once("change", view + 1, to, self._empty_change(self.number, view + 1))
 
     def _propose(self, view: int, heard: Iterable[Message]) -> None:
-        """Propose to each half its own value, with the changes that allow it, if such can be found."""
+        """Propose a different value to each half, with view changes that justify it if there are any."""
         changes = self._changes(view, heard)
         for side, value in enumerate(VALUES):
             reason = self._reason(view, value, changes)
@@ -230,10 +213,10 @@ class Schemer(Liar):
             newest = newest_certificate(chosen)
             if newest is None or newest.value == value:
                 return chosen
-        return tuple(changes[:quorum]) if len(changes) >= quorum else None  # not allowed: honest members refuse it
+        return tuple(changes[:quorum]) if len(changes) >= quorum else None  # unjustified: honest members must reject it
 
     def _prepare(self, vote: SignedVote, primary: int) -> Prepare:
-        """Return a prepare with a proposal that fits: that of a liar, or one that was heard."""
+        """Return a prepare message with a matching proposal, either signed by an attacker or received earlier."""
         if primary in self.run.setting.liars:
             signer = self.run.notary.signer(primary)
             return Prepare(vote, cast(signer, "propose", self.run.instance, vote.view, vote.digest, primary))

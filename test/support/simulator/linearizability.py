@@ -1,10 +1,9 @@
-"""Is a recorded history linearizable? The search of Wing and Gong with Lowe's memory of what was tried.
+"""Linearizability checker: the Wing and Gong search with Lowe's memoisation.
 
-Operations overlap in time. The history is linearizable if each can be given an instant between its call and its
-return so that, carried out in that order, one by one, all answers are right. The search goes through the calls and
-returns in the order of time. It carries out any operation that has been called; where it meets the return of one that
-hasn't been carried out, it goes back to its last choice. A pair (operations done, state) that was tried before is not
-tried again.
+A history of concurrent operations is linearizable if each operation can be assigned an instant between its call and its
+return, such that sequential execution in that order gives the recorded replies. The search visits calls and returns in
+time order. It tentatively applies any operation that has been called, and backtracks when it reaches the return of an
+operation that it has not applied. Each pair (applied operations, state) is explored once.
 
 References
 ----------
@@ -18,23 +17,23 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-FOR_EVER = 2**62  # when an operation returns whose answer nobody heard: it may take effect at any time, or never
+FOR_EVER = 2**62  # return time of an operation without a reply, which may take effect at any time or never
 
 
 @dataclass(slots=True)
 class Operation:
-    """What one client did."""
+    """One client operation, with its call and return times."""
 
     client: int
     key: int
-    amount: int | None  # added; None for a read
+    amount: int | None  # increment; None for a read
     called: int
     returned: int = FOR_EVER
     answer: int | None = None
 
 
 class _Event:
-    """A call or a return, in a list that events can be taken out of and put back into."""
+    """A call or return in a doubly linked list that supports removal and reinsertion."""
 
     __slots__ = ("bit", "next", "operation", "previous", "returning")
 
@@ -43,7 +42,7 @@ class _Event:
         self.bit = bit
         self.previous: _Event = self
         self.next: _Event | None = None
-        self.returning: _Event | None = None  # of a call: its return
+        self.returning: _Event | None = None  # for a call, the matching return
 
     def take_out(self) -> None:
         self.previous.next = self.next
@@ -57,7 +56,7 @@ class _Event:
 
 
 def counter(state: int, operation: Operation) -> int | None:
-    """Return a counter's state after an operation, or None if its answer would be wrong."""
+    """Return a counter's state after an operation, or None if the recorded reply is inconsistent."""
     after = state + (operation.amount or 0)
     return after if operation.answer is None or operation.answer == after else None
 
@@ -65,9 +64,9 @@ def counter(state: int, operation: Operation) -> int | None:
 def is_linearizable(
     history: Sequence[Operation], step: Callable[[int, Operation], int | None] = counter, start: int = 0
 ) -> bool:
-    """Tell whether the operations on one object can be put in an order.
+    """Return whether the history of one object is linearizable.
 
-    An operation without an answer may be given any instant after its call; the end, where it disturbs nobody, is one.
+    An operation without a reply may take effect at any time after its call, including after all other operations.
     """
     head = _listed(history)
     state, done = start, 0
@@ -99,7 +98,7 @@ def is_linearizable(
 
 
 def _listed(history: Sequence[Operation]) -> _Event:
-    """Return the head of the list of events, in the order of time; at one instant calls come before returns."""
+    """Return the head of the event list, sorted by time, with calls before simultaneous returns."""
     dated = []
     for number, operation in enumerate(history):
         call, back = _Event(operation, 1 << number), _Event(None)

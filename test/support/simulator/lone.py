@@ -1,4 +1,4 @@
-"""A robot's node of the shared log with a mesh of its own: on a robot the relay drives that, for all who need it."""
+"""A log node that drives its own mesh. On a real robot the relay drives one mesh for all components."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 
 
 class LoneFacts(LogNode):
-    """Each tick: `begin`, `meet` and `hear` for each frame, `act`, then `take` for the own frame."""
+    """In each tick call `begin`, then `meet` and `hear` per received frame, `act`, and `take` for the frame to send."""
 
     mesh: Mesh
 
@@ -31,19 +31,18 @@ class LoneFacts(LogNode):
         super().__init__(own, count, orders, rate, Mesh(own, count, orders.mesh, rate), storage, machines)
 
     def begin(self, tick: int) -> None:
-        """Go on to a tick."""
         super().begin(tick)
         self.mesh.begin(tick)
 
     def meet(self, sender: int) -> None:
-        """Take note of a neighbour."""
+        """Record a neighbour."""
         self.mesh.meet(sender)
 
     def hear(self, sender: int, message: Parcels) -> None:
-        """Take in what a neighbour passes on."""
+        """Process the packets that a neighbour forwards."""
         for origin, payload in self.mesh.unpack(sender, message):
             self.take_in(origin, payload)
 
     def take(self, room: int) -> tuple[Raw, ...]:
-        """Return what goes into the own frame."""
+        """Return the payloads for the outgoing frame, within a budget of `room` bytes."""
         return self.mesh.take(room)

@@ -1,4 +1,4 @@
-"""The simulated radio: loss, delay, duplicates, order, and links that are cut one way or both."""
+"""Simulated network with packet loss, latency, duplication, reordering, and one-way or two-way partitions."""
 
 from __future__ import annotations
 
@@ -10,29 +10,29 @@ from typing import Any
 from simulator.dice import Dice
 from swarm_consensus.agreement.raft.messages import Message
 
-TICK = 1000  # moments of simulated time in a nominal tick
+TICK = 1000  # units of simulated time ("moments") per nominal tick
 
 
 class Clock:
-    """What happens next."""
+    """A discrete-event scheduler."""
 
     def __init__(self) -> None:
         self.now = 0
-        self._count = 0  # so that of two events at one moment the first planned happens first
+        self._count = 0  # tie-breaker: simultaneous events run in the order of scheduling
         self._events: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
 
     def fresh(self) -> int:
-        """Return a number that is returned once only."""
+        """Return a unique number."""
         self._count += 1
         return self._count
 
     def after(self, moments: int, call: Callable[..., None], *arguments: Any) -> None:
-        """Plan a call."""
+        """Schedule a call after a delay."""
         self._count += 1
         heapq.heappush(self._events, (self.now + moments, self._count, call, arguments))
 
     def run(self, until: int) -> None:
-        """Let everything happen up to a moment."""
+        """Run all events up to and including the given time."""
         events = self._events
         while events and events[0][0] <= until:
             self.now, _, call, arguments = heapq.heappop(events)
@@ -42,25 +42,17 @@ class Clock:
 
 @dataclass(slots=True)
 class Weather:
-    """How bad the radio is."""
+    """Network impairments."""
 
     loss: float = 0.0
     duplicate: float = 0.0
-    delay: int = TICK  # largest usual, moments
-    straggler: float = 0.0  # share of messages that take up to `late`
+    delay: int = TICK  # maximum normal latency, in moments
+    straggler: float = 0.0  # fraction of messages delayed by up to `late`
     late: int = 40 * TICK
 
 
 class Network:
-    """Carries messages, or doesn't.
-
-    Parameters
-    ----------
-    clock, dice
-        Of the run.
-    deliver
-        Takes what arrives.
-    """
+    """An unreliable network that passes arriving messages to `deliver`."""
 
     def __init__(self, clock: Clock, dice: Dice, deliver: Callable[[Message], None]) -> None:
         self.weather = Weather()
@@ -71,7 +63,7 @@ class Network:
         self._deliver = deliver
 
     def send(self, message: Message) -> None:
-        """Send a message, once or more often."""
+        """Send a message, which may be lost or duplicated."""
         self.sent += 1
         weather, dice = self.weather, self._dice
         if weather.loss and dice.chance(weather.loss):
@@ -96,6 +88,6 @@ class Network:
             self.cut.update((member, each) for member in one)
 
     def heal(self) -> None:
-        """Join all links, and let the radio be as it should."""
+        """Restore all links and remove all impairments."""
         self.cut.clear()
         self.weather = Weather()

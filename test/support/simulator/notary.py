@@ -1,6 +1,6 @@
-"""Signatures for simulations: keyed hashes, a hundred times faster than Ed25519, and as unforgeable inside a run.
+"""Simulated signatures: keyed hashes, a hundred times faster than Ed25519 and unforgeable within a run.
 
-Each member is handed its own signer alone. Nothing in a run can read the secrets, so nobody signs for another.
+Each member gets only its own signer, and no simulated code reads the secrets, so no member can sign for another.
 """
 
 from __future__ import annotations
@@ -14,26 +14,18 @@ class _Signer:
     secret: bytes
 
     def sign(self, data: bytes) -> bytes:
-        """Return 64 bytes."""
+        """Return a 64-byte signature."""
         return blake2b(data, key=self.secret).digest()
 
 
 class Notary:
-    """Makes signers and checks what they signed.
-
-    Parameters
-    ----------
-    members
-        How many.
-    """
+    """Creates the members' signers and verifies their signatures."""
 
     def __init__(self, members: int) -> None:
         self._signers = [_Signer(bytes((number + 1,)) * 32) for number in range(members)]
 
     def signer(self, member: int) -> _Signer:
-        """Return the signer of one member, for that one only."""
         return self._signers[member]
 
     def verify(self, member: int, data: bytes, signature: bytes) -> bool:
-        """Tell whether a member signed."""
         return 0 <= member < len(self._signers) and self._signers[member].sign(data) == signature

@@ -1,4 +1,4 @@
-"""Bugs that are planted among squads, so that it shows whether what looks at them finds any."""
+"""Mutants of the squad protocol, which test that the invariant checks detect bugs."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from swarm_consensus.systems.squads.permits import SquadPermits
 
 
 class InTwoSquads(SquadMember):
-    """Takes part in its old log after it has changed squads."""
+    """Keeps participating in its old log after it has changed squads."""
 
     old: SquadLog | None = None
 
@@ -32,7 +32,6 @@ class InTwoSquads(SquadMember):
             self.old = before
 
     def act(self, values: Values = nothing) -> None:
-        """Do what is due in both."""
         super().act(values)
         if self.old is not None:
             self.old.begin(self._tick)
@@ -40,7 +39,7 @@ class InTwoSquads(SquadMember):
 
 
 class Eager(SquadMember):
-    """Brings each global state into its squad's log, also one of a barrier at which the squad was not."""
+    """Adopts every global state into its squad's log, even from a barrier that the squad missed."""
 
     def _attend_barrier(self, root: RootLog) -> None:
         state = root.barriers.state
@@ -50,14 +49,14 @@ class Eager(SquadMember):
 
 
 def _wish(self: SquadLedger, change: GlobalChange) -> bool:
-    """Carry out at once what is only asked for."""
+    """Apply a global change as soon as it is requested, without waiting for a barrier."""
     self.changes += 1
     self._common[change.machine].apply(self.changes, change.data)
     return True
 
 
 _few = property(lambda self: self.open > self.state.number and bool(self.reports))
-Patch = tuple[Any, str, Any]  # what has which attribute, and what is there instead
+Patch = tuple[Any, str, Any]  # owner, attribute name, replacement
 PLANTED: Mapping[str, tuple[type[SquadMember], tuple[Patch, ...]]] = {
     "a robot votes in two squads": (InTwoSquads, ()),
     "a barrier is closed without a majority": (SquadMember, ((Barriers, "may_close", _few),)),
@@ -74,7 +73,7 @@ PLANTED: Mapping[str, tuple[type[SquadMember], tuple[Patch, ...]]] = {
 
 @contextmanager
 def planted(bug: str) -> Iterator[type[SquadMember]]:
-    """Plant a bug, and return which kind of robot has it."""
+    """Apply a mutant's patches and yield the member class to run."""
     kind, patches = PLANTED[bug]
     with ExitStack() as stack:
         for owner, name, value in patches:

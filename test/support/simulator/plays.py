@@ -1,6 +1,7 @@
-"""Plays for decisions among liars: no chance; in each, one rule alone stands between the honest and two decisions.
+"""Scripted attacks on Byzantine consensus. In each, a single protocol rule prevents a violation.
 
-Members 0 to 3 of whom one lies, or 0 to 6 of whom two do. The liar holds its own key and sees to it who hears what.
+There are four members with one Byzantine, or seven with two. An attacker signs with its own key and controls message
+delivery.
 """
 
 from __future__ import annotations
@@ -27,18 +28,9 @@ PLAY = b"play"
 
 
 class Stage:
-    """Honest members on a stage; `post` holds the letters on their way.
+    """Honest members with scripted message delivery; `post` holds the messages in flight.
 
-    Parameters
-    ----------
-    parts
-        What they are made of.
-    members
-        How many, liars included.
-    liars
-        Who.
-    values
-        What each would propose; A where nothing is said.
+    `members` counts the Byzantine members (`liars`) too. `values` gives each member's proposal, by default A.
     """
 
     def __init__(self, parts: Components, members: int, liars: tuple[int, ...], values: dict[int, bytes]) -> None:
@@ -67,13 +59,13 @@ class Stage:
             raise Violation("agreement: two honest members decided differently")
 
     def give(self, to: int, *messages: Message) -> None:
-        """Let a liar's messages arrive."""
+        """Deliver messages to an honest member."""
         for message in messages:
             self.members[to].step(message)
             self._collect(to)
 
     def flow(self, senders: Collection[int], to: Collection[int], kind: str = "") -> None:
-        """Let all messages of a kind from some to some arrive, and what they cause; the others stay on their way."""
+        """Deliver the matching messages, including those sent in response. The others stay in flight."""
         while True:
             due = (each for each in self.post if each[0] in senders and each[1].to in to and _is(each[1].message, kind))
             found = next(due, None)
@@ -83,11 +75,11 @@ class Stage:
             self.give(found[1].to, found[1].message)
 
     def lose(self) -> None:
-        """Lose all messages on their way."""
+        """Drop all messages in flight."""
         self.post.clear()
 
     def time(self, *numbers: int) -> None:
-        """Let some members lose patience once each."""
+        """Tick each given member until it times out into the next view."""
         for number in numbers:
             view = self.members[number].view
             for _ in range(2000):
@@ -97,11 +89,11 @@ class Stage:
             self._collect(number)
 
     def vote(self, kind: Kind, view: int, value: bytes, liar: int) -> SignedVote:
-        """Return a liar's vote."""
+        """Return a vote signed by a Byzantine member."""
         return cast(self.notary.signer(liar), kind, PLAY, view, digest_of(value), liar)
 
     def join(self, view: int, value: bytes, liar: int, *to: int) -> None:
-        """Let a liar prepare a value that was proposed, and commit it."""
+        """Send a Byzantine member's prepare and commit votes for a proposed value."""
         said = [letter.message for _, letter in self.post if isinstance(letter.message, Prepare | Proposal)]
         votes = [each.proposed if isinstance(each, Prepare) else each.vote for each in said]
         proposed = [vote for vote in votes if (vote.view, vote.digest) == (view, digest_of(value))]
@@ -111,12 +103,12 @@ class Stage:
             self.give(each, self.vote("commit", view, value, liar))
 
     def change(self, view: int, liar: int) -> Change:
-        """Return a liar's change, which keeps certificates back."""
+        """Return a Byzantine member's view change, which omits any certificate."""
         vote = cast(self.notary.signer(liar), "change", PLAY, view, certificate_digest(None), liar)
         return Change(vote, None)
 
     def changes(self, view: int, *numbers: int) -> tuple[Change, ...]:
-        """Return the changes that honest members have said."""
+        """Return the given honest members' view changes that are in flight."""
         said = {sender: letter.message for sender, letter in self.post if isinstance(letter.message, Change)}
         return tuple(said[each] for each in numbers if said[each].vote.view == view)
 
@@ -128,7 +120,7 @@ def _is(message: Message, kind: str) -> bool:
 
 
 def small_quorum(parts: Components) -> None:
-    """Seven, of whom 0 and 1 lie: A to 2 and 3, B to the others, who don't hear each other."""
+    """Byzantine members 0 and 1 of seven send A to 2 and 3, and B to the rest. The two groups are partitioned."""
     stage = Stage(parts, 7, (0, 1), {})
     for value, half in ((A, (2, 3)), (B, (4, 5, 6))):
         for to in half:
@@ -139,7 +131,7 @@ def small_quorum(parts: Components) -> None:
 
 
 def bound_primary(parts: Components) -> None:
-    """Member 0 decided A; the next primary, 1, lies and proposes B though the others' certificates bind it."""
+    """Member 0 decided A. The next primary, 1, is Byzantine and proposes B although the certificates require A."""
     stage = Stage(parts, 4, (1,), {})
     stage.flow((0, 2, 3), (0, 2, 3), "proposal prepare")
     stage.flow((2,), (0,), "commit")
@@ -156,7 +148,7 @@ def bound_primary(parts: Components) -> None:
 
 
 def newest_binds(parts: Components) -> None:
-    """A has a certificate of view 0 at member 2; B was decided in view 1 at 0; in view 2 it is B that binds."""
+    """Member 2 holds a view-0 certificate for A, and member 0 decided B in view 1. View 2 must propose B."""
     stage = Stage(parts, 4, (1,), {})
     stage.flow((0,), (2, 3), "proposal")
     stage.flow((3,), (2,), "prepare")
@@ -181,7 +173,7 @@ def newest_binds(parts: Components) -> None:
 
 
 def certificate_first(parts: Components) -> None:
-    """Members 2 and 3 got B and commit it at once; nobody has a certificate that would bind the next primary."""
+    """Members 2 and 3 receive B. If they commit at once, no certificate constrains the next primary."""
     stage = Stage(parts, 4, (0,), {1: A})
     for to in (2, 3):
         stage.give(to, Proposal(stage.vote("propose", 0, B, 0), B))
@@ -197,7 +189,7 @@ def certificate_first(parts: Components) -> None:
 
 
 def one_vote(parts: Components) -> None:
-    """A to 1 and 2, then B to 2 and 3: if 2 votes for both there are two certificates in one view."""
+    """The primary sends A to 1 and 2, then B to 2 and 3. If 2 votes for both, one view has two certificates."""
     stage = Stage(parts, 4, (0,), {})
     for to in (1, 2):
         stage.give(to, Proposal(stage.vote("propose", 0, A, 0), A))
@@ -224,7 +216,7 @@ def one_vote(parts: Components) -> None:
 
 
 def early_vote(parts: Components) -> None:
-    """Member 1 lies: all see its vote for a view far ahead first, and it brings only member 0 into view 1."""
+    """Byzantine member 1 first sends everyone a vote for a far-future view, then moves only member 0 into view 1."""
     stage = Stage(parts, 4, (1,), {})
     stage.lose()
     for member in stage.members.values():

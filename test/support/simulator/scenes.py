@@ -1,7 +1,6 @@
-"""Sequences of events at which one rule alone stands between the log and a lost entry or a stale read.
+"""Scripted Raft scenarios in which a single rule prevents a lost entry or a stale read.
 
-Each is a play for a `Stage`. With the parts as they should be nothing happens; with the rule taken out the checks cry
-out.
+Each runs on a `Stage`. The correct implementation passes; a mutant without the rule violates an invariant.
 """
 
 from __future__ import annotations
@@ -11,20 +10,20 @@ from simulator.stage import Stage
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Append, AppendReply, TimeoutNow, VoteReply, VoteRequest
 
-LONG = b"x" * 60  # so long that no other entry rides in the same message
+LONG = b"x" * 60  # long enough to fill a message on its own
 
 
 def figure_8(parts: Components) -> None:
-    """An entry of an older term on a majority is not committed by that (section 3.6.2, figure 3.7)."""
+    """An entry of an older term is not committed just because a majority stores it (section 3.6.2, figure 3.7)."""
     stage = Stage(range(5), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(*range(5))
     stage.propose(0, LONG)  # index 2, stored by 0 and 1
     stage.flow(0, 1, kind=Append)
-    stage.elect(4, 2, 3)  # another entry 2 at 4 alone
+    stage.elect(4, 2, 3)  # a different entry 2, stored only by 4
     stage.restart(0)
-    stage.elect(0, 1, 2, 3)  # in the term of 4
-    stage.elect(0, 1, 2, 3)  # above it
+    stage.elect(0, 1, 2, 3)  # in the same term as 4
+    stage.elect(0, 1, 2, 3)  # in a higher term
     stage.flow(0, 2, until=lambda: stage.node(2).state.log.term_at(2) == 1)
     stage.flow(0, 1, 2, kind=AppendReply)
     stage.flow(0, 1, kind=(Append, AppendReply), until=lambda: stage.node(0).state.log.commit >= 2)
@@ -34,7 +33,7 @@ def figure_8(parts: Components) -> None:
 
 
 def old_vote(parts: Components) -> None:
-    """Votes of term 1 arrive in term 2, in which another was elected (section 3.4)."""
+    """Votes of term 1 arrive in term 2, which already has another leader (section 3.4)."""
     stage = Stage(range(5), parts=parts)
     stage.force(0)
     stage.flow(0, 1, 2, kind=VoteRequest)
@@ -49,7 +48,7 @@ def old_vote(parts: Components) -> None:
 
 
 def vote_twice(parts: Components) -> None:
-    """One vote arrives twice, and two voters elect another (section 3.4)."""
+    """One vote is duplicated, while two other voters elect a different candidate (section 3.4)."""
     stage = Stage(range(5), parts=parts)
     stage.force(0)
     stage.flow(0, 1, kind=VoteRequest)
@@ -60,7 +59,7 @@ def vote_twice(parts: Components) -> None:
 
 
 def forgotten_vote(parts: Components) -> None:
-    """A voter crashes right after its vote, and is asked by another (section 3.8)."""
+    """A voter restarts right after voting, and another candidate requests its vote (section 3.8)."""
     stage = Stage(range(3), parts=parts)
     stage.force(0)
     stage.flow(0, 1, kind=VoteRequest)
@@ -71,7 +70,7 @@ def forgotten_vote(parts: Components) -> None:
 
 
 def old_answer(parts: Components) -> None:
-    """A yes of term 1 to index 2 arrives in term 3, in which entry 2 is another."""
+    """An acknowledgement of index 2 from term 1 arrives in term 3, where entry 2 is different."""
     stage = Stage(range(5), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 1, kind=(Append, AppendReply))
@@ -89,13 +88,13 @@ def old_answer(parts: Components) -> None:
 
 
 def cut_configuration(parts: Components, compact: bool = False) -> None:
-    """Member 0 appends the removal of 3, which is cut off again, while the others add 4 (section 4.1)."""
+    """Member 0 appends the removal of 3, which is later truncated, while the others add 4 (section 4.1)."""
     stage = Stage(range(4), learners=[4], parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(*range(5))
     stage.propose(0)
     stage.flow(*range(5))
-    stage.change(0, members([0, 1, 2], [4]))  # at 0 alone
+    stage.change(0, members([0, 1, 2], [4]))  # stored only by 0
     if compact:
         stage.compact(0)
     stage.elect(1, 2, 3)
@@ -109,16 +108,16 @@ def cut_configuration(parts: Components, compact: bool = False) -> None:
 
 
 def snapshot_configuration(parts: Components) -> None:
-    """The same, with a snapshot taken while the removal was not committed."""
+    """As `cut_configuration`, with a snapshot taken while the removal is uncommitted."""
     cut_configuration(parts, compact=True)
 
 
 def change_in_new_term(parts: Components) -> None:
-    """Two leaders change members before either committed anything of its term (the bug of 2015)."""
+    """Two leaders change the membership before either commits an entry of its own term (the Raft bug of 2015)."""
     stage = Stage(range(4), learners=[4], parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(*range(5))
-    stage.change(0, members(range(5)))  # at 0 and 4 alone
+    stage.change(0, members(range(5)))  # stored only by 0 and 4
     stage.flow(0, 4, kind=Append)
     stage.elect(1, 2, 3)
     stage.lose()
@@ -132,7 +131,7 @@ def change_in_new_term(parts: Components) -> None:
 
 
 def two_changes(parts: Components) -> None:
-    """A leader that is cut off removes one voter after the other until it is alone (section 4.1)."""
+    """An isolated leader removes one voter after another until it is the only one (section 4.1)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
@@ -142,7 +141,7 @@ def two_changes(parts: Components) -> None:
 
 
 def forgotten_entry(parts: Components) -> None:
-    """Who acknowledged an entry crashes, and votes (section 3.8)."""
+    """A follower acknowledges an entry, restarts, and votes for a candidate that lacks it (section 3.8)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
@@ -164,7 +163,7 @@ def shorter_log(parts: Components) -> None:
 
 
 def old_append(parts: Components) -> None:
-    """A message that was overtaken arrives after what followed it was acknowledged (section 3.5)."""
+    """A duplicate append arrives after later entries were acknowledged (section 3.5)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
@@ -179,7 +178,7 @@ def old_append(parts: Components) -> None:
 
 
 def learners_answer(parts: Components) -> None:
-    """Learners store an entry that no other voter has (section 4.2.1)."""
+    """Only the leader and the learners store an entry (section 4.2.1)."""
     stage = Stage(range(3), learners=[3, 4], parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 3, 4)
@@ -187,7 +186,7 @@ def learners_answer(parts: Components) -> None:
 
 
 def deposed_reader(parts: Components) -> None:
-    """A leader whose lease is over does not know yet that another was elected (section 6.4)."""
+    """A leader with an expired lease gets a read before it learns of its successor (section 6.4)."""
     stage = _led_by_0(parts)
     stage.tick(0, times=8)
     _win(stage, 1, 2)
@@ -195,7 +194,7 @@ def deposed_reader(parts: Components) -> None:
 
 
 def reader_without_commit(parts: Components) -> None:
-    """A new leader does not know yet that its last entry is committed (section 6.4)."""
+    """A new leader gets a read before it knows that its last entry is committed (section 6.4)."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
     stage.propose(0)
@@ -205,7 +204,7 @@ def reader_without_commit(parts: Components) -> None:
 
 
 def late_transfer(parts: Components) -> None:
-    """The order to take over arrives long after the leader gave the transfer up (section 3.10)."""
+    """`TimeoutNow` arrives long after the leader abandoned the leadership transfer (section 3.10)."""
     stage = _led_by_0(parts)
     stage.node(0).transfer(1)
     stage.pump(0)
@@ -219,7 +218,7 @@ def late_transfer(parts: Components) -> None:
 
 
 def late_answer(parts: Components) -> None:
-    """The answer to an old round arrives late: the lease began when the round did (section 6.4.1)."""
+    """A heartbeat reply arrives late. The lease must count from the start of the round (section 6.4.1)."""
     stage = _led_by_0(parts)
     stage.tick(0, times=2)
     stage.flow(0, 1, 2, kind=Append)
@@ -233,7 +232,7 @@ def late_answer(parts: Components) -> None:
 
 
 def candidate_in_lease(parts: Components, restart: bool = False) -> None:
-    """Member 1 hears nothing of the leader and stands for election, while 2 has just heard it (section 4.2.3)."""
+    """Member 1 loses the leader and campaigns, while 2 has just received a heartbeat (section 4.2.3)."""
     stage = _led_by_0(parts)
     stage.tick(1, times=18)
     stage.lose()
@@ -248,19 +247,19 @@ def candidate_in_lease(parts: Components, restart: bool = False) -> None:
 
 
 def candidate_after_restart(parts: Components) -> None:
-    """The same, and 2 has just started anew."""
+    """As `candidate_in_lease`, but member 2 has just restarted."""
     candidate_in_lease(parts, restart=True)
 
 
 def candidate_of_same_term(parts: Components) -> None:
-    """Member 2 heard of term 2 from an answer, before the candidate's request, and just after the leader."""
+    """Member 2 learns of term 2 from a reply, just after a heartbeat and before the candidate's vote request."""
     stage = _led_by_0(parts)
     stage.tick(1, 2, times=19)  # both stand for election
     asked = stage.take(2, 1, VoteRequest)
     stage.flow(1, 2, kind=VoteRequest)
     stage.tick(0, times=3)
-    stage.flow(0, 2, kind=(Append, AppendReply))  # 2 hears the leader, which thereby has its lease
-    stage.flow(1, 2, kind=VoteReply)  # 1 stands in term 2
+    stage.flow(0, 2, kind=(Append, AppendReply))  # 2 acknowledges a heartbeat, which renews the lease
+    stage.flow(1, 2, kind=VoteReply)  # 1 becomes a candidate in term 2
     requests = stage.take(1, 2, VoteRequest)
     stage.deliver(asked[0])
     stage.flow(1, 2, kind=VoteReply)  # 2 learns of term 2
@@ -271,7 +270,7 @@ def candidate_of_same_term(parts: Components) -> None:
 
 
 def lost_disk(parts: Components) -> None:
-    """A voter acknowledges an entry, loses its disk, and is asked for its vote by who lacks that entry."""
+    """A voter acknowledges an entry and loses its disk. A candidate that lacks the entry requests its vote."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1, 2)
     stage.flow(0, 1, 2)
@@ -283,7 +282,7 @@ def lost_disk(parts: Components) -> None:
 
 
 def lost_disk_and_a_late_one(parts: Components) -> None:
-    """The same, and the other voter is switched on for the first time: neither of the two has a log."""
+    """As `lost_disk`, but the candidate is starting for the first time, so neither has a log."""
     stage = Stage(range(3), parts=parts)
     stage.elect(0, 1)
     stage.flow(0, 1)
@@ -295,7 +294,7 @@ def lost_disk_and_a_late_one(parts: Components) -> None:
 
 
 def _led_by_0(parts: Components) -> Stage:
-    """Return a stage of three on which 0 has just been confirmed by both."""
+    """Return three members whose leader, 0, has just been acknowledged by both followers."""
     stage = Stage(range(3), parts=parts)
     stage.tick(1, 2, times=10)
     stage.elect(0, 1, 2)
@@ -306,7 +305,7 @@ def _led_by_0(parts: Components) -> Stage:
 
 
 def _win(stage: Stage, number: int, other: int) -> None:
-    """Let a member be elected by the passing of time, and commit something."""
+    """Let a member win an election after a timeout and commit an entry."""
     stage.lose()
     stage.tick(other, times=12)
     stage.stand(number)

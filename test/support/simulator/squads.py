@@ -1,6 +1,6 @@
-"""Squads from a seed: robots whose clocks differ, a radio that loses and is cut, crashes; and what must always hold.
+"""Seeded simulation of squads under clock offsets, packet loss, partitions and crashes, with invariant checks.
 
-Nothing moves here. Each robot wants a dock now and then, and uses it as long as its permit is good by its own clock.
+Motion is not simulated. Each robot occasionally requests a dock and uses it while its lease is valid by its own clock.
 """
 
 from __future__ import annotations
@@ -32,18 +32,18 @@ from swarm_consensus.systems.squads.orders import TERM, GlobalState, SquadConfig
 
 @dataclass(frozen=True)
 class Pace:
-    """Times in ticks: the same happens in fewer ticks, which is cheaper, or in more, which is finer."""
+    """Durations in ticks. A coarse pace is cheaper to simulate; a fine pace has more interleavings."""
 
-    rate: int = 10  # ticks a second, by which jobs are due
+    rate: int = 10  # ticks per second, for job schedules
     settings: Settings = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2, snapshot_entries=60)
     lease: LeaseSettings = LeaseSettings(lease_ticks=50, renew_ticks=8, delay_ticks=15)
-    alone: int = 150  # after which a majority begins a log without the others
-    drift: int = 3  # by which clocks may differ
-    latest: int = 3  # that a message takes
-    replace: int = 60  # of silence, after which a voter makes room
+    alone: int = 150  # wait before a majority starts a log without the others
+    drift: int = 3  # maximum clock offset
+    latest: int = 3  # maximum latency
+    replace: int = 60  # timeout after which an unresponsive voter is replaced
     barrier: int = 100
     wait: int = 40
-    uses: tuple[int, int] = (50, 200)  # for which a robot wants a dock
+    uses: tuple[int, int] = (50, 200)  # range of durations of a dock request
 
 
 FINE = Pace()
@@ -59,15 +59,15 @@ COARSE = Pace(
     wait=10,
     uses=(15, 60),
 )
-NOTICES = "notices"  # a machine that all squads have alike
-HURRIED = b"halt"  # with which a change begins that robots are to know of before it is settled
+NOTICES = "notices"  # a state machine shared by all squads
+HURRIED = b"halt"  # prefix of urgent changes, which robots learn of before they are committed
 _notes = msgspec.msgpack.Decoder(Note)
 
 
 def squad_config(
     squads: int = 3, size: int = 5, docks: int = 3, jobs: int = 2, barrier: int = 0, pace: Pace = FINE
 ) -> SquadConfig:
-    """Return orders for squads of one size, each with two delegates, or one where there are only four."""
+    """Return a configuration of equal squads, each with two delegates, or one if it has at most four robots."""
     groups = tuple([tuple(range(n * size, (n + 1) * size)) for n in range(squads)])
     queues = tuple([(f"dock_{n}", ((n, 0),)) for n in range(docks)])
     log = LogConfig(
@@ -83,37 +83,32 @@ def squad_config(
 
 
 class Notices:
-    """A machine that all squads have alike: it notes which change has which number, and what is known before."""
+    """A state machine shared by all squads. It checks that every robot applies the same sequence of changes."""
 
     def __init__(self, robot: int, cluster: SquadCluster) -> None:
         self.last, self._robot, self._cluster = 0, robot, cluster
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a change: it has to be the next one, and the same for all."""
         if index != self.last + 1 or self._cluster.found.changes_of_all.setdefault(index, command) != command:
             self._cluster.blame(f"{self._robot} has {command!r} as change {index}, after {self.last}")
         self.last = index
         return b""
 
     def subject(self, command: bytes) -> bytes:
-        """Return the whole of it."""
         return command
 
     def hurries(self, command: bytes) -> bool:
-        """Tell whether it is a halt."""
         return command.startswith(HURRIED)
 
     def snapshot(self) -> bytes:
-        """Return the number."""
         return self.last.to_bytes(4, "big")
 
     def restore(self, state: bytes) -> None:
-        """Go to a state."""
         self.last = int.from_bytes(state, "big")
 
 
 class Antenna:
-    """What a robot has in place of a mesh."""
+    """A stand-in for a robot's mesh."""
 
     lags = False
 
@@ -123,42 +118,32 @@ class Antenna:
         self._own, self._cluster = own, cluster
 
     def send(self, to: Iterable[int], payload: bytes, among: bool = False) -> int:
-        """Send to each that can hear, unless it is lost."""
         self._cluster.carry(self._own, to, payload)
         return 0
 
     def distance(self, robot: int) -> int:
-        """Return one hop for whoever is in touch at the same spot, two elsewhere."""
+        """Return the hop count: 1 to a reachable robot at the same site, 2 to one at another site."""
         spot = self._cluster.spot
         return 2 - (spot[self._own] == spot[robot]) if self._cluster.joined(self._own, robot) else UNKNOWN
 
 
 @dataclass
 class Findings:
-    """What went wrong, and how much went well."""
+    """Invariant violations and progress counters."""
 
     broken: list[str] = field(default_factory=list)
-    turns: int = 0  # with docks
-    effects: int = 0  # of jobs
-    changes: int = 0  # of squads
-    abroad: int = 0  # turns with a dock of another squad
+    turns: int = 0  # dock leases used
+    effects: int = 0  # job executions
+    changes: int = 0  # moves between squads
+    abroad: int = 0  # leases on another squad's dock
     states: dict[int, GlobalState] = field(default_factory=dict)  # by barrier
-    changes_of_all: dict[int, bytes] = field(default_factory=dict)  # by number: what concerns all squads
+    changes_of_all: dict[int, bytes] = field(default_factory=dict)  # global changes, by number
 
 
 class SquadCluster:
-    """All robots, tick by tick.
+    """All robots, stepped tick by tick.
 
-    Parameters
-    ----------
-    config
-        Of squads.
-    seed
-        Of everything that is left to chance.
-    kind
-        Another kind of robot, in tests.
-    pace
-        Of which the config is.
+    `kind` substitutes a mutant member class. `pace` must be the one that `config` was built with.
     """
 
     def __init__(
@@ -167,8 +152,8 @@ class SquadCluster:
         self.config, self.rng, self.kind, self.pace = config, np.random.default_rng(seed), kind, pace
         self.count = sum(map(len, config.squads))
         self.tick, self.loss = 1000, 0.0
-        self.group = [0] * self.count  # robots of one group hear each other
-        self.spot = [0] * self.count  # robots at one spot are neighbours
+        self.group = [0] * self.count  # network partition of each robot
+        self.spot = [0] * self.count  # site of each robot; robots at one site are neighbours
         self.dead: set[int] = set()
         self.ahead = self.rng.integers(0, pace.drift + 1, self.count).tolist()
         self.disks = [
@@ -178,23 +163,22 @@ class SquadCluster:
         self.files = [MemoryDisk() for _ in range(self.count)]
         self.found = Findings()
         self.robots = [self.start(robot) for robot in range(self.count)]
-        self._post: list[tuple[int, int, int, bytes]] = []  # when, to whom, from whom, what
-        self.wants: dict[int, tuple[str, int]] = {}  # by robot: the dock that it wants, and until when
-        self._turns: dict[tuple[int, str], int] = {}  # by robot and dock: token of its turn
-        self._tokens: dict[str, int] = {}  # by dock: the highest that was used
+        self._post: list[tuple[int, int, int, bytes]] = []  # arrival tick, recipient, sender, payload
+        self.wants: dict[int, tuple[str, int]] = {}  # robot -> requested dock, and the tick at which the request ends
+        self._turns: dict[tuple[int, str], int] = {}  # (robot, dock) -> fencing token of the lease
+        self._tokens: dict[str, int] = {}  # dock -> highest token used
         self._executor = Executor()
-        self._told = [(0, -1)] * self.count  # barrier that each robot told last, and its squad
+        self._told = [(0, -1)] * self.count  # each robot's last reported barrier and squad
         self._digests: dict[tuple[int, int], bytes] = {}  # by squad and index
-        self._spoke: dict[int, set[int]] = {}  # by robot: logs of squads in which it spoke in this tick
-        self.said = 0  # bytes
-        self.eager = 0.003  # chance that a robot wants a dock, in a tick
-        self.docks = config.docks  # that anybody wants
+        self._spoke: dict[int, set[int]] = {}  # robot -> squad logs that it sent messages for in this tick
+        self.said = 0  # bytes sent
+        self.eager = 0.003  # probability per tick that a robot requests a dock
+        self.docks = config.docks  # the docks that robots may request
 
     def _squad(self, robot: int) -> int:
         return next(n for n, squad in enumerate(self.config.squads) if robot in squad)
 
     def start(self, robot: int, *, again: bool = False) -> SquadMember:
-        """Switch a robot on."""
         air, alone = Antenna(robot, self), 0 if again else self.pace.alone
         disks, notices = (self.disks[robot], self.files[robot]), Notices(robot, self)
         return self.kind(
@@ -202,15 +186,15 @@ class SquadCluster:
         )
 
     def ask(self, robot: int, change: bytes) -> None:
-        """Let a robot ask for a change that concerns all squads."""
+        """Make a robot request a global change."""
         self.robots[robot].log.ask(pack(NOTICES, change))
 
     def joined(self, one: int, other: int) -> bool:
-        """Tell whether two robots hear each other."""
+        """Return whether two robots can communicate."""
         return self.group[one] == self.group[other] and not self.dead & {one, other}
 
     def carry(self, sender: int, to: Iterable[int], payload: bytes) -> None:
-        """Take a message on its way."""
+        """Send a message, subject to partitions, packet loss and latency."""
         if payload[:1] == MARK and payload[1] not in (ROOT, WORDS):
             self._spoke.setdefault(sender, set()).add(payload[1])
         self.said += len(payload)
@@ -221,7 +205,7 @@ class SquadCluster:
                 self._post.append((self.tick + late, robot, sender, payload))
 
     def step(self, ticks: int = 1, each: Callable[[], None] = lambda: None) -> Findings:
-        """Let time pass, and look at everything."""
+        """Advance the simulation, checking the invariants after every tick."""
         for _ in range(ticks):
             self.tick += 1
             self._spoke = {}
@@ -244,16 +228,15 @@ class SquadCluster:
         return self.found
 
     def crash(self, robot: int) -> None:
-        """Switch a robot off."""
         self.dead.add(robot)
 
     def restart(self, robot: int) -> None:
-        """Switch it on again, with its disk."""
+        """Restart a robot from its disk."""
         self.dead.discard(robot)
         self.robots[robot] = self.start(robot, again=True)
-        self._told[robot] = (0, -1)  # its log tells it anew
+        self._told[robot] = (0, -1)  # the robot replays its log
 
-    # what robots do
+    # Robot behaviour
 
     def _want(self, number: int, robot: SquadMember) -> None:
         permits = robot.permits
@@ -268,7 +251,7 @@ class SquadCluster:
         permits.wanted = frozenset({dock} - {""})
 
     def _work(self, robot: SquadMember) -> None:
-        """Bring what a robot says to the executor, which hears everybody, and bring back the answer."""
+        """Deliver a robot's job attempts to the executor, which no partition affects, and return its rulings."""
         for said in robot.log.efforts(1000):
             effort = read_effort(_notes.decode(said))
             if effort is None or self.rng.random() < self.loss:
@@ -279,7 +262,7 @@ class SquadCluster:
             ruling = JobRuling(effort.job, attempt.robot, attempt.token, verdict, attempt.number)
             robot.log.hear_executor(pack_ruling(ruling))
 
-    # what must hold
+    # Invariants
 
     def _look(self) -> None:
         using: dict[str, list[int]] = {}
@@ -307,7 +290,7 @@ class SquadCluster:
                 self.blame(f"{robots} use {dock}")
 
     def _look_at(self, number: int, robot: SquadMember) -> None:
-        """Look at a robot's squad, at its votes, and at the global state by which it goes."""
+        """Check a robot's squad membership, voting rights, global state and log digest."""
         spoke, state = self._spoke.get(number, set()), robot.state
         told, squad = self._told[number]
         if len(spoke) > 1 or spoke - {squad, robot.log.squad}:
@@ -332,7 +315,7 @@ class SquadCluster:
             self.blame(f"squad {robot.log.squad} has two logs at {machines.index}")
 
     def blame(self, what: str) -> None:
-        """Note what must not be."""
+        """Record an invariant violation."""
         if len(self.found.broken) < 20:
             self.found.broken.append(f"{self.tick}: {what}")
 
@@ -340,40 +323,28 @@ class SquadCluster:
 def play(
     seed: int, kind: type[SquadMember] = SquadMember, pace: Pace = FINE, barriers: int = 24, most: int = 6
 ) -> SquadCluster:
-    """Run a cluster through losses, cuts and crashes, and at the end leave it in peace for as long.
+    """Run a cluster under packet loss, partitions and crashes, then equally long without partitions or new crashes.
 
-    Each squad loses few enough robots that its log can go on; one squad in three may lose so many that it can't.
-
-    Parameters
-    ----------
-    seed
-        Of everything.
-    kind
-        Another kind of robot, in tests.
-    pace
-        How many ticks things take.
-    barriers
-        In all.
-    most
-        Robots in a squad.
+    Most squads keep a quorum; one squad in three may lose it. `barriers` is the duration in barrier periods, and `most`
+    the maximum squad size. See `SquadCluster` for the other parameters.
     """
     rng = np.random.default_rng([seed, 1])
     squads, size = int(rng.integers(3, most)), int(rng.integers(4, most + 1))
     cluster = SquadCluster(squad_config(squads, size, pace=pace), seed, kind, pace)
     cluster.loss = float(rng.choice([0.0, 0.02, 0.1]))
     cluster.spot = [cluster._squad(robot) for robot in range(cluster.count)]
-    often = FINE.barrier / pace.barrier  # as many troubles between two barriers
+    often = FINE.barrier / pace.barrier  # keeps the number of faults per barrier period constant
     cluster.eager *= often
     cluster.step(2 * pace.barrier)
 
     def trouble() -> None:
-        if rng.random() < 0.01 * often:  # some squads, or some robots, hear only each other
+        if rng.random() < 0.01 * often:  # partition whole squads or individual robots
             whole = rng.random() < 0.7
             side = rng.integers(0, 2, len(cluster.config.squads) if whole else cluster.count)
             cluster.group = [int(side[cluster._squad(r) if whole else r]) for r in range(cluster.count)]
         elif rng.random() < 0.02 * often:
             cluster.group = [0] * cluster.count
-        if rng.random() < 0.01 * often:  # a robot goes to another place
+        if rng.random() < 0.01 * often:  # a robot moves to another site
             cluster.spot[int(rng.integers(cluster.count))] = int(rng.integers(len(cluster.config.squads)))
         if rng.random() < 0.01 * often:
             robot = int(rng.integers(cluster.count))

@@ -1,4 +1,4 @@
-"""A few members without chance: the scene decides which message arrives, who ticks and who crashes."""
+"""A small deterministic Raft cluster in which a script controls message delivery, ticks and crashes."""
 
 from __future__ import annotations
 
@@ -20,28 +20,19 @@ SETTINGS = Settings(clock_drift=0.1, message_bytes=64, window=8)
 
 
 class _Patient:
-    """In place of a generator: everybody waits for as long as possible."""
+    """A stand-in for the random generator that always draws the longest timeout."""
 
     def integers(self, low: int, high: int) -> int:
-        """Return the largest number."""
         return high - 1
 
 
 class Stage:
-    """Members on a stage; `post` holds the messages on their way.
-
-    Parameters
-    ----------
-    voters, learners
-        By number, from 0 on.
-    parts
-        What they are made of.
-    """
+    """Raft members, numbered from 0, with scripted message delivery; `post` holds the messages in flight."""
 
     def __init__(self, voters: Iterable[int], learners: Iterable[int] = (), parts: Components | None = None) -> None:
         self._parts = parts = parts or Components()
         self._config = config = members(list(voters), list(learners))
-        self._lost = 0  # disks so far, of which each gets a number
+        self._lost = 0  # number of lost disks; also the identifier of the latest replacement
         self.checks = Checks(lambda: parts.sessions(Counters()))
         self.everybody = sorted({*config.voters, *config.learners})
         self.disks = {number: parts.storage(config) for number in self.everybody}
@@ -53,7 +44,6 @@ class Stage:
             self.start(number)
 
     def node(self, number: int) -> Node:
-        """Return a member."""
         return self._replicas[number].node
 
     def start(self, number: int) -> None:
@@ -65,39 +55,36 @@ class Stage:
         self._replicas[number] = replica
 
     def restart(self, number: int) -> None:
-        """Crash, and start again."""
         self.disks[number].crash()
         self.start(number)
 
     def lose_disk(self, number: int) -> None:
-        """Crash, and start with an empty disk."""
+        """Crash and restart with an empty disk."""
         self._lost += 1
         self.disks[number] = self._parts.storage(self._config, self._lost)
         self.start(number)
 
     def pump(self, number: int) -> None:
-        """Let a member do what is due."""
+        """Process a member's pending output."""
         news = self._replicas[number].pump()
         self.checks.look(number, self.node(number))
         self.post += news.messages
         self.reads += news.reads
 
     def tick(self, *numbers: int, times: int = 1) -> None:
-        """Let the clocks of some go on."""
         for _ in range(times):
             for number in numbers:
                 self.node(number).tick()
                 self.pump(number)
 
     def deliver(self, message: Message) -> None:
-        """Let a message arrive."""
         self.node(message.to).step(message)
         self.pump(message.to)
 
     def flow(
         self, *among: int, kind: type | tuple[type, ...] = object, until: Callable[[], bool] = lambda: False
     ) -> None:
-        """Let all messages of a kind among some members arrive, and what they cause; the others stay on their way."""
+        """Deliver the matching messages, including those sent in response. The others stay in flight."""
         while not until():
             due = (m for m in self.post if m.sender in among and m.to in among and isinstance(m, kind))
             message = next(due, None)
@@ -107,42 +94,41 @@ class Stage:
             self.deliver(message)
 
     def take(self, sender: int, to: int, kind: type) -> list[Message]:
-        """Take messages out of the post, to be delivered later."""
+        """Remove and return matching messages in flight, for later delivery."""
         taken = [m for m in self.post if m.sender == sender and m.to == to and isinstance(m, kind)]
         self.post = [m for m in self.post if m not in taken]
         return taken
 
     def lose(self) -> None:
-        """Lose all messages on their way."""
+        """Drop all messages in flight."""
         self.post.clear()
 
     def force(self, number: int) -> None:
-        """Let a member stand for election at once, as if asked by its leader."""
+        """Make a member campaign at once, as in a leadership transfer."""
         self.deliver(TimeoutNow(self.node(number).state.term, number, number))
 
     def elect(self, number: int, *voters: int) -> None:
-        """Elect a member by force with the votes of some; their other messages are lost."""
+        """Drop all messages in flight, then force an election in which only `voters` take part."""
         self.lose()
         self.force(number)
         self.flow(number, *voters, until=lambda: self.node(number).lead is not None)
 
     def stand(self, number: int, *others: int) -> None:
-        """Let the clocks of some go on until one of them stands for election by itself."""
+        """Tick the given members until member `number` times out and campaigns."""
         while not any(isinstance(m, VoteRequest) and m.sender == number for m in self.post):
             self.tick(number, *others)
 
     def propose(self, number: int, data: bytes = b"x") -> None:
-        """Ask a member to append a command."""
         self.node(number).propose(data)
         self.pump(number)
 
     def compact(self, number: int) -> None:
-        """Let a member take a snapshot."""
+        """Make a member take a snapshot."""
         self._replicas[number].compact()
         self.pump(number)
 
     def change(self, number: int, config: Config) -> None:
-        """Ask a leader to change the members; it may refuse."""
+        """Request a membership change, ignoring a rejection."""
         try:
             self.node(number).change(config)
         except AgreementError:
@@ -150,7 +136,7 @@ class Stage:
         self.pump(number)
 
     def read(self, number: int) -> None:
-        """Ask a member for a read; the checks see whether it is stale."""
+        """Request a read. The invariant checks detect whether it is stale."""
         self._tokens += 1
         self.checks.ask(self._tokens)
         self.node(number).read(self._tokens)
