@@ -36,7 +36,7 @@ from swarm_consensus.scenario.find import load
 
 SEEDS = 1
 SECONDS = 12.0
-SHARE = 0.3  # of the frames
+SHARE = 0.3  # fraction of frames altered
 WORLDS = Path(__file__).parents[1] / "worlds"
 MESSAGES = 7  # index of the messages in a frame
 OTHERS = (3, 4, 5, 6, 8, 9)  # other fields to alter; a changed sender or time would only be rejected
@@ -146,7 +146,6 @@ def broken(world: str, seed: int, seconds: float = SECONDS, kind: Callable[..., 
 
 
 def main() -> None:
-    """Print a row for each world."""
     seeds = range(number(__doc__, "seeds", SEEDS))
     worlds = sorted(path.stem for path in WORLDS.glob("*.yaml"))
     found = Parallel(n_jobs=2)(delayed(broken)(world, seed) for world in worlds for seed in seeds)

@@ -6,16 +6,9 @@ import argparse
 
 
 def number(about: str | None, name: str, default: int) -> int:
-    """Return the number on the command line, or the default; wrong input ends the program with a sentence.
+    """Return the positive integer on the command line, or the default. Invalid input exits with a usage error.
 
-    Parameters
-    ----------
-    about
-        The benchmark's docstring.
-    name
-        What the number counts.
-    default
-        Used where none is given.
+    `about` is the description shown by ``--help``, and `name` the argument's name.
     """
     parser = argparse.ArgumentParser(description=about)
     parser.add_argument(name, nargs="?", type=int, default=default, help=f"({default})")

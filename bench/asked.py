@@ -18,19 +18,19 @@ from swarm_consensus.systems.shared_log.query_client import QueryClient
 from swarm_consensus.systems.shared_log.query_server import ANSWERS_S, QueryServer
 
 KEY = PrivateKey(b"k" * 32)
-ENTRIES, SMALL = 256, 40  # entries between two snapshots; bytes of a usual one
-STATE = 1_500_000  # bytes of a snapshot with a full journal of rulings
+ENTRIES, SMALL = 256, 40  # entries between two snapshots; bytes of a typical entry
+STATE = 1_500_000  # bytes of a snapshot with a full audit journal
 
 
 def robot(state: int) -> QueryServer:
-    """Return a robot with entries behind a snapshot of so many bytes."""
+    """Return a query server whose log has a snapshot of `state` bytes, followed by `ENTRIES` entries."""
     entries = tuple(Entry(1, COMMAND, bytes(SMALL)) for _ in range(ENTRIES))
     found = State(0, Settings(), Saved(Vote(1), Snapshot(9, 1, members([0, 1, 2]), bytes(state)), entries))
     return QueryServer(0, lambda: found, lambda: [bytes(150)] * 1000, KEY, b"bench")
 
 
 def answer(part: QueriedSection, place: int) -> Callable[[], object]:
-    """Return what answers one question a second."""
+    """Return a function that answers one query per call, one simulated second apart."""
     query_server, question, now = robot(STATE), pack_question(LogQuestion(1, 0, part, place)), 0.0
 
     def once() -> object:
@@ -42,7 +42,7 @@ def answer(part: QueriedSection, place: int) -> Callable[[], object]:
 
 
 def pages(state: int) -> tuple[int, int]:
-    """Return how many pages, and bytes, a whole log takes."""
+    """Return the pages and bytes needed to fetch a whole log."""
     query_server, asker, sizes = robot(state), QueryClient(0, "log", 0, lambda _, __: True), []
     while not asker.done:
         question = asker.due(0.0)
@@ -54,7 +54,6 @@ def pages(state: int) -> tuple[int, int]:
 
 
 def main() -> None:
-    """Print the table."""
     table = Table("quantity", "measured", title="Log queries")
     costs: dict[str, float] = {}
     for name, part, place in (("entries", "log", 10), ("a snapshot", "state", 0), ("the journal", "journal", 0)):

@@ -32,19 +32,16 @@ from swarm_consensus.vehicles.mavlink.transport import Transport, connect
 
 PROGRAM, DEFAULTS = (os.environ.get(name, "") for name in ("SWARM_ARDUCOPTER", "SWARM_ARDUCOPTER_DEFAULTS"))
 ORIGIN = GeoPlace(52.0, 4.0, 0.0)
-METRE = 1.0 / 111_195.0  # deg of latitude, near enough to put a vehicle down
-POSITION, SIMULATED, HZ = 32, 108, 50  # messages that come so often
-HURRY = 5.0  # times as fast their time runs until they fly
-PATIENCE_S = 240.0  # of the vehicles' time, until all fly
+METRE = 1.0 / 111_195.0  # degrees of latitude per metre, accurate enough to place a vehicle
+POSITION, SIMULATED, HZ = 32, 108, 50  # two MAVLink message IDs, and their requested rate
+HURRY = 5.0  # simulation speed-up until take-off
+PATIENCE_S = 240.0  # take-off timeout, in vehicle time
 
 
 def alone() -> None:
-    """Go on in a network of its own, with loopback only.
+    """Restart the script in a private network namespace that has only loopback.
 
-    Raises
-    ------
-    SystemExit
-        If there is no program, or no such network can be made.
+    Exits if the SITL binary is not configured or the namespace cannot be created.
     """
     if not PROGRAM:
         sys.exit("SWARM_ARDUCOPTER must name an ArduCopter built for its simulator")
@@ -55,11 +52,11 @@ def alone() -> None:
 
 
 class Vehicle:
-    """One program, and the driver that flies it."""
+    """One SITL process and the driver that flies it."""
 
     def __init__(self, number: int, robot: PlacedRobot, folder: Path) -> None:
         self.speed = HURRY
-        self._since = time.monotonic(), 0.0  # our time and the vehicle's, when its speed changed
+        self._since = time.monotonic(), 0.0  # wall time and vehicle time at the last change of speed-up
         folder.mkdir(parents=True, exist_ok=True)
         x, y, _ = robot.position.tolist()
         place = ORIGIN.latitude + y * METRE, ORIGIN.longitude + x * METRE / math.cos(math.radians(ORIGIN.latitude))
@@ -70,24 +67,24 @@ class Vehicle:
         self._running = subprocess.Popen(command, cwd=folder, stdout=self._log, stderr=self._log)
         self._link = Link(_opened(f"tcp:127.0.0.1:{5760 + 10 * number}"))
         self.pilot = Pilot(FlightTask(robot.model, robot.speed, float(robot.position[2]), ORIGIN, configure=True))
-        self.clock = 0.0  # s, of the vehicle
-        self.true: Array | None = None  # (3,) m, where it is by its own physics
-        self.speaks = True  # False: the robot's computer is dead
+        self.clock = 0.0  # s, the vehicle's clock
+        self.true: Array | None = None  # (3,) m, ground-truth position
+        self.speaks = True  # False: the companion computer is off
         self.said = ""
 
     @property
     def now(self) -> float:
-        """A time in seconds of the vehicle."""
+        """Vehicle time extrapolated from the wall clock, s."""
         ours, its = self._since
         return its + (time.monotonic() - ours) * self.speed
 
     def run(self, speed: float) -> None:
-        """Let its time run so fast, beside ours."""
+        """Set the simulation speed-up."""
         self._since, self.speed = (time.monotonic(), self.now), speed
         self._link.send(parameter("SIM_SPEEDUP", speed))
 
     def hear(self) -> None:
-        """Take in all that it has said."""
+        """Process all pending MAVLink messages and tick the driver."""
         now = self.now
         for message in self._link.poll(now):
             self.pilot.take_message(message, now)
@@ -102,19 +99,18 @@ class Vehicle:
                 self._link.send(request)
 
     def tell(self, command: VelocityCommand, order: str = "armed") -> None:
-        """Pass on what the robot's node says in one period."""
+        """Forward the node's order and velocity command for one period."""
         if self.speaks:
             self.pilot.told(order, self.now)
             for request in self.pilot.steer(command, self.now):
                 self._link.send(request)
 
     def ask(self, *requests: Any) -> None:
-        """Do what people do beside the driver."""
+        """Send requests that bypass the driver, as a ground station would."""
         for request in requests:
             self._link.send(request)
 
     def close(self) -> None:
-        """End the program."""
         self._running.kill()
         self._running.wait()
         self._link.close()
@@ -122,18 +118,10 @@ class Vehicle:
 
 
 class Autopilots:
-    """A world of real autopilots (`swarm_consensus.simulation.physics.world.World`).
+    """A `swarm_consensus.simulation.physics.world.World` backed by real autopilot software.
 
-    Robots see their autopilots' estimates; paths are where the programs' physics have them.
-
-    Parameters
-    ----------
-    scenario, robots
-        As for any world.
-    folder
-        For what the programs write.
-    speed
-        Of their time, beside ours.
+    Robots observe their autopilots' estimates, while the returned paths are SITL ground truth. The processes write
+    their files to `folder` and run at `speed` times real time.
     """
 
     substeps = 1
@@ -142,7 +130,7 @@ class Autopilots:
         self.contacts: list[Contact] = []
         self.late = 0  # ticks that began more than half a period late
         self.steps = 0
-        self.events: dict[int, list[tuple[int, tuple[Any, ...]]]] = {}  # by step: what people do to which vehicle
+        self.events: dict[int, list[tuple[int, tuple[Any, ...]]]] = {}  # step -> (vehicle, operator requests)
         self._period = 1.0 / scenario.control.rate_hz
         self.vehicles = [Vehicle(i, robot, folder / robot.name) for i, robot in enumerate(robots)]
         self._next = 0.0
@@ -176,11 +164,11 @@ class Autopilots:
             time.sleep(0.001)
 
     def away(self) -> list[str]:
-        """Return why each vehicle does not do what it is told, '' where it does."""
+        """Return for each vehicle why it is not under control, or '' if it is."""
         return [vehicle.pilot.report(vehicle.now).why for vehicle in self.vehicles]
 
     def truth(self) -> Truth:
-        """Return what the autopilots believe."""
+        """Return the autopilots' state estimates."""
         seen = [vehicle.pilot.see() for vehicle in self.vehicles]
         assert all(seen)
         turned = np.array([each.orientation for each in seen if each])
@@ -192,7 +180,7 @@ class Autopilots:
         )
 
     def step(self, commands: Array) -> Array:
-        """Send the commands, and wait until the vehicles' time has gone on by a period."""
+        """Send the commands and wait for one period of vehicle time."""
         for vehicle, command in zip(self.vehicles, commands, strict=True):
             vehicle.tell(VelocityCommand(command[:3], float(command[3])))
         for number, requests in self.events.get(self.steps, ()):
@@ -210,22 +198,21 @@ class Autopilots:
         return np.array([[vehicle.true for vehicle in self.vehicles]], dtype=float)
 
     def set_power(self, robot: int, on: bool) -> None:
-        """Switch a robot's computer off or on; its vehicle flies on by itself."""
+        """Switch a robot's companion computer on or off. The autopilot keeps flying."""
         self.vehicles[robot].speaks = on
 
     def close(self) -> None:
-        """End the programs."""
         for vehicle in self.vehicles:
             vehicle.close()
 
 
 def parameter(name: str, value: float) -> Write:
-    """Return a request that sets one."""
+    """Return a request that sets an autopilot parameter."""
     return Write(name, value, 9)
 
 
 def _opened(connection: str) -> Transport:
-    """Connect once the program listens."""
+    """Connect, retrying until the process listens."""
     for _ in range(300):
         try:
             return connect(connection)

@@ -30,7 +30,7 @@ TOLERANCE = 1e-9
 
 
 def running_sums_time(dims: int, rounds: int = 2000) -> float:
-    """Median time of one robot's round with ten neighbours who all hear each other, us."""
+    """Median time of one robot's round in a complete graph with ten neighbours, us."""
     robots = [RunningSums(i, np.full(dims, float(i))) for i in range(NEIGHBOURS + 1)]
     others = [[j for j in range(NEIGHBOURS + 1) if j != i] for i in range(NEIGHBOURS + 1)]
     messages = [robot.tick(0, others[i]) for i, robot in enumerate(robots)]
@@ -49,7 +49,7 @@ def running_sums_time(dims: int, rounds: int = 2000) -> float:
 
 
 def robot_times(dims: int) -> dict[str, float]:
-    """Time of each law for one robot, us."""
+    """Time of one round of each algorithm on one robot, us."""
     rng = np.random.default_rng(0)
     own, near = np.zeros(dims), rng.normal(size=(NEIGHBOURS, dims))
     weights, mask = np.full(NEIGHBOURS, 0.05), np.ones(NEIGHBOURS, dtype=bool)
@@ -74,7 +74,7 @@ def robot_times(dims: int) -> dict[str, float]:
 
 
 def tick_times(rounds: int = 600) -> dict[str, float]:
-    """Median time of a robot's tick of one quantity, reading ten entries and writing its own included, by law, us."""
+    """Median tick time for one quantity by algorithm, including ten received values and one sent, us."""
     gains, nowhere = integral.Gains(1.0, 0.5, 0.05, 0.1), np.zeros(3)
     found = {}
     for law in LAWS:
@@ -128,7 +128,7 @@ def network_times() -> dict[str, float]:
 
 
 def rounds_to_tolerance(law: Callable[[int, Array], Array], first: Array) -> int:
-    """Rounds until the distance to the mean is below the tolerance, as a share of the first one."""
+    """Rounds until the distance to the mean, relative to the initial one, is below the tolerance."""
     values, k = law(0, first), 1
     while np.linalg.norm(values - first.mean()) > TOLERANCE * np.linalg.norm(first - first.mean()):
         values, k = law(k, values), k + 1
@@ -136,7 +136,7 @@ def rounds_to_tolerance(law: Callable[[int, Array], Array], first: Array) -> int
 
 
 def convergence(graph: nx.Graph) -> list[str]:
-    """Rounds of the three rules from a start on the slowest mode, each over what theory says, best constant weights."""
+    """Measured and predicted rounds of three algorithms, from the slowest mode with the best constant weights."""
     links = nx.to_numpy_array(graph, weight=None)
     matrix = np.diag(links.sum(axis=1)) - links
     spectrum = np.linalg.eigvalsh(matrix)
@@ -167,14 +167,14 @@ def convergence(graph: nx.Graph) -> list[str]:
 
 
 def exactness(links: Array) -> list[str]:
-    """Rounds of the exact rule and the relative error that rounding leaves."""
+    """Rounds of finite-time consensus, and the relative rounding error that remains."""
     first = np.random.default_rng(0).normal(size=len(links))
     left = np.linalg.norm(exact.run(links, first) - first.mean()) / np.linalg.norm(first - first.mean())
     return [str(len(exact.schedule(links))), f"{left:.0e}"]
 
 
 def lossy_rounds(loss: float, robots: int = 10) -> int:
-    """Rounds of running sums to 1e-9 of the first error, on a ring with every second link there and delay up to 5."""
+    """Rounds of running sums to a relative error of 1e-9, on a ring with links up half the time and delays up to 5."""
     rng = np.random.default_rng(0)
     values = rng.uniform(-10, 10, robots)
     swarm = [RunningSums(i, np.array([value])) for i, value in enumerate(values)]
@@ -197,7 +197,6 @@ def lossy_rounds(loss: float, robots: int = 10) -> int:
 
 
 def main() -> None:
-    """Print the tables."""
     console = Console()
     table = Table("algorithm", "1 value", "3 values", "target", title="One robot, one round, 10 neighbours: median us")
     one, three = robot_times(1), robot_times(3)

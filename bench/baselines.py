@@ -30,19 +30,20 @@ from swarm_consensus.robot.state import Odometry
 
 
 class PlainSafety(safety.Safety):
-    """Barrier rows n.v <= gain (R - D) and -n.v <= gain (D - S), with rho = 0."""
+    """Barrier constraints n.v <= gain (R - D) and -n.v <= gain (D - S), with rho = 0."""
 
     links = True
 
     def limits(self, neighbours: Neighbours, closed: Sequence[safety.Closed] = ()) -> Constraints:
-        """Take the news for the truth."""
+        """Build constraints as if the last received states were current."""
         into, own, gain = Constraints(self._dims, self._speed), neighbours.here, self._config.gain
         places = neighbours.places
         for robot, distance in enumerate(places.distance):
             x, y, z = own.x - places.x[robot], own.y - places.y[robot], own.z - places.z[robot]
             z = z if self._dims == 3 else 0.0
             across = max(math.hypot(x, y, z), 1e-9)
-            x, y, z, slower = x / across, y / across, z / across, gain * distance / across  # in the plane only a part
+            # a ground robot controls only the horizontal component
+            x, y, z, slower = x / across, y / across, z / across, gain * distance / across
             into.add(-x, -y, -z, 0.0, slower * max(distance - neighbours.apart[robot], 0.0), self._near[robot])
             if self.links and neighbours.links.holds[robot]:
                 into.add(x, y, z, 0.0, slower * max(neighbours.reach[robot] - distance, 0.0), self._link[robot])
@@ -53,31 +54,30 @@ class PlainSafety(safety.Safety):
 
 
 class BodiesOnly(PlainSafety):
-    """Without the rows for links."""
+    """Collision avoidance without link constraints."""
 
     links = False
 
 
 class NoSafety(safety.Safety):
-    """No rows: what the behaviour wishes is what is done."""
+    """No constraints: the preferred velocity passes unfiltered."""
 
     def limits(self, neighbours: Neighbours, closed: Sequence[safety.Closed] = ()) -> Constraints:
-        """Let everything through."""
         return Constraints(self._dims, self._speed)
 
 
 class Trusting(Agent):
-    """A robot that takes old news for the present, and moves on as long as it knows where it is itself."""
+    """A robot that treats stale neighbour states as current, and stops only without odometry."""
 
     def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
         return TickDecision("odometry stale") if odometry is None else None
 
 
 class Tense(Trusting):
-    """A robot that is pulled back along each of its links, without bound as the link nears its end."""
+    """A robot with an attractive potential on each link, which grows without bound towards the maximum length."""
 
     def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
-        """Add the tension -sum (2 R - D) / (R - D)^2 w to what the behaviour wishes."""
+        """Add the tension -sum (2 R - D) / (R - D)^2 w to the preferred velocity."""
         preferred, pull, neighbours = super()._preferred_velocity(context), np.zeros(3), context.neighbours
         for robot in neighbours.links.held:
             distance, reach = neighbours.places.distance[robot], neighbours.reach[robot]
@@ -87,7 +87,7 @@ class Tense(Trusting):
 
 
 def plain(config: AgentConfig) -> Agent:
-    """Return a robot with the classic rows."""
+    """Return a robot with the classic barrier constraints."""
     return _with(config, PlainSafety)
 
 
@@ -97,12 +97,12 @@ def tense(config: AgentConfig) -> Agent:
 
 
 def deaf(config: AgentConfig) -> Agent:
-    """Return a robot without a filter."""
+    """Return a robot without a safety filter."""
     return _with(config, NoSafety)
 
 
 def sudden(config: AgentConfig) -> Agent:
-    """Return a robot that takes all bodies to stop as dead as references do, and with their nodes."""
+    """Return a robot that assumes no vehicle has inertia or a command timeout."""
     vehicle = dataclasses.replace(config.vehicle, lag=0.0, braking=math.inf, silence=0.0)
     roster = tuple([dataclasses.replace(peer, trails=False, silence=0.0) for peer in config.roster])
     return Agent(dataclasses.replace(config, vehicle=vehicle, roster=roster))

@@ -25,12 +25,12 @@ SIGHT, NEIGHBOURS, SETTLING = 2.0, 9, 20
 OURS = "compiled" if RUNS else "source"
 TARGETS = {("compiled", 1000): "2", ("compiled", 10_000): "20"}
 ORCA_NEIGHBOURS, ORCA_HORIZON = 10, 2.0
-LONGEST = 20_000.0  # ms after which a call is timed no more
-ROWS = 1000  # of the flock by hand at a time: all pairs of 10,000 would take 5 GB
+LONGEST = 20_000.0  # ms of total time after which a call is not repeated
+ROWS = 1000  # batch size of the all-pairs flock; all pairs of 10,000 robots would need 5 GB
 
 
 def flock(dims: int) -> step.Flock:
-    """Return the numbers of all runs."""
+    """Return the flock parameters that all runs share."""
     return step.Flock(
         cruise=0.5 * np.eye(dims)[0],
         spacing=SIGHT / 1.2,
@@ -44,7 +44,7 @@ def flock(dims: int) -> step.Flock:
 
 
 def scene(robots: int, dims: int) -> tuple[Array, Array, Near]:
-    """Scatter robots and let them settle for a second so that limits bind; return both and the links of the start."""
+    """Scatter robots and run 1 s so that constraints become active. Return positions, velocities and initial links."""
     ball = np.pi * SIGHT**2 if dims == 2 else 4.0 / 3.0 * np.pi * SIGHT**3
     side = (robots * ball / NEIGHBOURS) ** (1.0 / dims)
     position = np.random.default_rng(robots).uniform(0.0, side, (robots, dims))
@@ -57,7 +57,7 @@ def scene(robots: int, dims: int) -> tuple[Array, Array, Near]:
 
 
 def by_hand(position: Array) -> Array:
-    """Return the velocities of a flock over all pairs: cohesion and repulsion, no limits."""
+    """Return the velocities of an all-pairs flock: cohesion and repulsion without constraints."""
     return np.concatenate([_part(position[k : k + ROWS], position) for k in range(0, len(position), ROWS)])
 
 
@@ -73,7 +73,7 @@ def _part(some: Array, position: Array) -> Array:
 
 
 def orca(position: Array) -> Callable[[], object]:
-    """Return a step of ORCA with the positions given; it moves its agents a little, as any step does."""
+    """Return a function that runs one ORCA step from these positions. Each call moves the agents slightly."""
     import pyrvo  # noqa: PLC0415  not a part of the package: only for this comparison
 
     simulator = pyrvo.RVOSimulator(1e-6, SIGHT, ORCA_NEIGHBOURS, ORCA_HORIZON, ORCA_HORIZON, 0.25, 1.0)
@@ -84,7 +84,7 @@ def orca(position: Array) -> Callable[[], object]:
 
 
 def medians(calls: dict[str, Callable[[], object]], repeat: int) -> dict[str, float]:
-    """Time the calls in turn, so that whatever else the machine does falls on all of them; medians in ms."""
+    """Return median times in ms. The calls are interleaved, so that background load affects them equally."""
     times: dict[str, list[float]] = {name: [] for name in calls}
     for call in calls.values():
         call()
@@ -99,7 +99,7 @@ def medians(calls: dict[str, Callable[[], object]], repeat: int) -> dict[str, fl
 
 
 def measured(robots: int, dims: int, *, with_orca: bool) -> dict[str, float]:
-    """Return the medians of one scene."""
+    """Return the median step time of each implementation for one scene, ms."""
     position, velocity, links = scene(robots, dims)
     swarm = flock(dims)
     calls: dict[str, Callable[[], object]] = {OURS: lambda: step.swarm_step(swarm, position, velocity, links)}
@@ -110,7 +110,6 @@ def measured(robots: int, dims: int, *, with_orca: bool) -> dict[str, float]:
 
 
 def main() -> None:
-    """Print the table."""
     with_orca = importlib.util.find_spec("pyrvo") is not None
     table = Table("robots", "space", "path", "ms", "target ms", "times pyrvo", title="One step of a swarm")
     for robots in (50, 1000, 10_000):

@@ -10,24 +10,24 @@ Spots = list[list[float]]
 Building = tuple[list[Obstacle], Spots, Spots, list[list[float]]]  # walls, starts, goals, bounds
 
 WALL = 0.2  # m, thickness
-ROOM = 4.0  # m, of an office, each way
+ROOM = 4.0  # m, side length of an office
 
 
 def box(west: float, south: float, east: float, north: float) -> Obstacle:
-    """Return a wall along the axes, m."""
+    """Return an axis-aligned wall, m."""
     corners = [[west, south], [east, south], [east, north], [west, north]]
     return Obstacle(polygon_m=[[round(x, 3), round(y, 3)] for x, y in corners])
 
 
 def _gap(rng: np.random.Generator, begin: float, end: float) -> tuple[float, float]:
-    """Return a door somewhere in a wall, from and to, m."""
+    """Return the start and end of a random door in a wall, m."""
     width = float(rng.uniform(0.85, 1.2))
     low = float(rng.uniform(begin + 0.3, end - 0.3 - width))
     return low, low + width
 
 
 def _apart(rng: np.random.Generator, spots: Spots, count: int, least: float) -> Spots:
-    """Choose places at random, no two nearer than that, m."""
+    """Choose random positions that are at least `least` metres apart."""
     chosen: Spots = []
     for number in rng.permutation(len(spots)).tolist():
         spot = spots[number]
@@ -39,7 +39,7 @@ def _apart(rng: np.random.Generator, spots: Spots, count: int, least: float) -> 
 
 
 def office(rng: np.random.Generator, count: int) -> Building:
-    """Four rooms on either side of a corridor, each with a door to it, some with one to the next room."""
+    """Four rooms on each side of a corridor, each with a door to it and some with a door to the next room."""
     rooms, wide = 4, float(rng.uniform(1.2, 2.6))
     length, walls, spots = rooms * ROOM, [], []
     for side in (0, 1):
@@ -59,7 +59,7 @@ def office(rng: np.random.Generator, count: int) -> Building:
 
 
 def warehouse(rng: np.random.Generator, count: int) -> Building:
-    """Racks with aisles in which two can't pass, open at both ends, and a yard on one side."""
+    """Racks with aisles too narrow for passing, open at both ends, and a yard on one side."""
     racks, deep, long = int(rng.integers(3, 6)), 1.0, float(rng.uniform(6.0, 12.0))
     yard, end, south = 3.5, float(rng.uniform(1.8, 2.5)), 0.0
     walls, spots = [], []

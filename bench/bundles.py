@@ -29,28 +29,24 @@ from swarm_consensus.systems.files.configuration import data_of
 from swarm_consensus.systems.files.distribution import digest_of
 
 KEY = PrivateKey(bytes(range(32)))
-LAYERS = ((0,), (1, 2, 3, 4), (5, 6, 7, 8), (9, 10, 11))  # each hears its own layer, the one before and the one after
+LAYERS = ((0,), (1, 2, 3, 4), (5, 6, 7, 8), (9, 10, 11))  # each layer is in range of itself and the adjacent layers
 MEGABYTE = 1_000_000
 PARTS: dict[type, str] = {FileOffer: "offers", Want: "requests", FileChunk: "chunks"}
 
 
 class Mesh:
-    """Robots that hear their neighbours; each message to each neighbour is lost by itself.
+    """A layered broadcast network with independent packet loss per receiver.
 
     Parameters
     ----------
     data
-        What robot 0 has.
+        The file, initially on robot 0.
     layers
-        Who is how many hops away.
+        Robots by hop count from robot 0.
     loss
-        Share of messages that a neighbour does not get.
+        Probability that a neighbour misses a message.
     corrupting, silent
-        Robots that hand chunks on altered, or that offer and never serve.
-    seed
-        Of the losses.
-    pace
-        Of all.
+        Robots that corrupt the chunks they send, and robots that offer the file but never serve it.
     """
 
     def __init__(
@@ -70,17 +66,16 @@ class Mesh:
         self.robots: dict[int, Transfer] = {0: Transfer(0, self.manifest, self.pace, data=data)}
         self.corrupting, self.silent = frozenset(corrupting), frozenset(silent)
         self.loss, self.rng = loss, np.random.default_rng(seed)
-        self.sent = dict.fromkeys(PARTS.values(), 0)  # bytes, each message once, however many hear it
+        self.sent = dict.fromkeys(PARTS.values(), 0)  # bytes; a broadcast counts once
         self.ticks = self.largest = 0
         self.shelves: dict[int, ChunkStore] = {}
         self._air: list[tuple[int, Message]] = []
 
     def neighbours(self, robot: int) -> list[int]:
-        """Return who hears a robot."""
         return [each for each in self.layer if each != robot and abs(self.layer[each] - self.layer[robot]) <= 1]
 
     def tick(self) -> None:
-        """Let a tick pass: what was said in the last one is heard, then all speak."""
+        """Deliver the previous tick's messages, then let every robot send."""
         self.ticks += 1
         said, self._air = self._air, []
         for sender, message in said:
@@ -116,21 +111,21 @@ class Mesh:
         self._air.append((sender, message))
 
     def honest(self) -> list[int]:
-        """Return who neither corrupts nor keeps silent."""
+        """Return the robots that neither corrupt nor withhold chunks."""
         return [robot for robot in self.layer if robot not in self.corrupting | self.silent]
 
     def is_done(self) -> bool:
-        """Tell whether all honest robots have everything."""
+        """Return whether all honest robots have the whole file."""
         return all(robot in self.robots and self.robots[robot].is_whole for robot in self.honest())
 
     def run(self, most: int = 60_000) -> Mesh:
-        """Run until all honest robots have everything, or for so many ticks."""
+        """Run until all honest robots have the whole file, for at most `most` ticks."""
         while not self.is_done() and self.ticks < most:
             self.tick()
         return self
 
     def named(self) -> dict[int, list[int]]:
-        """Return who was named, and by whom."""
+        """Map each robot that was reported as faulty to the robots that reported it."""
         found: dict[int, list[int]] = {}
         for number, robot in self.robots.items():
             for liar in robot.counters.faults:
@@ -154,7 +149,7 @@ def row(name: str, mesh: Mesh, data: bytes) -> list[str]:
 
 
 def in_world(size: int) -> str:
-    """Spread a bundle in the world of that name, without its crash and its seals, and say what it took."""
+    """Distribute a file in the world `bundle`, without its crash and authentication, and report the cost."""
     world = load(find_world("bundle"))
     assert world.bundle
     change = msgspec.structs.replace
@@ -184,7 +179,6 @@ def in_world(size: int) -> str:
 
 
 def main() -> None:
-    """Print the table, or what the world took."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
         "what", nargs="?", choices=["table", "world"], default="table", help="the mesh alone, or a world"

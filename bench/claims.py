@@ -42,20 +42,20 @@ _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
 def orders(given: scenario.Claims | scenario.Permits) -> DockConfig:
-    """One place, with the times of a scenario's defaults."""
+    """Return the configuration of one dock with one slot, with the given lease timing."""
     return DockConfig((_PLACE,), ((QUEUE, ((0, 0),)),), lease_of(given, 0.01, RATE))
 
 
 @dataclass
 class Count:
-    """What went over the air."""
+    """Radio traffic."""
 
     messages: int = 0
     bytes: int = 0
 
 
 class ByClaim:
-    """One robot and one dock, which hear each other."""
+    """One robot in range of one dock."""
 
     def __init__(self, loss: float, seed: int) -> None:
         self.loss, self.rng, self.tick = loss, np.random.default_rng(seed), 1000
@@ -63,10 +63,10 @@ class ByClaim:
         self.rights.wanted = frozenset()
         self.station = Station(0, 1, orders(scenario.Claims()).lease, FrameVerifier(None, b"", MemoryMarks()))
         self.air = Count()
-        self._said: tuple[bytes | None, bytes | None] = (None, None)  # by the robot and by the dock, in the tick before
+        # the robot's and the dock's frames of the previous tick
+        self._said: tuple[bytes | None, bytes | None] = (None, None)
 
     def step(self) -> None:
-        """Let a tick pass."""
         self.tick += 1
         asked, answered = (None if self.rng.random() < self.loss else said for said in self._said)
         self.rights.begin(self.tick)
@@ -82,7 +82,7 @@ class ByClaim:
 
 
 class ByLog:
-    """Five robots that share a log; the last one wants a place."""
+    """Five robots that share a log. The last one requests the dock."""
 
     def __init__(self, hears: Array, loss: float, seed: int) -> None:
         self.hears, self.loss, self.rng, self.tick = hears, loss, np.random.default_rng(seed), 1000
@@ -96,7 +96,6 @@ class ByLog:
         self._said = [b""] * COUNT
 
     def step(self) -> None:
-        """Let a tick pass."""
         self.tick += 1
         heard = [_decoder.decode(said) if said else None for said in self._said]
         lost = self.rng.random(self.hears.shape) < self.loss
@@ -114,7 +113,7 @@ class ByLog:
 
 
 def idle(way: ByClaim | ByLog) -> tuple[float, float]:
-    """Return messages and bytes a tick while nobody wants anything, after 8 s in which a leader is found."""
+    """Return the idle messages and bytes per tick, after 8 s for leader election."""
     for _ in range(8 * RATE):
         way.step()
     way.air = Count()
@@ -124,7 +123,7 @@ def idle(way: ByClaim | ByLog) -> tuple[float, float]:
 
 
 def turns(way: ByClaim | ByLog, count: int, held: int) -> tuple[Array, float, float, float]:
-    """Return ticks until it may use the place, messages and bytes of a turn beyond the idle ones, and these a tick."""
+    """Return ticks until each grant, messages and bytes per cycle above idle traffic, and idle bytes per tick."""
     messages, size = idle(way)
     way.air, began, found = Count(), way.tick, []
     for _ in range(count):
@@ -146,7 +145,6 @@ def turns(way: ByClaim | ByLog, count: int, held: int) -> tuple[Array, float, fl
 
 
 def main() -> None:
-    """Print the table."""
     count = number(__doc__, "runs", 200)
     full, line = ~np.eye(COUNT, dtype=bool), in_range(row(COUNT))
     ways: list[tuple[str, Callable[[float], ByClaim | ByLog]]] = [

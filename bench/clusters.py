@@ -25,7 +25,7 @@ from simulator.cluster import BAD, GOOD, Cluster, run
 from swarm_consensus import agreement
 from swarm_consensus.agreement.raft.messages import MEMBERS
 
-SEEDS = 1000  # unless another number is given
+SEEDS = 1000  # default
 BATCH = 50
 CODE = ("raft/*.py", "quorum.py", "sessions.py", "replica.py", "memory_storage.py")
 SIMULATOR = Path(__file__).parents[1] / "test" / "support" / "simulator"
@@ -33,14 +33,14 @@ PLAYED = "checks client cluster counters dice faults host linearizability networ
 
 
 def code() -> str:
-    """Return what names the code that a cluster runs on."""
+    """Return a fingerprint of the log and simulator code."""
     folder = Path(agreement.__file__).parent
     ours = sorted(path for pattern in CODE for path in folder.glob(pattern))
     return fingerprint([*ours, *(SIMULATOR / f"{name}.py" for name in PLAYED.split())])
 
 
 def batch(name: str, first: int, last: int, each: Callable[[int], Cluster] = run) -> Tally:
-    """Run the seeds from `first` to below `last`."""
+    """Run the seeds in [first, last)."""
     began = time.perf_counter()
     counts: Counter[str] = Counter()
     violations = []
@@ -60,14 +60,14 @@ def batch(name: str, first: int, last: int, each: Callable[[int], Cluster] = run
 
 
 def recorded(path: Path | None, name: str) -> dict[int, Tally]:
-    """Return the whole batches of a record that ran on this code, by first seed; a line that was cut short is none."""
+    """Return the recorded complete batches that ran on this code, by first seed. Truncated lines are ignored."""
     return {
         tally.first: tally for tally in read(path, Tally) if tally.code == name and tally.last == tally.first + BATCH
     }
 
 
 def table(seeds: int, tallies: list[Tally]) -> Table:
-    """Return what happened in all batches."""
+    """Summarise all batches."""
     total: Counter[str] = Counter()
     for tally in tallies:
         total.update(tally.counts)
@@ -82,7 +82,7 @@ def table(seeds: int, tallies: list[Tally]) -> Table:
 
 
 def main() -> None:
-    """Run what is due and print the table of all."""
+    """Run the remaining batches and print the totals."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"number of clusters ({SEEDS})")
     options(parser, jobs=1)

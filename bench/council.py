@@ -32,31 +32,29 @@ from swarm_consensus.systems.decisions.replicas import (
 KEYS = [PrivateKey(bytes((number + 1,)) * 32) for number in range(16)]
 NAMES = [f"r{number}" for number in range(16)]
 TIMING = Timing(patience=100, again=60)
-RUNS = 100  # of the campaign, unless another number is given
+RUNS = 100  # default size of the campaign
 _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
 class Council:
-    """A swarm that decides.
+    """A line of robots that makes one decision.
 
     Parameters
     ----------
     count, members
-        Robots, and who of them votes; None: all.
+        The number of robots, and the voters among them (default: all).
     traitors
-        Captured members.
+        Byzantine members.
     about
-        What is decided.
+        The subject of the decision.
     reach
-        How many places away robots hear each other.
+        Radio range, in positions along the line.
     loss
-        Share of frames lost, each receiver on its own.
-    seed
-        Of the losses.
+        Packet loss probability, independent per receiver.
     honest
-        What honest members are.
+        Creates an honest member.
     budget
-        Bytes a second of each mesh.
+        Each robot's mesh byte budget, bytes/s.
     """
 
     def __init__(
@@ -88,7 +86,7 @@ class Council:
         self.said: list[bytes] = [b""] * count
 
     def make(self, robot: int) -> Decisions:
-        """Return a robot as it starts, with its disk."""
+        """Start a robot from its disk."""
         value = None if self.question.about == "meeting_point" else ABORT if robot in self.abort else COMMIT
         kind = partial(Traitor, self.plot) if robot in self.traitors else self.honest_member
         orders = DecisionsConfig((DecisionTask(self.question, TIMING, value, kind),))
@@ -99,12 +97,10 @@ class Council:
         return found
 
     def restart(self, robot: int) -> None:
-        """Crash and come back."""
         self.robots[robot] = self.make(robot)
         self.said[robot] = b""
 
     def step(self, ticks: int = 1) -> None:
-        """Let time pass."""
         for _ in range(ticks):
             self.tick += 1
             before, self.said = self.said, [b""] * self.count
@@ -126,27 +122,27 @@ class Council:
         self.said[i] = b"".join(map(bytes, mesh.take(1000)))
 
     def honest(self) -> list[int]:
-        """Return who is not captured and is on."""
+        """Return the honest robots that are running."""
         return [robot for robot in range(self.count) if robot not in self.traitors | self.off]
 
     def values(self) -> list[str]:
-        """Return what each honest robot knows of; '' for nothing."""
+        """Return the decision known to each honest robot, or '' for none."""
         return [self.robots[robot].status(NAMES)[0].value for robot in self.honest()]
 
     def run(self, most: int = 3000) -> Council:
-        """Run until all honest robots know what was decided."""
+        """Run until all honest robots know the decision."""
         while not all(self.values()):
             self.step()
             assert self.tick < most, f"not decided by {most}: {self.values()}"
         return self
 
     def proven(self) -> set[str]:
-        """Return whose lies honest robots have proofs of."""
+        """Return the robots against which an honest robot holds an equivocation proof."""
         return {liar for robot in self.honest() for liar in self.robots[robot].status(NAMES)[0].liars}
 
 
 def row(name: str, council: Council) -> list[str]:
-    """Run until all know, then until liars are found out, and return a row of the table."""
+    """Run until the decision is known and the proofs have spread, and return a table row."""
     start = council.tick
     council.run()
     ticks, sent = council.tick - start, [robot._mesh.sent for robot in council.robots]
@@ -157,7 +153,7 @@ def row(name: str, council: Council) -> list[str]:
 
 
 def campaign(runs: int) -> str:
-    """Random swarms with as many traitors as they bear, loss, several hops, crashes; all must decide alike."""
+    """Check agreement in random multi-hop swarms with the most tolerable Byzantine members, loss and crashes."""
     slowest, caught, traitors, crashes = 0, 0, 0, 0
     for seed in range(runs):
         rng = np.random.default_rng(seed)
@@ -182,7 +178,6 @@ def campaign(runs: int) -> str:
 
 
 def main() -> None:
-    """Print the table and the campaign."""
     table = Table("swarm", "ticks until all decide", "bytes per robot", "view", "caught", "values decided")
     for count in (4, 7, 10):
         table.add_row(*row(f"{count} members, all hear each other", Council(count)))

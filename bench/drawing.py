@@ -1,4 +1,4 @@
-"""What random worlds are drawn with: `features` and `moves` share it."""
+"""Helpers for generating random worlds, shared by `features` and `moves`."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ SAFE = {"links_kept": True, "contacts": 0, "inside_fence": True}
 
 
 def one_of(rng: Rng, low: int, high: int) -> int:
-    """Draw a whole number, both ends included."""
+    """Draw an integer in [low, high]."""
     return int(rng.integers(low, high + 1))
 
 
 def up_to(rng: Rng, high: float, low: float = 0.0) -> float:
-    """Draw a number with two digits."""
+    """Draw a uniform number, rounded to two decimals."""
     return round(float(rng.uniform(low, high)), 2)
 
 
 def base(
     rng: Rng, kind: str, seconds: float, reach: tuple[float, float], bad: tuple[float, float] = (0.4, 0.15)
 ) -> World:
-    """Return a world without robots; `bad` is the largest loss and delay, s."""
+    """Return a world without robots. `reach` bounds the radio range, m; `bad` is the maximum loss and delay, s."""
     return {
         "file_version": 1,
         "name": kind,
@@ -46,7 +46,7 @@ def base(
 
 
 def group(name: str, count: int, area: tuple[float, float, float, float], vehicle: str = "rover") -> World:
-    """Return a group that starts somewhere between west, south, east and north, m."""
+    """Return a group that spawns in the rectangle (west, south, east, north), m."""
     west, south, east, north = area
     spawn: World = {"polygon_m": [[west, south], [east, south], [east, north], [west, north]], "spacing_m": 1.0}
     if vehicle == "multirotor":
@@ -55,7 +55,7 @@ def group(name: str, count: int, area: tuple[float, float, float, float], vehicl
 
 
 def cut(rng: Rng, world: World, names: list[str], longest: int) -> None:
-    """Cut some robots off for a while, in two of three worlds."""
+    """In about two worlds of three, partition the named robots for up to `longest` seconds."""
     if rng.random() < 0.65:
         start = one_of(rng, 5, 35)
         hours = [{"from_s": start, "until_s": start + one_of(rng, 2, longest), "groups": [names]}]
@@ -63,5 +63,5 @@ def cut(rng: Rng, world: World, names: list[str], longest: int) -> None:
 
 
 def who(rng: Rng, count: int, least: int = 1) -> str:
-    """Draw a robot."""
+    """Draw a robot's name."""
     return f"r_{one_of(rng, least, count)}"

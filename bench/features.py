@@ -25,11 +25,11 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
 
-SEEDS = 20  # of each kind, unless another number is given
+SEEDS = 20  # default, per kind
 
 
 def docks(rng: Rng, claimed: bool = False) -> World:
-    """Batteries and docks, by permits or by claims; one dies and comes back, one is cut off."""
+    """Batteries and docks, reserved by lease or claim. One robot may crash and restart, and one be partitioned."""
     count = one_of(rng, 4, 10)
     world = base(rng, "docks", 90, (24, 24) if claimed else (12, 16))
     world["robots"] = [group("r", count, (-8, 2, 8, 6))]
@@ -57,12 +57,12 @@ def docks(rng: Rng, claimed: bool = False) -> World:
 
 
 def claims(rng: Rng) -> World:
-    """Docks that decide alone."""
+    """Docks that grant reservations themselves, without a log."""
     return docks(rng, claimed=True)
 
 
 def jobs(rng: Rng) -> World:
-    """Jobs by schedule; a voter dies and comes back."""
+    """Scheduled jobs, while a voter crashes and restarts."""
     count = one_of(rng, 3, 8)
     world = base(rng, "jobs", 60, (12, 16), (0.35, 0.15))
     world["robots"] = [group("r", count, (-6, -4, 3, 4))]
@@ -75,7 +75,7 @@ def jobs(rng: Rng) -> World:
 
 
 def succession(rng: Rng) -> World:
-    """Voters die and are replaced; one of them comes back among the dead."""
+    """Voters crash and are replaced. One of them restarts after being marked as lost."""
     count = one_of(rng, 6, 11)
     world = base(rng, "succession", 60, (12, 16), (0.3, 0.1))
     world["robots"] = [group("r", count, (-6, -4, 4, 4))]
@@ -90,7 +90,7 @@ def succession(rng: Rng) -> World:
 
 
 def people(rng: Rng) -> World:
-    """An operator commands and is dismissed while some robots are cut off."""
+    """An operator sends orders, and the role is revoked while some robots are partitioned."""
     count = one_of(rng, 3, 7)
     world = base(rng, "people", 75, (9, 14), (0.3, 0.1))
     world["robots"] = [group("r", count, (-6, -4, 0, 4))]
@@ -119,7 +119,7 @@ def people(rng: Rng) -> World:
 
 
 def numbers(rng: Rng) -> World:
-    """The mean and the largest of what robots measure on their way; one may die, some are cut off."""
+    """Mean and maximum of a field that moving robots measure, with a possible crash and partition."""
     rovers, drones = one_of(rng, 2, 9), one_of(rng, 0, 5)
     world = base(rng, "numbers", 60, (6, 10))
     area = (-8, -4, -2, 4)
@@ -139,7 +139,7 @@ def numbers(rng: Rng) -> World:
 
 
 def policy(rng: Rng) -> World:
-    """A common speed, from interests drawn at random; one may die."""
+    """A common speed optimised from random preferences, with a possible crash."""
     rovers, drones = one_of(rng, 2, 11), one_of(rng, 0, 4)
     world = base(rng, "policy", 70, (5, 9))
     area = (-8, -4, -3, 4)
@@ -160,7 +160,7 @@ def policy(rng: Rng) -> World:
 
 
 def power(rng: Rng) -> World:
-    """A charger that can't feed all; robots die and come back, and some are cut off."""
+    """A charger that cannot supply all robots, with crashes, restarts and a partition."""
     count = one_of(rng, 2, 12)
     world = base(rng, "power", 40, (6, 10), (0.5, 0.2))
     area = (-4.5, -3.5, 0.5, 3.5)
@@ -182,7 +182,7 @@ def power(rng: Rng) -> World:
 
 
 def captured(rng: Rng) -> World:
-    """Where to meet, with as many captured robots as the others bear."""
+    """Agreement on a meeting point with the maximum tolerable number of Byzantine robots."""
     liars = one_of(rng, 1, 3)
     count = min(3 * liars + one_of(rng, 1, 2), 10)
     world = base(rng, "captured", 40, (8, 12), (0.3, 0.1))
@@ -195,7 +195,10 @@ def captured(rng: Rng) -> World:
 
 
 def bundle(rng: Rng) -> World:
-    """A bundle spreads past a relay that corrupts; who is behind it alone never gets it, and nobody a false byte."""
+    """File distribution with a corrupting relay.
+
+    No robot accepts corrupt data; one behind only that relay gets none.
+    """
     count = one_of(rng, 4, 11)
     world = base(rng, "bundle", 60, (9, 12), (0.2, 0.05))
     world["robots"] = [group("r", count, (-6, -4, 3, 4))]
@@ -217,7 +220,7 @@ KINDS: dict[str, Callable[[Rng], World]] = {
 
 
 def world_of(kind: str, seed: int, walls: str | None = None) -> World:
-    """Draw a world; `walls`: `pass` or `block` the radio, whatever is drawn."""
+    """Draw a world. `walls` (``pass`` or ``block``) overrides the drawn effect of walls on the radio."""
     world = KINDS[kind](np.random.default_rng([seed, *kind.encode()]))
     if walls is not None:
         world["radio"]["walls"] = walls
@@ -225,19 +228,13 @@ def world_of(kind: str, seed: int, walls: str | None = None) -> World:
 
 
 def drawn(kind: str, seed: int, walls: str | None = None) -> Scenario:
-    """Draw a world and read it.
-
-    Raises
-    ------
-    SwarmError
-        If it can't be: `swarm check` would refuse it.
-    """
+    """Draw and parse a world. Raises `SwarmError` if `swarm check` would reject it."""
     text = yaml.safe_dump(world_of(kind, seed, walls), sort_keys=False)
     return parse(text, f"{kind} {seed}")
 
 
 def failed(kind: str, seed: int, walls: str | None = None) -> tuple[str, ...] | None:
-    """Run a world; return what it did not hold, or None if it is refused."""
+    """Run a world and return its failed expectations, or None if it is invalid."""
     try:
         world = drawn(kind, seed, walls)
     except SwarmError:
@@ -247,7 +244,6 @@ def failed(kind: str, seed: int, walls: str | None = None) -> tuple[str, ...] | 
 
 
 def main() -> None:
-    """Print a row for each kind, or one world."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"seeds per kind ({SEEDS})")
     parser.add_argument("--kind", choices=list(KINDS), nargs="+", default=list(KINDS), help="run only these (all)")

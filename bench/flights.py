@@ -124,7 +124,7 @@ def power_on(start: Start) -> Field:
 
 
 def misplaced(start: Start, metres: float = 1.0) -> Field:
-    """One drone stands off its place; `arm`, `land` and `disarm` follow."""
+    """One drone is placed away from its start position, then gets `arm`, `land` and `disarm`."""
     field = start(ArduCopter, site(SITE), misplaced=[(0, 0), (metres, 0)])
     boot(field)
     field.run(5)
@@ -235,7 +235,7 @@ def site_opposed(start: Start) -> Field:
 
 
 def plain_gps(start: Start, seed: int) -> Field:
-    """Four drones cross with plain GPS, each placed up to 2 m from its place in the file."""
+    """Four drones cross with plain GPS, each placed up to 2 m from its start position in the world file."""
     return sortie(wandering_gnss(start, crossing(4, **PLAIN_GPS) | HIGH, placement=2.0, seed=seed))
 
 
@@ -250,7 +250,7 @@ def windy(start: Start, speed: float) -> Field:
 
 
 def wrong_preset(start: Start) -> Field:
-    """The world file states ArduCopter's stopping distance, which PX4 cannot keep."""
+    """The world file declares ArduCopter's stopping distance, which PX4 cannot achieve."""
     field = start(Px4, crossing(2))
     field.run(8)
     field.order("arm")

@@ -20,7 +20,7 @@ PILLARS = tuple((np.array([[x, 0.0], [x + 1, 0.0], [x + 1, 1.0], [x, 1.0]]), 2.5
 
 
 def beacon(sender: int, tick: int, *, robots: int, news: bool) -> Frame:
-    """Return a frame whose every number takes its full width."""
+    """Return a frame in which every number needs its maximum encoded width."""
     return Frame(
         sender=sender,
         sequence=tick,
@@ -35,7 +35,7 @@ def beacon(sender: int, tick: int, *, robots: int, news: bool) -> Frame:
 
 
 def inbox_time(ticks: int = 2000) -> float:
-    """Time for one tick of eight neighbours' frames with second-hand news, us."""
+    """Time per tick to receive eight neighbours' frames with relayed states, us."""
     heard = [[encode(beacon(j, 1000 + k, robots=12, news=True)) for j in range(1, 9)] for k in range(ticks)]
     times = []
     for _ in range(ROUNDS):
@@ -50,7 +50,7 @@ def inbox_time(ticks: int = 2000) -> float:
 
 
 def channel_time(robots: int, *, walls: bool) -> float:
-    """Time for one tick of the channel, sending and delivering, with every effect at work, us."""
+    """Time per tick of the channel, sending and delivering, with all impairments enabled, us."""
     model = ChannelModel(
         range=8.0,
         period=PERIOD,
@@ -78,7 +78,6 @@ def channel_time(robots: int, *, walls: bool) -> float:
 
 
 def main() -> None:
-    """Print the table."""
     largest = beacon(99, 2**40, robots=100, news=False)
     usual = encode(beacon(3, 1200, robots=12, news=True))
     table = Table("quantity", "measured", "target", title="Frames and radio")

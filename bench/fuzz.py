@@ -11,13 +11,13 @@ import importlib.util
 import subprocess
 import sys
 
-SECONDS = 20  # for each target, unless another number is given
+SECONDS = 20  # default, per target
 NAMES = ("frame", "sealed", "bundle", "request", "vote", "letter", "note")
 PARTS = ["swarm_consensus.network", "swarm_consensus.agreement", "swarm_consensus.robot"]
 
 
 def fuzz(name: str, seconds: int) -> None:
-    """Fuzz one target; it ends this process."""
+    """Fuzz one target. This call terminates the process."""
     import atheris  # noqa: PLC0415
 
     with atheris.instrument_imports(include=PARTS):

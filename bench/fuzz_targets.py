@@ -58,7 +58,7 @@ def frame(data: bytes) -> None:
 
 
 def sealed(data: bytes) -> None:
-    """Open a sealed frame as it is, and one that seals these bytes."""
+    """Authenticate the bytes as a frame, and as the payload of a validly authenticated frame."""
     kinds: tuple[Kind, ...] = ("identity", "group")
     for kind in kinds:
         check = seal.checks_identity(b"x") if kind == "identity" else seal.checks_group(SECRET, b"x")
@@ -70,7 +70,7 @@ def sealed(data: bytes) -> None:
 
 
 def bundle(data: bytes) -> None:
-    """Hear a message about a bundle, and read a file of chunks."""
+    """Parse the bytes as a file distribution message and as a chunk file."""
     transfer = Transfer(9, MANIFEST)
     try:
         transfer.step(1, unpack(data))
@@ -84,7 +84,7 @@ def bundle(data: bytes) -> None:
 
 
 def request(data: bytes) -> None:
-    """Apply a request to the roles, and one that an administrator signed around these bytes."""
+    """Apply the bytes to the role registry, as a request and as the body of an administrator's signed request."""
     people = {KEY.public.raw: Person("alice", "administrator", 0, 0)}
     roles = Roles(people, b"x")
     assert not ruling_of(roles.apply(1, data)).allowed
@@ -95,7 +95,7 @@ def request(data: bytes) -> None:
 
 
 def vote(data: bytes) -> None:
-    """Step a decision and a broadcast with any message."""
+    """Feed the bytes to Byzantine consensus and to reliable broadcast."""
     decider = Decider(1, 4, 1, b"x", b"v", bool, NOTARY.signer(1), NOTARY)
     member = Broadcast(1, 4, 1, 0, b"x", NOTARY.signer(1), NOTARY)
     with contextlib.suppress(msgspec.MsgspecError, ValueError, RecursionError):
@@ -105,7 +105,7 @@ def vote(data: bytes) -> None:
 
 
 def letter(data: bytes) -> None:
-    """Hear a message of the mesh as a member and as an outsider, as it is and as a letter; read a decision's file."""
+    """Feed the bytes to a voter and a non-voter, raw and fragmented, and parse them as a stored voting record."""
     for own in (1, 5):
         mesh = Mesh(own, 6, MeshSettings(), 20)
         part = DecisionTask(DecisionConfig("q", "mission", b"x", (0, 1, 2, 3), 1), value=COMMIT)
@@ -121,7 +121,7 @@ def letter(data: bytes) -> None:
 
 
 def note(data: bytes) -> None:
-    """Hear what a neighbour says of a bundle."""
+    """Feed the bytes to file distribution as a neighbour's message."""
     orders = FileConfig(Pace(), 8000)
     robot = FileDistribution(9, 12, orders, 20, MemoryDisk(), Activations(lambda: (KEY.public,)), lambda _: True)
     robot.take_note(1, Note(TOPIC, Raw(pack(FileOffer(MANIFEST, 32)))))

@@ -29,16 +29,15 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.shared_log.relay import Relay
 
-SEEDS = 20  # unless another number is given
-GROUPS = "abcdefghij"  # five beside each other, twice
-WIDE, HIGH = 9.0, 7.5  # m, that each has for itself
+SEEDS = 20  # default
+GROUPS = "abcdefghij"  # two rows of five
+WIDE, HIGH = 9.0, 7.5  # m, area of each group
 SECONDS = 52.0
 PROMISED = {"contacts": 0, "one_log": True, "over_places": 0, "stale_charges": 0, "barriers_at_least": 3}
-DIE = {"a_5": 9, "c_1": 12, "d_6": 15, "f_3": 18, "h_4": 21}  # by robot: when, s
+DIE = {"a_5": 9, "c_1": 12, "d_6": 15, "f_3": 18, "h_4": 21}  # crash time of each robot, s
 
 
 def scenario() -> Scenario:
-    """Return the world."""
     robots: list[dict[str, Any]] = []
     docks: list[dict[str, Any]] = []
     for number, group in enumerate(GROUPS):
@@ -82,7 +81,6 @@ def _cut(group: str, since: float, until: float) -> dict[str, Any]:
 
 
 def ran(name: str, seed: int) -> Tally:
-    """Run one seed."""
     began, agents = time.process_time(), list[Agent]()
 
     def made(config: AgentConfig, **parts: Any) -> Agent:
@@ -104,7 +102,7 @@ def ran(name: str, seed: int) -> Tally:
 
 
 def main() -> None:
-    """Run what is due and print the table of all."""
+    """Run the remaining seeds and print the totals."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"number of runs ({SEEDS})")
     options(parser, jobs=1)

@@ -24,20 +24,20 @@ from swarm_consensus.network.decoded_frame import from_decoded
 from swarm_consensus.network.frame import Frame, LinkClaim, decode, encode, pack_ids, read
 from swarm_consensus.robot.link_state import LinkState
 
-ASKED, WITHIN = 100, 0.05  # ticks, and share: what is asked for, with 20 robots
+ASKED, WITHIN = 100, 0.05  # target for 20 robots: ticks, and relative error
 EPOCH = EVERY = 20  # ticks
 LOST_AFTER = 100  # ticks
 
 
 def hear(robot: LinkState, frame: Frame) -> list[LinkClaim]:
-    """Take in a frame; return what is news of the claims that it passes on."""
+    """Receive a frame, and return those of its link advertisements that are new."""
     heard = from_decoded(read(encode(frame)))
     robot.note_frame(heard)
     return robot.take_in(frame.tick, heard.claims)
 
 
 class Network:
-    """Robots at rest that hear exactly those whose link they hold, over a radio that loses and delays."""
+    """Stationary robots that communicate only over maintained links, with packet loss and latency."""
 
     def __init__(self, links: Array, seed: int = 0, loss: float = 0.0, delay: int = 0) -> None:
         self.links = links
@@ -49,7 +49,6 @@ class Network:
         self._air: dict[int, list[tuple[int, Frame]]] = defaultdict(list)
 
     def run(self, ticks: int) -> None:
-        """Let ticks pass."""
         for _ in range(ticks):
             for receiver, frame in self._air.pop(self.tick, ()):
                 hear(self.robots[receiver], frame)
@@ -67,12 +66,12 @@ class Network:
                 self._air[self.tick + 1 + int(self._rng.integers(0, self._delay + 1))].append((int(other), frame))
 
     def estimates(self) -> list[float | None]:
-        """Return what each living robot believes."""
+        """Return the estimate of each running robot."""
         return [robot.lambda2 for own, robot in enumerate(self.robots) if own not in self.dead]
 
 
 def said(sender: int, tick: int, held: bytes, messages: Sequence = ()) -> Frame:
-    """Return what a robot sends in a tick."""
+    """Return a robot's frame for one tick."""
     return Frame(sender, tick, tick + 1, (0.0, 0.0, 0.0), (0.0, 0.0, 0.0), held, False, tuple(messages))
 
 
@@ -87,7 +86,7 @@ GRAPHS = {
 
 
 def known(links: Array, loss: float, seed: int) -> tuple[int, float]:
-    """Return after how many ticks all know it for good, and the largest error, a share, after `ASKED`."""
+    """Return the ticks until all estimates stay within `WITHIN`, and the largest relative error at tick `ASKED`."""
     true, since, error = algebraic_connectivity(links), 0, math.inf
     network = Network(links, seed, loss, delay=2 if loss else 0)
     for tick in range(1, 3 * ASKED):
@@ -99,7 +98,6 @@ def known(links: Array, loss: float, seed: int) -> tuple[int, float]:
 
 
 def main() -> None:
-    """Print the table."""
     seeds = number(__doc__, "seeds", 20)
     table = Table("graph of 20", "lambda2", "loss", "known, ticks", "target", "error after 100 ticks", "target")
     for name, links in GRAPHS.items():

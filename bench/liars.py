@@ -25,14 +25,14 @@ from swarm_consensus.agreement.byzantine.votes import KeyRing, KeySigner, Poll, 
 from swarm_consensus.agreement.quorum import majority, max_byzantine_faults
 from swarm_consensus.network.keys import PrivateKey
 
-SEEDS = 1000  # of each kind, unless another number is given
+SEEDS = 1000  # default, per protocol
 SIZES = (4, 7, 10)
 
-# counts
+# Message counts
 
 
 def count_broadcast(members: int, signer: Callable[[int], Signer], ring: Ring) -> tuple[int, int]:
-    """Return messages and bytes of one broadcast in which nobody fails; those to oneself count."""
+    """Return messages and bytes of one fault-free broadcast, including a member's messages to itself."""
     group = [Broadcast(i, members, max_byzantine_faults(members), 0, b"count", signer(i), ring) for i in range(members)]
     waiting: list[Say] = group[0].begin(b"the meeting point")
     messages = size = 0
@@ -46,7 +46,7 @@ def count_broadcast(members: int, signer: Callable[[int], Signer], ring: Ring) -
 
 
 def count_decision(members: int, signer: Callable[[int], Signer], ring: Ring) -> tuple[int, int, int]:
-    """Return messages, bytes and steps one after the other of one decision in which nobody fails."""
+    """Return messages, bytes and sequential communication steps of one fault-free decision."""
     group = [
         Decider(i, members, max_byzantine_faults(members), b"count", b"the meeting point", bool, signer(i), ring)
         for i in range(members)
@@ -61,11 +61,11 @@ def count_decision(members: int, signer: Callable[[int], Signer], ring: Ring) ->
     return messages, size, steps
 
 
-# planted bugs
+# Mutants
 
 
 class SmallQuorum(Decider):
-    """More than half is enough."""
+    """Uses a simple majority as its quorum."""
 
     def __init__(self, own: int, members: int, *rest: object) -> None:
         super().__init__(own, members, *rest)  # type: ignore[arg-type]
@@ -84,7 +84,7 @@ class _OldestRules(Rules):
 
 
 class UnboundPrimary(Decider):
-    """Does not look at what the changes bind a primary to."""
+    """Does not check a proposal against the certificates in the view changes."""
 
     def __init__(self, own: int, members: int, *rest: object) -> None:
         super().__init__(own, members, *rest)  # type: ignore[arg-type]
@@ -92,7 +92,7 @@ class UnboundPrimary(Decider):
 
 
 class Forgetful(Decider):
-    """Brings no certificate to the next view."""
+    """Omits its certificate from view changes."""
 
     def _enter(self, view: int) -> None:
         kept = self._state
@@ -103,7 +103,7 @@ class Forgetful(Decider):
 
 
 class HastyCommit(Decider):
-    """Commits what was proposed, before anybody else stands behind it."""
+    """Commits a proposal without a prepare quorum."""
 
     def _prepare(self, proposal: Proposal) -> None:
         super()._prepare(proposal)
@@ -111,7 +111,7 @@ class HastyCommit(Decider):
 
 
 class TwoVotes(Decider):
-    """Votes for each proposal that comes."""
+    """Votes for every proposal that it receives."""
 
     def _on_proposal(self, proposal: Proposal) -> None:
         self._poll._newest.pop(("propose", proposal.vote.member), None)
@@ -121,7 +121,7 @@ class TwoVotes(Decider):
 
 
 class AnyValue(Decider):
-    """Does not ask whether a value makes sense."""
+    """Does not validate proposed values."""
 
     def __init__(self, *rest: object) -> None:
         super().__init__(*rest)  # type: ignore[arg-type]
@@ -134,7 +134,7 @@ class _Trusting(Poll):
 
 
 class Unsigned(Decider):
-    """Believes who a vote says it is from."""
+    """Does not verify signatures."""
 
     def __init__(self, own: int, members: int, liars: int, instance: bytes, *rest: object) -> None:
         super().__init__(own, members, liars, instance, *rest)  # type: ignore[arg-type]
@@ -143,7 +143,7 @@ class Unsigned(Decider):
 
 
 class OldestCertificate(Decider):
-    """Proposes what the oldest certificate says, and lets others do so."""
+    """Proposes and accepts the value of the oldest certificate instead of the newest."""
 
     def _lead(self) -> None:
         deciding.newest_certificate, kept = _oldest, deciding.newest_certificate
@@ -168,7 +168,7 @@ class _Counting(Poll):
 
 
 class SmallBroadcast(Broadcast):
-    """More than half is enough."""
+    """Uses a simple majority as its quorum."""
 
     def __init__(self, own: int, members: int, *rest: object) -> None:
         super().__init__(own, members, *rest)  # type: ignore[arg-type]
@@ -176,7 +176,7 @@ class SmallBroadcast(Broadcast):
 
 
 class VotesTwiceCounted(Broadcast):
-    """Counts each vote double."""
+    """Counts each vote twice."""
 
     def __init__(self, own: int, members: int, liars: int, sender: int, instance: bytes, *rest: object) -> None:
         super().__init__(own, members, liars, sender, instance, *rest)  # type: ignore[arg-type]
@@ -184,7 +184,7 @@ class VotesTwiceCounted(Broadcast):
 
 
 class DeliversEchoes(Broadcast):
-    """Delivers what a quorum echoed."""
+    """Delivers on a quorum of echoes, without the ready phase."""
 
     def step(self, say: Say) -> list[Say]:
         out = super().step(say)
@@ -194,7 +194,7 @@ class DeliversEchoes(Broadcast):
 
 
 class NotInfected(Broadcast):
-    """Is not ready because others are."""
+    """Omits ready amplification: other members' ready votes never trigger its own."""
 
     def __init__(self, own: int, members: int, *rest: object) -> None:
         super().__init__(own, members, *rest)  # type: ignore[arg-type]
@@ -202,7 +202,7 @@ class NotInfected(Broadcast):
 
 
 class EchoesAll(Broadcast):
-    """Echoes each value that comes."""
+    """Echoes every value that it receives."""
 
     def step(self, say: Say) -> list[Say]:
         if say.vote.kind == "send":
@@ -212,7 +212,7 @@ class EchoesAll(Broadcast):
 
 
 class UnsignedBroadcast(Broadcast):
-    """Believes who a vote says it is from."""
+    """Does not verify signatures."""
 
     def __init__(self, own: int, members: int, liars: int, sender: int, instance: bytes, *rest: object) -> None:
         super().__init__(own, members, liars, sender, instance, *rest)  # type: ignore[arg-type]
@@ -244,7 +244,7 @@ BROADCASTS = {
 
 
 def killing_play(parts: captured.Components) -> str:
-    """Return the first play that parts do not stand, or ''."""
+    """Return the name of the first scripted attack that causes a violation, or ''."""
     for play in PLAYS:
         try:
             play(parts)
@@ -254,7 +254,7 @@ def killing_play(parts: captured.Components) -> str:
 
 
 def first_violation(run: Callable[[int], object], seeds: Iterable[int], what: str = "") -> str:
-    """Return the first violation that begins with a word, or ''."""
+    """Return the first violation whose message begins with `what`, or ''."""
     for seed in seeds:
         try:
             run(seed)
@@ -264,11 +264,11 @@ def first_violation(run: Callable[[int], object], seeds: Iterable[int], what: st
     return ""
 
 
-# tables
+# Tables
 
 
 def costs(console: Console) -> None:
-    """Print what one broadcast and one decision take, signed with Ed25519."""
+    """Print the cost of one broadcast and one decision with Ed25519 signatures."""
     table = Table("n", "f", "broadcast", "n + 2n^2", "bytes", "ms", "decision", "2n(n-1)", "bytes", "steps", "ms")
     table.title = "Messages when nobody fails; time of all members together in one process"
     for members in SIZES:
@@ -289,7 +289,7 @@ def costs(console: Console) -> None:
 
 
 def campaign(console: Console, seeds: int) -> list[str]:
-    """Run seeds of both kinds, print what happened and return the violations."""
+    """Run seeds of both protocols, print the totals and return the violations."""
     began, total, violations = time.perf_counter(), Counter[str](), []
     for seed in range(seeds):
         try:
@@ -317,7 +317,7 @@ def campaign(console: Console, seeds: int) -> list[str]:
 
 
 def main() -> None:
-    """Print the tables; exit status 1 if anything was violated."""
+    """Print the tables; exit status 1 on a violation."""
     seeds = number(__doc__, "seeds", SEEDS)
     console = Console()
     costs(console)

@@ -19,7 +19,7 @@ from swarm_consensus.run.run import run
 from swarm_consensus.run.options import Options
 
 SECONDS = 20.0
-TICK_S = 0.05  # a run that is over after one tick
+TICK_S = 0.05  # duration of a one-tick run
 ROWS = (
     ("12 robots, in memory", {"transport": "memory", "physics": "pybullet"}, ""),
     ("12 robots, one process", {"transport": "dds", "processes": "one", "physics": "pybullet"}, ""),
@@ -34,13 +34,13 @@ ROWS = (
 
 
 def spent(whose: int) -> float:
-    """Return the processor time of this process, or of all its children that have ended, s."""
+    """Return the CPU time of this process, or of all its terminated children, s."""
     used = resource.getrusage(whose)
     return used.ru_utime + used.ru_stime
 
 
 def to_start() -> float:
-    """Return the processor time of a robot's process that lives for a tick, with its share of what it is a copy of."""
+    """Return the CPU time of a robot process that runs one tick, with its share of the process it forks from, s."""
     before = spent(resource.RUSAGE_CHILDREN)
     with tempfile.TemporaryDirectory() as folder:
         given = {"transport": "dds", "processes": "each", "physics": "kinematic", "duration": TICK_S}
@@ -50,7 +50,6 @@ def to_start() -> float:
 
 
 def main() -> None:
-    """Print the table."""
     columns = ("run", "times real time", "ticks a second", "target", "s beside it", "processor time, to memory")
     table = Table(*columns, title=f"rendezvous, {SECONDS:g} s")
     digests: dict[tuple[object, ...], set[str]] = {}

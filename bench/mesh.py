@@ -28,25 +28,24 @@ from swarm_consensus.network.mesh_parts import UNKNOWN, Parcel
 
 RATE = 20
 RANGE = 1.0
-DEGREE = 6.0  # neighbours in the mean
-BEACON = 300  # bytes of a frame beside the mesh
+DEGREE = 6.0  # mean number of neighbours
+BEACON = 300  # bytes per frame that the mesh cannot use
 LOST_AFTER = 100  # ticks
 SETTINGS = MeshSettings(bytes_s=20_000)
 _decoder = msgspec.msgpack.Decoder(Message)
 
 
 class Blind(Mesh):
-    """Everybody passes everything on."""
+    """Blind flooding: every robot forwards every packet."""
 
     def distance(self, robot: int) -> int:
-        """Nobody knows how far anybody is."""
         return UNKNOWN
 
 
 class Routed(Mesh):
-    """Passes on what goes by way of this robot, in the tree of shortest ways along links."""
+    """Link-state routing: forwards only along the shortest-path tree of maintained links."""
 
-    tables: Sequence[Array]  # of links, (n, n), as known now
+    tables: Sequence[Array]  # the currently known links, (n, n)
 
     def _children(self, parcel: Parcel) -> set[int]:
         return children(self.tables[0], parcel.origin, self._own, unpack_ids(parcel.to))
@@ -74,7 +73,7 @@ _trees: dict[tuple[bytes, int], dict[int, list[int]]] = {}
 
 
 def children(links: Array, origin: int, own: int, to: frozenset[int]) -> set[int]:
-    """Return the robots to whom one passes on what is for some, in the tree of shortest ways."""
+    """Return the next hops from `own` towards the recipients, in the origin's shortest-path tree."""
     key = (links.tobytes(), origin)
     tree = _trees.setdefault(key, {}) if key in _trees else _trees.setdefault(key, _ways(links, origin))
     found = set()
@@ -99,10 +98,10 @@ def _ways(links: Array, origin: int) -> dict[int, list[int]]:
 
 @dataclass
 class Swarm:
-    """Robots that stand still, and only talk."""
+    """Stationary robots that only exchange messages."""
 
     kind: type[Mesh]
-    hears: Array  # (n, n) who is in range of whom
+    hears: Array  # (n, n), pairs in radio range
     loss: float
     rng: np.random.Generator
     tables: list[Array] = field(default_factory=list)
@@ -118,7 +117,7 @@ class Swarm:
         self.most = 0  # bytes in one frame
 
     def step(self, act: Callable[[int, Mesh, list[tuple[int, bytes]]], None]) -> None:
-        """Let a tick pass; `act` is told what each robot got, and may send."""
+        """Advance one tick. `act` gets each robot's received packets and may send."""
         self.tick += 1
         heard = self.air
         self.air = []
@@ -139,7 +138,7 @@ class Swarm:
 
 
 def square(count: int, rng: np.random.Generator) -> Array:
-    """Return places of a connected swarm, (n, 2)."""
+    """Return random positions of a connected swarm, (n, 2)."""
     side = np.sqrt(count * np.pi / DEGREE)
     while True:
         place = rng.uniform(0.0, side, (count, 2))
@@ -148,14 +147,14 @@ def square(count: int, rng: np.random.Generator) -> Array:
 
 
 def in_range(place: Array) -> Array:
-    """Return who hears whom, (n, n)."""
+    """Return the pairs in radio range, (n, n)."""
     near = np.linalg.norm(place[:, None] - place[None], axis=2) <= RANGE
     np.fill_diagonal(near, False)
     return near
 
 
 def held(place: Array) -> Array:
-    """Return the links that are held: none is the longest side of a triangle, (n, n)."""
+    """Return the maintained links, (n, n): those that are not the longest side of a triangle."""
     distance = np.linalg.norm(place[:, None] - place[None], axis=2)
     links = in_range(place)
     for i, j in np.argwhere(links):
@@ -165,16 +164,16 @@ def held(place: Array) -> Array:
 
 @dataclass
 class Result:
-    """What came of one kind of traffic."""
+    """Measurements of one traffic run."""
 
     sent: int = 0
-    delay: list[int] = field(default_factory=list)  # ticks, of what arrived
-    mean: float = 0.0  # bytes a second and robot
-    most: float = 0.0  # of the robot that sends most
+    delay: list[int] = field(default_factory=list)  # ticks, per delivered packet
+    mean: float = 0.0  # bytes/s per robot
+    most: float = 0.0  # bytes/s of the busiest robot
 
 
 def traffic(kind: type[Mesh], place: Array, loss: float, seed: int, *, dies: bool = False, seconds: int = 20) -> Result:
-    """Let robot 0 write 60 bytes to all each 0.4 s, and all answer with 25."""
+    """Robot 0 broadcasts 60 bytes every 0.4 s, and every robot replies with 25 bytes."""
     rng = np.random.default_rng(seed)
     links = held(place)
     swarm = Swarm(kind, in_range(place), loss, rng, [links])
@@ -210,7 +209,7 @@ def traffic(kind: type[Mesh], place: Array, loss: float, seed: int, *, dies: boo
 
 
 def _inner(links: Array, hears: Array) -> int:
-    """Return the robot, not 0, with most links whose death leaves the others connected by radio."""
+    """Return the robot other than 0 with the most links whose failure leaves the radio network connected."""
     for robot in np.argsort(-links.sum(axis=0)).tolist():
         rest = np.delete(np.arange(len(links)), robot)
         if robot and algebraic_connectivity(hears[np.ix_(rest, rest)].astype(float)) > 1e-6:
@@ -226,12 +225,11 @@ def _held_without(place: Array, victim: int) -> Array:
 
 
 def row(count: int) -> Array:
-    """Return places in a row in which each hears the next only, (n, 2)."""
+    """Return positions on a line on which only adjacent robots are in range, (n, 2)."""
     return np.array([[0.9 * i, 0.0] for i in range(count)])
 
 
 def main() -> None:
-    """Print the table."""
     seeds = range(number(__doc__, "seeds", 3))
     table = Table(
         "robots", "loss", "way", "arrived", "ticks p50", "p99", "bytes/s a robot", "who sends most", title="Mesh"

@@ -11,13 +11,13 @@ import numpy as np
 import shapely
 from drawing import Rng, World, base, group, one_of, up_to
 
-GAP = 1.8  # m, between obstacles, and to the fence
-AREA = (-9.0, -7.0, 9.0, 7.0)  # of `base`
+GAP = 1.8  # m, minimum gap between obstacles and to the geofence
+AREA = (-9.0, -7.0, 9.0, 7.0)  # the bounds that `base` sets
 START = (-8.0, -5.0, -3.5, 5.0)
 
 
 def obstacles(rng: Rng, most: int) -> list[World]:
-    """Draw blocks, walls, and walls with a corner, between start and goal."""
+    """Draw blocks, straight walls and L-shaped walls between start and goal."""
     fence = shapely.box(*AREA).exterior
     found: list[World] = []
     taken = []
@@ -50,7 +50,7 @@ def moving(rng: Rng, kind: str, mission: World, *, least: int = 3, reach: tuple[
 
 
 def mortal(rng: Rng, world: World, spared: str = "") -> World:
-    """Let a rover die in every second world; nothing is promised of one network then."""
+    """Crash a rover in about half of the worlds, which then do not expect connectivity."""
     rovers = world["robots"][0]["count"]
     name = f"r_{one_of(rng, 1, rovers)}"
     if rng.random() < 0.5 and rovers > 3 and name != spared:
@@ -60,14 +60,14 @@ def mortal(rng: Rng, world: World, spared: str = "") -> World:
 
 
 def gather(rng: Rng) -> World:
-    """All meet at a goal."""
+    """Rendezvous at a goal."""
     world = moving(rng, "gather", {"behaviour": "rendezvous", "goal_m": [up_to(rng, 6.5, 5), up_to(rng, 4, -4)]})
     world["expect"] |= {"arrived_within_m": 3.5, "by_s": 85}
     return world
 
 
 def around(rng: Rng) -> World:
-    """All meet at a goal; they start as a tree of links that are lines of sight, chains and rings about obstacles."""
+    """Rendezvous from a tree of line-of-sight links that forms chains and rings around obstacles."""
     world = base(rng, "around", 150, (4, 6), (0.3, 0.2))
     world["obstacles"] = obstacles(rng, 14)
     world["radio"]["walls"] = "block"
@@ -79,7 +79,7 @@ def around(rng: Rng) -> World:
 
 
 def _tree(rng: Rng, walls: list[shapely.Polygon], reach: float) -> list[list[float]]:
-    """Draw places, each in sight of one before, mostly the last, at two thirds of the radio's range."""
+    """Draw positions, each in line of sight of an earlier one (usually the last) at two thirds of the radio range."""
     solid = shapely.union_all(walls).buffer(0.6)
     inside = shapely.box(*AREA).buffer(-0.8) - solid
     spots, most = [np.array([0.0, 6.0])], one_of(rng, 6, 14)
@@ -94,7 +94,7 @@ def _tree(rng: Rng, walls: list[shapely.Polygon], reach: float) -> list[list[flo
 
 
 def formation(rng: Rng) -> World:
-    """All take slots of a grid about a goal."""
+    """A grid formation centred on a goal."""
     world = moving(rng, "formation", {"behaviour": "formation", "goal_m": [up_to(rng, 5.5, 5), up_to(rng, 2, -2)]})
     count = sum(each["count"] for each in world["robots"])
     columns = one_of(rng, 2, 4)
@@ -107,18 +107,17 @@ def formation(rng: Rng) -> World:
 
 
 def flocking(rng: Rng) -> World:
-    """A lattice travels."""
+    """A flock travels to a goal."""
     mission: World = {"behaviour": "flocking", "goal_m": [5, up_to(rng, 2, -2)], "spacing_m": up_to(rng, 1.6, 1.2)}
     return mortal(rng, moving(rng, "flocking", mission, reach=(6, 11)))
 
 
 def coverage(rng: Rng) -> World:
-    """All spread over an area."""
     return mortal(rng, moving(rng, "coverage", {"behaviour": "coverage"}, reach=(6, 14)))
 
 
 def follow(rng: Rng) -> World:
-    """Only the leader knows where to."""
+    """Only the leader knows the goal."""
     mission: World = {"behaviour": "follow", "leader": "r_1", "goal_m": [6, up_to(rng, 3, -3)]}
     world = mortal(rng, moving(rng, "follow", mission), "r_1")
     world["expect"] |= {"arrived_within_m": 4.5, "by_s": 85}
@@ -126,7 +125,7 @@ def follow(rng: Rng) -> World:
 
 
 def informed(rng: Rng) -> World:
-    """Two know where to; in every second world past a long wall, or through a gap in one."""
+    """Two robots know the goal. In half of the worlds the path leads around a long wall or through a gap in one."""
     mission: World = {"behaviour": "go_to", "goal_m": [6, up_to(rng, 3, -3)], "informed": ["r_1", "r_2"]}
     world = moving(rng, "informed", mission)
     if rng.random() < 0.5:
@@ -140,17 +139,17 @@ def informed(rng: Rng) -> World:
 
 
 def explore(rng: Rng) -> World:
-    """All of the area is seen, linked to a base."""
+    """Explore the whole area while staying connected to a base."""
     world = moving(rng, "explore", {"behaviour": "explore", "base": "r_1"}, least=5, reach=(8, 14))
     world["expect"]["explored_share"] = 0.97
     return mortal(rng, world, "r_1")
 
 
 def office(rng: Rng) -> World:
-    """All rooms along a corridor are seen; their walls block the radio, so that a chain has to reach into each."""
+    """Explore rooms along a corridor. Walls block the radio, so a relay chain must extend into each room."""
     world = base(rng, "office", 240, (8, 12), (0.3, 0.1))
     west, south, east, north = AREA
-    half = up_to(rng, 2.2, 1.5)  # of the corridor's width
+    half = up_to(rng, 2.2, 1.5)  # half the corridor's width
     walls = []
     for side, end in ((half, north), (-half, south)):
         rooms = one_of(rng, 2, 4)

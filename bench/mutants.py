@@ -35,11 +35,11 @@ from swarm_consensus.agreement.raft.messages import (
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.sessions import Outcome, Sessions
 
-SEEDS = 100  # tried for each, unless another number is given
+SEEDS = 100  # default, per mutant
 
 
 class DoubleVote(Node):
-    """Gives its vote to everybody who asks."""
+    """Votes for more than one candidate per term."""
 
     def _on_vote_request(self, request: VoteRequest) -> None:
         self.state.voted_for = None
@@ -47,10 +47,10 @@ class DoubleVote(Node):
 
 
 class VoterNotChecked(Node):
-    """Counts replies, not voters."""
+    """Counts replies instead of distinct voters."""
 
     class ballot(ElectionBallot):  # noqa: N801
-        """Counts replies."""
+        """A ballot that counts duplicate votes."""
 
         def __init__(self, pre: bool) -> None:
             super().__init__(pre)
@@ -67,7 +67,7 @@ class VoterNotChecked(Node):
 
 
 class VotesWithoutMemory(Node):
-    """Votes for whoever counts on a disk that it lost."""
+    """Ignores disk identifiers, so a voter that lost its disk can still vote."""
 
     def _finds_fit(self, request: VoteRequest) -> bool:
         return self.state.log.is_at_least(request.last_index, request.last_term)
@@ -79,17 +79,17 @@ class VotesWithoutMemory(Node):
 
 
 class FoundsByMajority(Node):
-    """Begins a log with as few as go on with one."""
+    """Bootstraps a new log with only a majority of the voters."""
 
     class ballot(ElectionBallot):  # noqa: N801
-        """Is content with a majority."""
+        """A ballot that never waits for the other voters."""
 
         def founds(self, voters: Collection[int], patient: bool) -> bool:
             return True
 
 
 class AnyLogElected(Node):
-    """Does not compare logs."""
+    """Votes without checking that the candidate's log is up to date."""
 
     def _on_vote_request(self, request: VoteRequest) -> None:
         log = self.state.log
@@ -100,7 +100,7 @@ class AnyLogElected(Node):
 
 
 class AlwaysCuts(Follower):
-    """Cuts the log where a message begins."""
+    """Truncates the log at the start of every append, even without a conflict."""
 
     def _take_in(self, message: Append) -> bool:
         state = self._state
@@ -114,7 +114,7 @@ class AlwaysCuts(Follower):
 
 
 class PreviousTermNotChecked(Node):
-    """Takes entries whatever stands before them."""
+    """Appends entries without checking the term of the preceding entry."""
 
     def _on_append(self, message: Append) -> None:
         known = self.state.log.term_at(message.previous_index)
@@ -133,7 +133,7 @@ class PreviousTermNotChecked(Node):
 
 
 class CommitsWhatIsNotChecked(Node):
-    """Commits to the end of its log, not to the end of what the message covers."""
+    """Commits up to the end of its log, beyond the entries that the message verified."""
 
     def _on_append(self, message: Append) -> None:
         super()._on_append(message)
@@ -142,7 +142,7 @@ class CommitsWhatIsNotChecked(Node):
 
 
 class StaleTermAccepted(Node):
-    """Takes an answer of an older term for one of this."""
+    """Counts an append reply from an older term."""
 
     def step(self, message: Message) -> None:
         if isinstance(message, AppendReply) and message.term < self.state.term:
@@ -151,7 +151,7 @@ class StaleTermAccepted(Node):
 
 
 class StaleVoteAccepted(Node):
-    """Takes a vote of an older term for one of this."""
+    """Counts a vote from an older term."""
 
     def step(self, message: Message) -> None:
         if isinstance(message, VoteReply) and message.granted and not message.pre and message.term < self.state.term:
@@ -160,7 +160,7 @@ class StaleVoteAccepted(Node):
 
 
 class RestartForgetsLease(Node):
-    """Hears candidates at once after a start."""
+    """Grants votes immediately after a restart, although a leader's lease may still be valid."""
 
     def __init__(self, *arguments: object) -> None:
         super().__init__(*arguments)  # type: ignore[arg-type]
@@ -168,21 +168,21 @@ class RestartForgetsLease(Node):
 
 
 class EveryCandidateHeard(Node):
-    """Hears every candidate, whenever it heard the leader."""
+    """Grants votes even right after a heartbeat from the leader."""
 
     def _trusts_leader(self) -> bool:
         return False
 
 
 class SameTermHeard(Node):
-    """Hears candidates of its own term."""
+    """Ignores the leader's lease for candidates of its own term."""
 
     def _ignores(self, request: VoteRequest) -> bool:
         return request.term > self.state.term and super()._ignores(request)
 
 
 class ConfigStaysAfterCut(Follower):
-    """Keeps configurations whose entries are gone."""
+    """Keeps configurations whose entries were truncated."""
 
     def _take_in(self, message: Append) -> bool:
         self._state.members.cut = lambda first: None  # type: ignore[method-assign]
@@ -190,7 +190,7 @@ class ConfigStaysAfterCut(Follower):
 
 
 class NewestConfigInSnapshot(Node):
-    """Takes the configuration in force for that of the snapshot."""
+    """Stores the latest configuration in a snapshot, instead of the one at the snapshot's index."""
 
     def compact(self, state: bytes) -> None:
         members = self.state.members
@@ -200,7 +200,7 @@ class NewestConfigInSnapshot(Node):
 
 
 class CommitsOldTerms(Leader):
-    """Commits whatever a majority stores."""
+    """Commits entries of older terms by counting replicas."""
 
     def commit(self) -> None:
         log = self._state.log
@@ -211,7 +211,7 @@ class CommitsOldTerms(Leader):
 
 
 class LearnersCount(Leader):
-    """Counts everybody who stores an entry."""
+    """Counts learners towards the quorum."""
 
     def commit(self) -> None:
         log = self._state.log
@@ -225,14 +225,14 @@ class LearnersCount(Leader):
 
 
 class ReadsAtOnce(Leader):
-    """Is always sure to be the leader."""
+    """Serves reads without confirming its leadership."""
 
     def has_lease(self) -> bool:
         return True
 
 
 class ReadsBeforeNoop(Leader):
-    """Trusts its commit index from the first moment."""
+    """Serves reads before it has committed an entry of its own term."""
 
     def read(self, member: int, token: int) -> None:
         state = self._state
@@ -246,14 +246,14 @@ class ReadsBeforeNoop(Leader):
 
 
 class LeaseIgnoresDrift(Leader):
-    """Holds its lease for longer than the others' patience."""
+    """Uses a lease that is longer than the election timeout."""
 
     def has_lease(self) -> bool:
         return self._state.now - self._rounds.confirmed < 1.3 * self._state.settings.election_ticks
 
 
 class LeaseFromAnswer(Leader):
-    """Begins its lease when the answer arrives."""
+    """Counts its lease from the arrival of the reply, instead of the start of the round."""
 
     def accept(self, reply: AppendReply) -> None:
         before = self._rounds.answered
@@ -263,7 +263,7 @@ class LeaseFromAnswer(Leader):
 
 
 class LeaseOutlivesTransfer(Leader):
-    """Takes its lease up again after a transfer."""
+    """Keeps using its lease after starting a leadership transfer."""
 
     def _hand_over(self) -> None:
         super()._hand_over()
@@ -271,7 +271,7 @@ class LeaseOutlivesTransfer(Leader):
 
 
 class ChangesOverlap(Leader):
-    """Does not wait for the last change."""
+    """Starts a membership change before the previous one is committed."""
 
     def _check_change(self, config: Config) -> None:
         if self._state.own not in self._state.members.current.voters:
@@ -285,7 +285,7 @@ class ChangesOverlap(Leader):
 
 
 class ChangesBeforeNoop(Leader):
-    """Does not wait for the first commit of its term."""
+    """Starts a membership change before it has committed an entry of its own term."""
 
     def _check_change(self, config: Config) -> None:
         first, self._first = self._first, 0
@@ -296,7 +296,7 @@ class ChangesBeforeNoop(Leader):
 
 
 class UnsyncedVote(MemoryStorage):
-    """Does not sync a vote."""
+    """Does not sync votes to disk."""
 
     def save(self, ready: Ready) -> None:
         if ready.entries or ready.snapshot or self.power_cut:
@@ -326,7 +326,7 @@ class SessionsNotInSnapshot(Sessions):
 
 
 class NumberNotChecked(Sessions):
-    """Does not look at a command's number."""
+    """Does not deduplicate commands by sequence number."""
 
     def apply(self, index: int, data: bytes) -> Outcome:
         for session in self._table.values():
@@ -335,17 +335,17 @@ class NumberNotChecked(Sessions):
 
 
 def leading(leader: type[Leader]) -> Components:
-    """Return the parts of a run whose leaders are broken."""
+    """Return components with a mutant leader."""
     return Components(node=type("Mutant", (Node,), {"leadership": leader}))
 
 
 def following(follower: type[Follower]) -> Components:
-    """Return the parts of a run whose followers are broken."""
+    """Return components with a mutant follower."""
     return Components(node=type("Mutant", (Node,), {"following": follower}))
 
 
 def killing_scene(parts: Components, scenes: Iterable[Callable[[Components], None]] = SCENES) -> str:
-    """Return the name of the first scene in which the checks cry out, or ''."""
+    """Return the name of the first scripted scenario that violates an invariant, or ''."""
     for scene in scenes:
         try:
             scene(parts)
@@ -355,7 +355,7 @@ def killing_scene(parts: Components, scenes: Iterable[Callable[[Components], Non
 
 
 def killing_seed(parts: Components, seeds: Iterable[int]) -> tuple[int, str] | None:
-    """Return the first seed at which the checks cry out, and what they say."""
+    """Return the first seed that violates an invariant, with the violation's message."""
     for seed in seeds:
         try:
             run(seed, parts)
@@ -397,7 +397,7 @@ MUTANTS: dict[str, Components] = {
 
 
 def main() -> None:
-    """Print the table; exit with 1 if a mutant lives or the log as it should be does not."""
+    """Print the table; exit status 1 if a mutant survives or the unmodified log fails."""
     seeds = range(number(__doc__, "seeds", SEEDS))
     table = Table("mutant", "scene", "first seed", "violation", title="Mutants of the log")
     alive = 0

@@ -1,4 +1,4 @@
-"""Choices: rounds to 1e-9 by method, rates against theory by graph, radios that lose, the penalty, us per robot."""
+"""Distributed optimisation: rounds to 1e-9, rates against theory, packet loss, ADMM penalty, and time per robot."""
 
 from __future__ import annotations
 
@@ -32,20 +32,20 @@ INSTANCES = [(seed, rows) for rows in (3, 10) for seed in range(4)]
 
 
 def squares(seed: int, nodes: int, dims: int, rows: int) -> Quadratic:
-    """Least squares with noise; with fewer rows than unknowns no node could solve it alone."""
+    """Noisy least squares. With fewer rows than unknowns, no node can solve it alone."""
     rng = np.random.default_rng(seed)
     inputs = rng.normal(size=(nodes, rows, dims))
     return least_squares(inputs, inputs @ rng.normal(size=dims) + 0.1 * rng.normal(size=(nodes, rows)))
 
 
 def error(points: Array, terms: Quadratic) -> float:
-    """Relative distance to the central solution."""
+    """Relative distance to the centralised solution."""
     best = np.linalg.solve(terms.hessian.sum(axis=0), -terms.linear.sum(axis=0))
     return float(np.linalg.norm(points - best) / np.linalg.norm(np.broadcast_to(best, points.shape)))
 
 
 def admm_points(links: Array, terms: Quadratic, penalty: float, relaxation: float) -> Iterator[Array]:
-    """Points after each round, as `admm.run` forms them."""
+    """Iterates of ADMM, computed as in `admm.run`."""
     mask = links > 0
     weights = penalty * mask.sum(axis=1)
     edges = np.zeros((*links.shape, terms.size))
@@ -56,7 +56,7 @@ def admm_points(links: Array, terms: Quadratic, penalty: float, relaxation: floa
 
 
 def descent_points(weights: Array, terms: Quadratic, size: float) -> Iterator[Array]:
-    """Points after each round of gradient descent."""
+    """Iterates of distributed gradient descent."""
     points = np.zeros_like(terms.linear)
     while True:
         points = descent.step(weights @ points, terms.gradient(points), size)
@@ -64,7 +64,7 @@ def descent_points(weights: Array, terms: Quadratic, size: float) -> Iterator[Ar
 
 
 def extra_points(weights: Array, terms: Quadratic, size: float) -> Iterator[Array]:
-    """Points after each round of EXTRA."""
+    """Iterates of EXTRA."""
     begin = np.zeros_like(terms.linear)
     points = extra.start(begin, weights @ begin, terms.gradient(begin), size)
     while True:
@@ -73,7 +73,7 @@ def extra_points(weights: Array, terms: Quadratic, size: float) -> Iterator[Arra
 
 
 def tracking_points(weights: Array, terms: Quadratic, size: float) -> Iterator[Array]:
-    """Points after each round of gradient tracking."""
+    """Iterates of gradient tracking."""
     begin = np.zeros_like(terms.linear)
     trail = tracking.start(begin, terms.gradient(begin))
     while True:
@@ -89,12 +89,12 @@ def rounds_until(points: Iterable[Array], terms: Quadratic, tolerance: float = T
 
 
 def lazy(weights: Array, part: float = 0.2) -> Array:
-    """Weights with no eigenvalue near -1, which bear larger steps."""
+    """Lazy weights: no eigenvalue is near -1, which allows larger steps."""
     return (1.0 - part) * weights + part * np.eye(len(weights))
 
 
 def fifty() -> dict[str, list[int | str]]:
-    """Rounds of each method, 50 nodes, 200 edges, 5 unknowns, over the instances."""
+    """Rounds of each method on each instance, with 50 nodes, 200 edges and 5 unknowns."""
     found: dict[str, list[int | str]] = {}
     for seed, rows in INSTANCES:
         links = nx.to_numpy_array(nx.gnm_random_graph(50, 200, seed=seed))
@@ -104,7 +104,7 @@ def fifty() -> dict[str, list[int | str]]:
         slow = lazy(quick)
         averaged = next(
             k
-            for k in range(15, 200)  # before, too little of the others' has come for a solution
+            for k in range(15, 200)  # with fewer rounds the local systems may be singular
             if error(statistics.solve(chebyshev.run(quick, statistics.pack_term(terms), k, rho)), terms) < TOLERANCE
         )
         size = 0.5 * descent.largest_step(plain, most)
@@ -127,7 +127,7 @@ def fifty() -> dict[str, list[int | str]]:
 
 
 def measured_rate(points: Iterator[Array], terms: Quadratic) -> float:
-    """Factor a round by which the error falls, once the start is forgotten and before rounding."""
+    """Error reduction factor per round, after the transient and before rounding errors dominate."""
     errors = []
     for now in itertools.islice(points, 4000):
         errors.append(error(now, terms))
@@ -138,7 +138,7 @@ def measured_rate(points: Iterator[Array], terms: Quadratic) -> float:
 
 
 def exact_rate(round_of: Callable[[Array], Array], size: int) -> float:
-    """Largest modulus below 1 of the eigenvalues of an affine round, (size,) in and out: the rate for quadratics."""
+    """Rate for quadratics: the largest eigenvalue modulus below 1 of an affine round on vectors of shape (size,)."""
     fixed = round_of(np.zeros(size))
     matrix = np.array([round_of(row) - fixed for row in np.eye(size)]).T
     moduli = abs(np.linalg.eigvals(matrix))
@@ -146,7 +146,7 @@ def exact_rate(round_of: Callable[[Array], Array], size: int) -> float:
 
 
 def admm_round(links: Array, terms: Quadratic, penalty: float) -> tuple[Callable[[Array], Array], int]:
-    """One round of ADMM, alpha 1/2, as a function of all u of the links."""
+    """One round of ADMM with alpha 1/2, as a function of all edge variables u."""
     mask = links > 0
     weights, shape = penalty * mask.sum(axis=1), (int(mask.sum()), terms.size)
 
@@ -160,7 +160,7 @@ def admm_round(links: Array, terms: Quadratic, penalty: float) -> tuple[Callable
 
 
 def extra_round(weights: Array, terms: Quadratic, size: float) -> tuple[Callable[[Array], Array], int]:
-    """One round of EXTRA as a function of two rounds' points."""
+    """One round of EXTRA as a function of the last two iterates."""
     shape = (2, *terms.linear.shape)
 
     def step(state: Array) -> Array:
@@ -172,7 +172,7 @@ def extra_round(weights: Array, terms: Quadratic, size: float) -> tuple[Callable
 
 
 def tracking_round(weights: Array, terms: Quadratic, size: float) -> tuple[Callable[[Array], Array], int]:
-    """One round of gradient tracking as a function of points and tracked slopes."""
+    """One round of gradient tracking as a function of the iterates and tracked gradients."""
     shape = (2, *terms.linear.shape)
 
     def step(state: Array) -> Array:
@@ -196,7 +196,7 @@ FAMILIES = {
 
 
 def rates(graph: nx.Graph) -> dict[str, tuple[float, float, float]]:
-    """Measured rate, exact one, and proven bound (nan: none is known) of each method on a graph."""
+    """Measured rate, exact rate and proven bound (NaN if none is known) of each method on a graph."""
     links = nx.to_numpy_array(graph, weight=None)
     terms, weights = squares(1, len(links), 2, 6), lazy(metropolis(links))
     curvature = terms.curvature()
@@ -227,7 +227,7 @@ def rates(graph: nx.Graph) -> dict[str, tuple[float, float, float]]:
 
 
 def logistic_rounds(loss: float, delay: int) -> dict[str, str]:
-    """Rounds to 1e-6 of the central solution, logistic regression on 20 nodes, with 50 links."""
+    """Rounds to within 1e-6 of the centralised solution, for logistic regression on 20 nodes with 50 links."""
     rng = np.random.default_rng(0)
     links = nx.to_numpy_array(nx.gnm_random_graph(20, 50, seed=0))
     features = rng.normal(size=(20, 10, 4))
@@ -250,12 +250,12 @@ def logistic_rounds(loss: float, delay: int) -> dict[str, str]:
 
 
 def gap(exchange: Exchange, solution: Array) -> float:
-    """Largest difference of any node's unknown to the solution."""
+    """Largest absolute error of any unknown at any node."""
     return float(abs(exchange.points() - solution).max())
 
 
 def penalty_rounds(penalty: float, loss: float, delay: int) -> list[str]:
-    """Rounds to 1e-6, 20 nodes and 50 links, with a penalty that stays, and with one that changes."""
+    """Rounds to 1e-6 on 20 nodes with 50 links, with a fixed and with an adaptive penalty."""
     terms = squares(0, 20, 3, 3)
     links = nx.to_numpy_array(nx.gnm_random_graph(20, 50, seed=0))
     found = []
@@ -269,7 +269,7 @@ def penalty_rounds(penalty: float, loss: float, delay: int) -> list[str]:
 
 
 def quotients(penalty: float) -> list[str]:
-    """Largest r over largest s/rho at some rounds, and rounds to 1e-6: by what the penalty is adapted."""
+    """The residual ratio max r / max (s / rho) that adapts the penalty, at rounds 16 and 64, and rounds to 1e-6."""
     terms = squares(0, 20, 3, 3)
     links = nx.to_numpy_array(nx.gnm_random_graph(20, 50, seed=0))
     nodes = {
@@ -293,7 +293,7 @@ def pairs(terms: Quadratic) -> Iterable[tuple[Array, Array]]:
 
 
 def dispatch_rounds() -> list[str]:
-    """Wood and Wollenberg's three units at 850 MW on a line: rounds to 1e-6 in price and balance, and the price."""
+    """Economic dispatch of 850 MW by Wood and Wollenberg's three units on a line: rounds to 1e-6, and the price."""
     units = [
         Unit(0.001562, 7.92, 150.0, 600.0, demand=850.0),
         Unit(0.00194, 7.85, 100.0, 400.0),
@@ -313,29 +313,26 @@ def dispatch_rounds() -> list[str]:
 
 
 class Free:
-    """A term without a cost and without a step: what is left is the protocol."""
+    """A trivial cost term, so that only the protocol's overhead is timed."""
 
     size = 5
 
     def value(self, point: Array) -> float:
-        """Return nothing."""
         return 0.0
 
     def prox(self, centre: Array, weight: float) -> Array:
-        """Return the centre."""
         return centre
 
     def gradient(self, point: Array) -> Array:
-        """Return the point."""
         return point
 
     def curvature(self) -> tuple[float, float]:
-        """Return that of 1/2 ``|x|^2``."""
+        """Return the curvature of 1/2 ``|x|^2``."""
         return 1.0, 1.0
 
 
 def node_time(make: Callable[[int, Free], Negotiator | Pursuer], rounds: int = 3000) -> float:
-    """Median time of one robot's round, 8 messages heard and one said, us."""
+    """Median time of one robot's round with 8 messages received and one sent, us."""
     nodes = [make(i, Free()) for i in range(9)]
     others = [[j for j in range(9) if j != i] for i in range(9)]
     messages = [node.tick(0, others[i]) for i, node in enumerate(nodes)]
@@ -354,7 +351,7 @@ def node_time(make: Callable[[int, Free], Negotiator | Pursuer], rounds: int = 3
 
 
 def node_times() -> dict[str, float]:
-    """Time of each node's round, us."""
+    """Time per round of each node type, us."""
     start = np.ones(5)
     return {
         "negotiator (ADMM)": node_time(lambda i, free: Negotiator(i, free, start * i, NegotiatorSettings())),
@@ -363,7 +360,7 @@ def node_times() -> dict[str, float]:
 
 
 def draw(found: dict[str, dict[str, tuple[float, float, float]]], path: Path) -> None:
-    """Draw the rates: measured as dots, exact theory as rings, proven bounds as bars."""
+    """Plot the rates: measurements as dots, exact rates as rings, proven bounds as bars."""
     import matplotlib as mpl  # noqa: PLC0415
 
     mpl.use("Agg")
@@ -386,7 +383,6 @@ def draw(found: dict[str, dict[str, tuple[float, float, float]]], path: Path) ->
 
 
 def main() -> None:
-    """Print the tables, and draw the rates."""
     console = Console(width=150)
     columns = [f"{rows} rows, seed {seed}" for seed, rows in INSTANCES]
     table = Table("method", *columns, title="50 nodes, 200 edges, 5 unknowns: rounds to a relative error of 1e-9")

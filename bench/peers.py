@@ -33,27 +33,26 @@ from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
 COUNTS = (12, 50)
-TURNS, STEPS = 3, 200  # how often each takes its turn, and for how many steps
-RATE = 20  # steps in a simulated second
+TURNS, STEPS = 3, 200  # repetitions per simulator, and steps per repetition
+RATE = 20  # steps per simulated second
 ROVER = VEHICLES["rover"]
 
 
 class Meter:
-    """Notes the processor time at each tick."""
+    """Records the CPU time at each tick."""
 
     def __init__(self) -> None:
         self.times: list[float] = []
 
     def observe(self, path: Array) -> None:
-        """Where robots are does not matter here."""
+        """Ignore the physics steps within a tick."""
 
     def record(self, record: TickRecord) -> None:
-        """Take the time, s."""
         self.times.append(time.process_time())
 
 
 def ours(scenario: Scenario) -> float:
-    """Run for some steps; return the time of one, ms."""
+    """Return the mean time of one step of our simulation, ms."""
     robots = place(scenario, np.random.default_rng(0))
     world, meter = KinematicWorld(scenario, robots), Meter()
     simulation = Simulation(scenario, robots, world, np.random.default_rng(1))
@@ -97,7 +96,6 @@ def irsim(scenario: Scenario, in_cpp: bool) -> float:
 
 
 def main() -> None:
-    """Print the table."""
     console = Console()
     table = Table("robots", "simulator", "ms per step", "ratio to ours", title="One step of a whole simulated swarm")
     for count in COUNTS:

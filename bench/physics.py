@@ -30,22 +30,22 @@ from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ
 
 CONTROL_HZ = 48
 COUNTS = (20, 50)
-TURNS, SECONDS = 5, 0.5  # how often each takes its turn, and how long one lasts
-SPEED = 0.2  # m/s, on circles of all robots alike, so that none ever meets another
+TURNS, SECONDS = 5, 0.5  # repetitions per candidate, and the duration of each
+SPEED = 0.2  # m/s; all robots follow parallel circles, so they never meet
 RIVAL = "gym-pybullet-drones"
-TARGET = 15.0  # times as fast as the rival
+TARGET = 15.0  # speed-up over `RIVAL`
 Step = Callable[[], object]
 World = type[BulletWorld] | type[MujocoWorld]
 
 
 def starts(count: int) -> Array:
-    """Places 1 m apart, shape (count, 3), m."""
+    """Positions 1 m apart, shape (count, 3), m."""
     side = int(np.ceil(np.sqrt(count)))
     return np.array([[k % side, k // side, 1.0] for k in range(count)], dtype=float)
 
 
 def world(kind: World, vehicle: Vehicle, count: int) -> BulletWorld | MujocoWorld:
-    """Our world with so many robots of one kind."""
+    """Our world with `count` robots of one vehicle type."""
     dims = 3 if vehicle == "multirotor" else 2
     scenario = Scenario(
         file_version=1,
@@ -81,7 +81,7 @@ def ours(kind: World, vehicle: Vehicle, count: int) -> Step:
 
 
 def bare_mujoco(vehicle: Vehicle, count: int) -> Step:
-    """Nothing but the engine's step and a copy of the state."""
+    """Only MuJoCo's step and a copy of the state."""
     engine = world(MujocoWorld, vehicle, count)._engine
     model, data = engine.model, engine.data
     if vehicle == "multirotor":
@@ -97,7 +97,7 @@ def bare_mujoco(vehicle: Vehicle, count: int) -> Step:
 
 
 def bare_bullet(vehicle: Vehicle, count: int) -> Step:
-    """Nothing but the engine's step and the calls that read the state."""
+    """Only PyBullet's step and the calls that read the state."""
     engine = world(BulletWorld, vehicle, count)._engine
     client, bodies = engine.client, engine.bodies
     if vehicle == "multirotor":
@@ -134,7 +134,7 @@ def rival(count: int) -> Step:
 
 
 def steps_a_second(step: Step) -> float:
-    """Take one turn."""
+    """Measure steps per second of CPU time, for `SECONDS`."""
     done, begin = 0, time.process_time()
     while (took := time.process_time() - begin) < SECONDS:
         step()
@@ -143,7 +143,7 @@ def steps_a_second(step: Step) -> float:
 
 
 def medians(steps: dict[str, Step]) -> dict[str, float]:
-    """Let all take turns, so that a busy machine slows all of them alike."""
+    """Return median steps per second. The runs are interleaved, so that background load affects them equally."""
     for step in steps.values():
         step()
     turns = [{name: steps_a_second(step) for name, step in steps.items()} for _ in range(TURNS)]
@@ -151,7 +151,6 @@ def medians(steps: dict[str, Step]) -> dict[str, float]:
 
 
 def main() -> None:
-    """Print the table."""
     engines = {"PyBullet": (BulletWorld, bare_bullet), "MuJoCo": (MujocoWorld, bare_mujoco)}
     table = Table("robots", "engine", "bare", "ours", "of bare", f"to {RIVAL}", title="Control steps per second")
     installed = importlib.util.find_spec("gym_pybullet_drones") is not None

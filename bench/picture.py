@@ -37,14 +37,13 @@ def moment(scenario: Scenario, series: Series, tick: int) -> Image.Image:
 
 
 def main() -> None:
-    """Run the world and draw it."""
     with tempfile.TemporaryDirectory() as folder:
         result = run(Options(world="corridor", physics="pybullet", out=Path(folder) / "run"))
         scenario, series = load(result.folder / "world.yaml"), load_series(result.folder)
     arrived = max(result.verdict.metrics["arrival_s"].values()) + AFTER
     ticks = range(0, round(arrived * scenario.control.rate_hz), round(STEP * scenario.control.rate_hz))
     pictures = [moment(scenario, series, tick) for tick in ticks]
-    # one palette for all, so that only what moves is written
+    # A shared palette lets the GIF store only the pixels that change.
     palette = pictures[-1].quantize(COLOURS, method=Image.Quantize.MAXCOVERAGE)
     frames = [picture.quantize(palette=palette, dither=Image.Dither.NONE) for picture in pictures]
     times = [round(1000 * STEP / SPEED)] * (len(frames) - 1) + [LAST]

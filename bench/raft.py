@@ -32,14 +32,14 @@ def nodes(count: int, settings: Settings, kind: type[Node] = Node, seed: int = 0
 
 
 def drain(node: Node, post: list[Message]) -> None:
-    """Take everything out of a node; nothing is stored."""
+    """Collect a node's outgoing messages without persisting anything."""
     while ready := node.ready():
         post += ready.messages
         node.advance()
 
 
 def settle(group: list[Node], post: list[Message]) -> None:
-    """Let all messages arrive at once, and what they cause."""
+    """Deliver all messages without latency, including those sent in response."""
     while post:
         due, post[:] = post[:], []
         for message in due:
@@ -49,7 +49,7 @@ def settle(group: list[Node], post: list[Message]) -> None:
 
 
 def led(settings: Settings) -> list[Node]:
-    """Return five members of which one has been elected."""
+    """Return five members with an elected leader."""
     group = nodes(5, settings)
     post: list[Message] = []
     while not any(node.lead for node in group):
@@ -61,7 +61,7 @@ def led(settings: Settings) -> list[Node]:
 
 
 def commit_time(together: int) -> float:
-    """Processor time per commit with so many commands proposed at once, us: median of the rounds."""
+    """Median CPU time per commit with `together` commands proposed in a batch, us."""
     group = led(Settings())
     post: list[Message] = []
     leader = next(node for node in group if node.lead)
@@ -84,14 +84,14 @@ def commit_time(together: int) -> float:
 
 
 class Hasty(Node):
-    """Stands without asking first, as in the dissertation's evaluation."""
+    """Campaigns without a pre-vote, as in the evaluation in the Raft dissertation."""
 
     def _stand(self, pre: bool, forced: bool) -> None:
         super()._stand(pre=False, forced=forced)
 
 
 def is_split(latency: int, seed: int, kind: type[Node]) -> bool:
-    """Tell whether the first election after a leader's death elects nobody."""
+    """Return whether the first election after a leader's crash ends in a split vote."""
     settings = Settings(election_ticks=1000, heartbeat_ticks=10, lease_reads=False)
     group = nodes(5, settings, kind, seed)[:4]
     arriving: dict[int, list[Message]] = {}
@@ -115,12 +115,12 @@ def is_split(latency: int, seed: int, kind: type[Node]) -> bool:
 
 
 def split_rate(latency: int, kind: type[Node]) -> float:
-    """Share of elections that elect nobody at first, per cent."""
+    """Percentage of elections that end in a split vote."""
     return 100 * sum(is_split(latency, seed, kind) for seed in range(ELECTIONS)) / ELECTIONS
 
 
 def silence(seed: int) -> int:
-    """Ticks from a leader's death to the next commit; each message takes a tick."""
+    """Ticks from a leader's crash to the next commit, with a latency of one tick."""
     rng = np.random.default_rng(seed)
     group = nodes(5, Settings(), seed=seed)
     post: list[Message] = []
@@ -145,7 +145,7 @@ def silence(seed: int) -> int:
 
 
 def merkle_rows(table: Table) -> None:
-    """Add what a tree of a million entries takes; medians over places drawn at random."""
+    """Add the timings of a tree with a million entries: medians over random leaves."""
     began = time.perf_counter()
     tree = MerkleTree(number.to_bytes(8, "big") for number in range(LEAVES))
     table.add_row("append", f"{1e6 * (time.perf_counter() - began) / LEAVES:.2f} us", "")
@@ -172,7 +172,6 @@ def merkle_rows(table: Table) -> None:
 
 
 def main() -> None:
-    """Print the tables."""
     console = Console()
     table = Table("quantity", "measured", "target", title="Raft: five nodes in one thread, nothing stored")
     for together in (1, 8, 64):

@@ -1,6 +1,6 @@
 """Random scenarios that are valid by construction: connected starts, any radio, outages, obstacles, goals.
 
-Safety is claimed for every scenario that passes validation, so it is tested on scenarios that nobody selected.
+Safety is claimed for every scenario that passes validation, so it is tested on random ones, free of selection bias.
 """
 
 from __future__ import annotations
@@ -33,48 +33,31 @@ from swarm_consensus.scenario.placement import NOISE
 from swarm_consensus.scenario.vehicles import Vehicle
 from swarm_consensus.simulation.localiser import FARTHEST
 
-_SIDE = 24.0  # m, of the square world
+_SIDE = 24.0  # m, side length of the square world
 _ALTITUDE = (0.3, 6.0)  # m
 _TRIES = 2000
 
 
 @dataclass(frozen=True, slots=True)
 class Hardship:
-    """How bad it may get; each scenario draws its own values up to these."""
+    """Upper bounds on the difficulty. Each scenario draws its own values up to these."""
 
-    robots: tuple[int, int] = (3, 20)  # each doubling of the number is as likely: small networks break sooner
+    robots: tuple[int, int] = (3, 20)  # log-uniform, because small networks break sooner
     loss: float = 0.5
     delay: float = 0.3  # s
     jitter: float = 0.1  # s
-    outages: int = 4  # robots that nobody hears, and that hear nobody, for a while
-    outage: float = 2.0  # s, at the longest: of two neighbours on end, and some lost beacons, less than `lost_after_s`
-    split: float = 0.0  # s, at the longest, for which the swarm falls into two parts
+    outages: int = 4  # robots that lose all communication for a while
+    outage: float = 2.0  # s, maximum; two consecutive outages plus some lost beacons stay below `lost_after_s`
+    split: float = 0.0  # s, maximum duration of a partition into two groups
     obstacles: int = 5
     walls: Literal["pass", "block"] = "pass"
     duration: float = 15.0  # s
-    tracking: float = (
-        0.0  # m, room at the most that vehicles have for odometry that is wrong, which uses it up; 0: noise
-    )
-    deaths: int = (
-        0  # rovers that die, of which every second comes back; a majority lives. A falling drone hits what it hits
-    )
+    tracking: float = 0.0  # m, maximum tracking error bound, which localisation errors use up; 0: sensor noise only
+    deaths: int = 0  # rovers that crash (always a minority); half restart. A falling drone could hit anything
 
 
 def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) -> Scenario:
-    """Draw a scenario.
-
-    Parameters
-    ----------
-    rng
-        All that is random comes from it.
-    hardship
-        Bounds of what is drawn; None: those of the class.
-
-    Returns
-    -------
-    Scenario
-        Valid, its start connected.
-    """
+    """Draw a valid scenario with a connected start, within the bounds of `hardship` (default: `Hardship()`)."""
     hard = hardship or Hardship()
     fewest, most = hard.robots
     count = int(fewest * ((most + 1) / fewest) ** rng.random())
@@ -129,7 +112,7 @@ def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) 
 
 def _radio(rng: np.random.Generator, hard: Hardship, count: int) -> Radio:
     outages = []
-    # each robot once at most, so that no link is out more than twice on end
+    # At most one outage per robot, so that a link has at most two consecutive outages.
     for robot in rng.permutation(count)[: int(rng.integers(0, hard.outages + 1))].tolist():
         start = round(float(rng.uniform(0.0, 0.8 * hard.duration)), 3)
         length = float(rng.uniform(0.1, hard.outage))
@@ -152,7 +135,7 @@ def _radio(rng: np.random.Generator, hard: Hardship, count: int) -> Radio:
 
 
 def _deaths(rng: np.random.Generator, hard: Hardship, kinds: list[str]) -> list[Fault]:
-    """Who dies when, and comes back soon, late, or not at all."""
+    """Draw crashes of rovers. About half of them restart, after a random delay."""
     rovers = [index for index, kind in enumerate(kinds) if kind == "rover"]
     most = min(hard.deaths, (len(kinds) - 1) // 2, len(rovers))
     if not most:
@@ -171,7 +154,7 @@ def _kinds(rng: np.random.Generator, count: int) -> list[str]:
 
 
 def _obstacle(rng: np.random.Generator) -> Obstacle:
-    """A triangle to hexagon, or an L, somewhere."""
+    """Draw a triangle or an L shape at a random position."""
     centre = rng.uniform(-_SIDE / 2, _SIDE / 2, 2)
     size = rng.uniform(0.3, 1.5)
     if rng.random() < 0.3:
@@ -184,7 +167,7 @@ def _obstacle(rng: np.random.Generator) -> Obstacle:
 
 
 def _sensors(rng: np.random.Generator, model: VehicleModel) -> Sensors:
-    """Draw how localisation is wrong, by as much as the vehicle has room for."""
+    """Draw localisation errors that use up the vehicle's spare tracking margin."""
     room = SPARE * model.tracking
     drift, jump, late = rng.dirichlet(np.ones(3)) * room * 0.999
     return Sensors(
@@ -201,20 +184,20 @@ def _sensors(rng: np.random.Generator, model: VehicleModel) -> Sensors:
 def _connected_start(
     rng: np.random.Generator, models: list[VehicleModel], link: float, walls: shapely.Geometry, sight: Sight
 ) -> list[Array]:
-    """Grow the swarm robot by robot, each within link range and sight of one that stands and clear of all."""
+    """Place robots one by one, each clear of all others and in link range and line of sight of a placed one."""
     placed: list[Array] = []
     while len(placed) < len(models):
         model = models[len(placed)]
         for _ in range(_TRIES):
             position, anchor = _candidate(rng, model, models, placed, link)
             in_sight = _in_sight(position, placed[anchor : anchor + 1], sight)
-            # a rover can't come up to a drone that is higher than a link is long
+            # The anchor may be a drone that is too high for a rover to link to.
             linked = not placed or _linked(position, placed[anchor], model, models[anchor], link)
             if linked and in_sight and _clear(position, model, models, placed, walls):
                 placed.append(position)
                 break
         else:
-            placed.clear()  # walled in: begin anew
+            placed.clear()  # enclosed by walls: start again
     return placed
 
 
@@ -240,7 +223,7 @@ def _linked(position: Array, other: Array, model: VehicleModel, theirs: VehicleM
 
 
 def _in_sight(position: Array, anchors: list[Array], sight: Sight) -> bool:
-    """Clear of walls that block by what any start keeps, and by what a rover's steered point lies ahead of it."""
+    """Check line of sight, with the clearance that a start requires plus a rover's look-ahead distance."""
     room = max(model.reach + model.lookahead for model in VEHICLES.values()) + NOISE + STRAY
     return all(bool(sight.surely(position, anchor[None], np.zeros(1), np.array([room]))[0]) for anchor in anchors)
 

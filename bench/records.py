@@ -15,53 +15,53 @@ import msgspec
 
 
 class Tally(msgspec.Struct):
-    """What happened in a batch of simulated clusters."""
+    """The result of a batch of simulated clusters."""
 
-    code: str  # what it ran on
+    code: str  # fingerprint of the code
     first: int  # seed
-    last: int  # seed after the last
+    last: int  # seed, exclusive
     seconds: float
     counts: dict[str, int]
     violations: list[str]
 
 
 class Ran(msgspec.Struct, frozen=True):
-    """What became of one run of a world."""
+    """The result of one run of a world."""
 
-    code: str  # what it ran on
+    code: str  # fingerprint of the world file and the first seed's outcome
     world: str
     physics: str
     seed: int
     seconds: float
-    failed: tuple[str, ...]  # expectations, with what was measured
-    source: str = ""  # of the first seed: what names all our code and the world's file
+    failed: tuple[str, ...]  # failed expectations, with the measured values
+    source: str = ""  # first seed only: fingerprint of the package and the world file
 
 
 class Judged(msgspec.Struct, frozen=True):
-    """What became of a few random runs."""
+    """The result of a batch of random runs."""
 
-    code: str  # what names how the robots moved
-    set: str  # what they were drawn from
+    code: str  # fingerprint of the robots' motion
+    set: str  # scenario family
     robots: str  # ours, or a baseline
     first: int  # seed
-    last: int  # seed after the last
+    last: int  # seed, exclusive
     seconds: float
-    failed: dict[int, tuple[str, ...]]  # expectations, by seed
+    failed: dict[int, tuple[str, ...]]  # failed expectations, by seed
 
 
 class Crossed(msgspec.Struct, frozen=True):
-    """How robots got to their goals with one seed, with links and without."""
+    """Arrival times for one seed, with and without maintained links."""
 
-    code: str  # what names how the robots moved
+    code: str  # fingerprint of the robots' motion
     world: str
     seed: int
     still: float  # s, the longest standstill
-    kept: float | None  # s, until all were there; None: never
+    kept: float | None  # s, until all arrived; None: never
     free: float | None  # s, the same without links
 
     @property
     def ratio(self) -> float:
-        """What keeping the links cost; without end if not all arrived with them, whatever came of it without."""
+        """The arrival time with links relative to that without; infinite if not all robots arrived with links."""
         if self.kept is None:
             return math.inf
         return 1.0 if self.free is None else self.kept / max(self.free, 1e-9)
@@ -71,17 +71,17 @@ Line = TypeVar("Line", Tally, Ran, Judged, Crossed)
 
 
 def named(what: bytes) -> str:
-    """Return a short name of some bytes."""
+    """Return a short hash."""
     return blake2b(what, digest_size=6).hexdigest()
 
 
 def fingerprint(files: Iterable[Path]) -> str:
-    """Return what names the state of some files."""
+    """Return a short hash of the files' contents."""
     return named(b"".join(path.read_bytes() for path in files))
 
 
 def read(path: Path | None, kind: type[Line]) -> list[Line]:
-    """Return all lines of a record; one that was cut short is none."""
+    """Return all lines of a record file, skipping truncated ones."""
     found = []
     for line in path.read_bytes().splitlines() if path is not None and path.exists() else ():
         try:
@@ -92,7 +92,7 @@ def read(path: Path | None, kind: type[Line]) -> list[Line]:
 
 
 def add(path: Path | None, line: Tally | Ran | Judged | Crossed) -> None:
-    """Write a line."""
+    """Append a line to the record file, if there is one."""
     if path is not None:
         path.parent.mkdir(parents=True, exist_ok=True)
         with path.open("ab") as file:

@@ -16,12 +16,12 @@ from simulator.network import TICK
 
 from swarm_consensus.systems.operators.authority import FreshnessGate
 
-SEEDS = 300  # unless another number is given
-TRIED = 200  # for each planted bug
+SEEDS = 300  # default
+TRIED = 200  # seeds per mutant
 
 
 class FromAnswer(FreshnessGate):
-    """Counts from the answer to a read, not from the question."""
+    """Measures freshness from a read's reply instead of its request."""
 
     def served(self, token: int) -> None:
         if token in self._asked:
@@ -34,14 +34,14 @@ class FromAnswer(FreshnessGate):
 
 
 class NeverStale(FreshnessGate):
-    """Trusts a view for ever once the log has answered."""
+    """Treats its state as fresh forever after the first read."""
 
     def age(self, now: int) -> int | None:
         return None if super().age(now) is None else 0
 
 
 class TwiceAsLong(FreshnessGate):
-    """Trusts a view for twice as long as it says."""
+    """Treats its state as fresh for twice the configured time."""
 
     def age(self, now: int) -> int | None:
         age = super().age(now)
@@ -69,7 +69,7 @@ def first_violation(parts: Components, seeds: Iterable[int]) -> str:
 
 
 def fails_play(parts: Components) -> bool:
-    """Tell whether the play of a late answer shows a bug."""
+    """Return whether the scripted delayed read detects the mutant."""
     try:
         late_answer(parts)
     except Violation:
@@ -78,7 +78,7 @@ def fails_play(parts: Components) -> bool:
 
 
 def dismissed(console: Console) -> Run:
-    """Print when each robot obeyed last, in a swarm that was split before the revocation."""
+    """Print when each robot last obeyed, in a swarm that was partitioned before the revocation."""
     one = split_run()
     table = Table("robot", "last obeyed, ticks after the commit", "reason for refusal after healing")
     table.title = f"Robots 3 and 4 cut off at tick 55; revoked at {(one.committed or 0) / TICK:.1f}; healed at 180"
@@ -90,7 +90,7 @@ def dismissed(console: Console) -> Run:
 
 
 def main() -> None:
-    """Print the tables; exit status 1 if the bound was broken."""
+    """Print the tables; exit status 1 on a violation."""
     seeds = number(__doc__, "seeds", SEEDS)
     console, began = Console(), time.perf_counter()
     dismissed(console)

@@ -46,9 +46,9 @@ KINDS: dict[str, Callable[[AgentConfig], Agent]] = {
 }
 
 
-TOGETHER = 10  # seeds that one process runs before it writes them down
-TAUGHT = 100  # runs of each baseline that show well enough that these runs find faults
-EXAMPLES = (1, 12, 20011, 20014)  # seeds of wide runs that name how robots move; some are held up there, and call
+TOGETHER = 10  # seeds per recorded batch
+TAUGHT = 100  # runs per baseline; enough to show that these scenarios detect faults
+EXAMPLES = (1, 12, 20011, 20014)  # wide seeds that fingerprint the motion; some include yield requests
 WIDE = Hardship(robots=(3, 50), loss=0.6, delay=0.5, outages=50)
 DEADLY = Hardship(deaths=4, duration=25.0)
 LATE = Hardship(duration=25.0)
@@ -56,35 +56,35 @@ MISLED = Hardship(tracking=0.6, duration=25.0)
 
 
 def random_run(seed: int, kind: str = "ours", hard: Hardship | None = None) -> Verdict:
-    """Run one random scenario with one kind of robot."""
+    """Run one random scenario with our controller or a baseline."""
     return judged_run(random_scenario(np.random.default_rng(seed), hard), seed, make_agent=KINDS[kind])
 
 
 def wide_run(seed: int, kind: str = "ours") -> Verdict:
-    """Run one of the wide scenarios, walls blocking the radio in odd ones."""
+    """Run a `WIDE` scenario. Walls block the radio for odd seeds."""
     return random_run(seed, kind, dataclasses.replace(WIDE, walls="block" if seed % 2 else "pass"))
 
 
 def deadly_run(seed: int, kind: str = "ours") -> Verdict:
-    """Run one of the scenarios in which robots die."""
+    """Run a scenario in which robots crash."""
     return random_run(seed, kind, DEADLY)
 
 
 def late_run(seed: int, kind: str = "ours") -> Verdict:
-    """Run one of the scenarios in which fewer than half of the robots are switched on late, or never."""
+    """Run a scenario in which fewer than half of the robots are switched on late or never."""
     scenario, rng = random_scenario(np.random.default_rng(seed), LATE), np.random.default_rng([seed, 1])
     count = len(scenario.robots)
     late = rng.permutation(count)[: int(rng.integers(1, (count - 1) // 2 + 1))].tolist()
     joins = {robot: round(float(rng.uniform(0.1, 1.3 * LATE.duration)), 2) for robot in late}
     robots = [structs.replace(each, joins_s=joins.get(i, 0.0)) for i, each in enumerate(scenario.robots)]
     control = structs.replace(scenario.control, absent_after_s=round(float(rng.uniform(0.5, 8.0)), 2))
-    expect = structs.replace(scenario.expect, connected=None)  # who joins may be out of reach
+    expect = structs.replace(scenario.expect, connected=None)  # a late robot may be out of range
     run = structs.replace(scenario, robots=robots, control=control, expect=expect)
     return judged_run(run, seed, make_agent=KINDS[kind])
 
 
 def misled_run(seed: int, kind: str = "ours") -> Verdict:
-    """Run one of the scenarios in which robots are not where they believe to be."""
+    """Run a scenario with localisation errors."""
     return random_run(seed, kind, MISLED)
 
 
@@ -98,21 +98,21 @@ SETS: dict[str, Callable[[int, str], Verdict]] = {
 
 
 def failures(verdicts: Sequence[Verdict], name: str) -> list[int]:
-    """Return the seeds that did not hold one expectation."""
+    """Return the seeds that failed the named expectation."""
     return [v.seed for v in verdicts for e in v.expectations if e.name == name and not e.held]
 
 
 def movement() -> str:
-    """Return what names how robots move: how far each went in some runs, to a millimetre.
+    """Return a fingerprint of the robots' motion: their path lengths in a few runs, to a millimetre.
 
-    So a change of the code that leaves this alone does not void what a campaign of days has shown.
+    A code change that preserves it does not invalidate the results of a campaign that took days.
     """
     ways = [wide_run(seed).metrics["path_length_m"] for seed in EXAMPLES]
     return named(repr(ways).encode())
 
 
 def judged(code: str, drawn: str, robots: str, first: int, last: int) -> Judged:
-    """Run some seeds of a set."""
+    """Run the seeds in [first, last) of one scenario family."""
     began = time.perf_counter()
     failed = {}
     for seed in range(first, last):
@@ -123,14 +123,14 @@ def judged(code: str, drawn: str, robots: str, first: int, last: int) -> Judged:
 
 
 def table(drawn: str, runs: list[Judged], first: int) -> Table:
-    """Return a row for each kind of robots."""
+    """Return a table with one row per controller."""
     title = f"{drawn} runs, seeds from {first} on"
     shown = Table("robots", "runs", *(f"{name} failed" for name in JUDGED), "first seeds", title=title)
     for kind in KINDS:
         mine = [run for run in runs if (run.set, run.robots) == (drawn, kind)]
         failed = {seed: names for run in mine for seed, names in run.failed.items()}
         counts = [str(sum(name in names for names in failed.values())) for name in JUDGED]
-        if drawn in ("deadly", "late"):  # one network is promised to nobody there, and not judged
+        if drawn in ("deadly", "late"):  # connectivity is not guaranteed in these families
             counts[JUDGED.index("connected")] = "-"
         total = sum(run.last - run.first for run in mine)
         shown.add_row(kind, str(total), *counts, ", ".join(map(str, sorted(failed)[:5])))
@@ -138,7 +138,7 @@ def table(drawn: str, runs: list[Judged], first: int) -> Table:
 
 
 def main() -> None:
-    """Run what is due and print a table for each set."""
+    """Run the remaining batches and print a table for each family."""
     parser = argparse.ArgumentParser(description=__doc__)
     for name, number in zip(SETS, (1000, 200, 200, 200, 200), strict=True):
         parser.add_argument(name, nargs="?", type=int, default=number, help=f"number of runs ({number})")
@@ -146,7 +146,7 @@ def main() -> None:
     options(parser)
     chosen = parser.parse_args()
     code = movement()
-    planted = f"{code}-{fingerprint((Path(baselines.__file__),))}"  # what a baseline does is not seen in our ways
+    planted = f"{code}-{fingerprint((Path(baselines.__file__),))}"  # `code` does not cover the baselines
     codes = {kind: code if kind == "ours" else planted for kind in KINDS}
     counts = {name: getattr(chosen, name) for name in SETS}
     asked = [

@@ -19,37 +19,35 @@ from swarm_consensus.network.replay import Marks
 from swarm_consensus.network.seal import Identity, Kind, Opener, Sealer
 
 FRAMES = 2000
-NEIGHBOURS, RATE = 20, 10  # frames heard: of so many neighbours, so often a second
+NEIGHBOURS, RATE = 20, 10  # number of senders, and frames per second from each
 KEYS = [PrivateKey(bytes((number + 1,)) * 32) for number in range(NEIGHBOURS + 1)]
 ROSTER = {number: Identity(key.public) for number, key in enumerate(KEYS)}
 SECRET = bytes(range(32))
 
 
 class NoShelf:
-    """Keeps nothing: the time of the disk is shown by itself."""
+    """A replay-protection store that persists nothing. Disk time is measured separately."""
 
     def load(self) -> dict[bytes, tuple[int, int]]:
-        """Return nothing."""
         return {}
 
     def save(self, marks: object) -> None:
-        """Keep nothing."""
+        """Discard the marks."""
 
 
 def sealer(sender: int, kind: Kind, epoch: int = 1) -> Sealer:
-    """Return a sender."""
     prove = seal.by_identity(KEYS[sender], b"bench") if kind == "identity" else seal.by_group(SECRET, b"bench")
     return Sealer(sender, epoch, kind, prove)
 
 
 def opener(kind: Kind, marks: Marks) -> Opener:
-    """Return receiver 0."""
+    """Return the frame verifier of robot 0."""
     check = seal.checks_identity(b"bench") if kind == "identity" else seal.checks_group(SECRET, b"bench")
     return Opener(0, kind, ROSTER, check, marks)
 
 
 def opening_time(kind: Kind, data: bytes) -> float:
-    """Time to open one frame, each a new one, us: the best of the rounds."""
+    """Time to verify one new frame, us, in the fastest round."""
     receiver = opener(kind, Marks(NoShelf()))
     sender = sealer(1, kind)
     sealed = iter([sender.seal(data) for _ in range(7 * FRAMES)])
@@ -57,11 +55,11 @@ def opening_time(kind: Kind, data: bytes) -> float:
 
 
 def load(data: bytes, rounds: int = 50) -> float:
-    """Share of a core that takes in the frames of all neighbours, marks on the disk included."""
+    """Fraction of a core needed to verify all neighbours' frames, including replay protection on disk."""
     with tempfile.TemporaryDirectory() as folder:
         receiver = opener("identity", Marks(MarkFile(Path(folder) / "robot.marks")))
         senders = [sealer(number, "identity") for number in range(1, NEIGHBOURS + 1)]
-        for sender in senders:  # each first frame writes a mark: once in a lifetime
+        for sender in senders:  # a sender's first frame causes a one-off disk write
             receiver.open(sender.seal(data), 0)
         heard = iter([[sender.seal(data) for sender in senders] for _ in range(7 * rounds)])
 
@@ -73,7 +71,6 @@ def load(data: bytes, rounds: int = 50) -> float:
 
 
 def main() -> None:
-    """Print the table."""
     data = encode(beacon(1, 1200, robots=12, news=True))
     key = SigningKey(bytes(32))
     signed = key.sign(data)

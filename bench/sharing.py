@@ -27,13 +27,13 @@ from swarm_consensus.systems.shared_log.log_node import LogConfig
 
 SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6, message_bytes=480)  # the scenario's defaults
 FAR = Settings(election_ticks=80, heartbeat_ticks=20, delay_ticks=18, message_bytes=480)
-BEACON = 300  # bytes of a frame beside the mesh
+BEACON = 300  # bytes per frame that the mesh cannot use
 _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
 @dataclass
 class Sharing:
-    """Robots that stand still and share a log."""
+    """Stationary robots that share a log."""
 
     hears: Array  # (n, n)
     voters: tuple[int, ...]
@@ -52,7 +52,7 @@ class Sharing:
         self.air = [b""] * count
 
     def step(self, request: int | None = None) -> None:
-        """Let a tick pass, in which a request reaches a robot, if it is asked."""
+        """Advance one tick, in which robot `request`, if given, proposes a command."""
         self.tick += 1
         heard, self.air = self.air, [b""] * len(self.robots)
         lost = self.rng.random(self.hears.shape) < self.loss
@@ -68,23 +68,23 @@ class Sharing:
             self.air[i] = b"".join(map(bytes, facts.take(MTU - BEACON)))
 
     def leader(self) -> int | None:
-        """Return who leads, if it knows."""
+        """Return the leader, or None unless there is exactly one."""
         leads = [i for i, facts in enumerate(self.robots) if facts._replica and facts._replica.node.lead]
         return leads[0] if len(leads) == 1 else None
 
     def commit(self, robot: int) -> int:
-        """Return up to where a robot knows the log to be settled."""
+        """Return a robot's commit index."""
         replica = self.robots[robot]._replica
         return 0 if replica is None else replica.node.state.log.commit
 
     def settled(self, robot: int, after: int) -> set[bytes]:
-        """Return the commands that a robot knows to be settled from behind an index on, each once."""
+        """Return the distinct committed commands in a robot's log after an index."""
         log = self.robots[robot].state.log
         return {entry.data for entry in log.between(max(after, log.base) + 1, log.commit) if entry.data}
 
 
 def spent(count: int, loss: float, report: int, seed: int, seconds: int) -> tuple[float, float, float]:
-    """Bytes a second of a robot in the mean and at most, and commands settled a second, after 8 s to settle down."""
+    """Mean and maximum bytes/s per robot, and commits per second, after a warm-up of 8 s."""
     place = square(count, np.random.default_rng(seed))
     sharing = Sharing(in_range(place), tuple(range(5)), loss, seed, report)
     for _ in range(8 * RATE):
@@ -100,7 +100,7 @@ def spent(count: int, loss: float, report: int, seed: int, seconds: int) -> tupl
 
 
 def ticks(hears: Array, voters: tuple[int, ...], loss: float, count: int, seed: int = 0) -> Array:
-    """Ticks from a request reaching the leader until it is settled, one request after the other."""
+    """Ticks from a request's arrival at the leader to its commit, for sequential requests."""
     sharing, found = Sharing(hears, voters, loss, seed), []
     while len(found) < count:
         leader = sharing.leader()
@@ -119,7 +119,6 @@ def ticks(hears: Array, voters: tuple[int, ...], loss: float, count: int, seed: 
 
 
 def main() -> None:
-    """Print the tables."""
     seconds = number(__doc__, "seconds", 20)
     table = Table("robots", "loss", "", "bytes/s per robot", "top sender", "commits/s", title="Radio load of the log")
     for count in (5, 10, 20, 50):

@@ -40,10 +40,10 @@ from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
-DEADLINE_S = 180.0  # after the last order: the longest fault, land_after_s, the last resort of a landing, the descent
-SIGNED = 0.1  # share of the flights whose orders go through the Raft log; it takes three times as long to simulate
-IN_TRANSIT_S = 1.0  # from an order to the autopilot
-GIVE_WAY_S = 5.0  # that a drone needs to leave a column
+DEADLINE_S = 180.0  # after the last order; covers the longest fault, land_after_s, the landing fallback and the descent
+SIGNED = 0.1  # fraction of flights whose orders go through the Raft log, which triples the simulation time
+IN_TRANSIT_S = 1.0  # latency from an order to the autopilot
+GIVE_WAY_S = 5.0  # time that a drone needs to leave a landing column
 FAULTS = ("low_battery", "gnss_glitch", "gnss_loss", "pilot_takeover", "driver_restart", "autopilot_restart")
 _CANNOT_MOVE = {Reason.HALTED, Reason.ORDERS_UNKNOWN, Reason.NO_QUORUM, Reason.STALE_NEIGHBOUR}
 Orders = list[tuple[float, str, list[str]]]  # time, order, robots
@@ -134,19 +134,19 @@ def _add_fault(world: dict[str, Any], name: str, time: float, rng: np.random.Gen
 
 
 class Referee:
-    """Gives the local orders, and judges one flight; an observer of the simulation."""
+    """A simulation observer that issues local orders and evaluates one flight."""
 
     def __init__(self, simulation: Simulation, orders: Orders, agents: dict[str, Agent], log: bool) -> None:
         self._simulation, self._orders, self._agents, self._log = simulation, orders, agents, log
         self._names = [robot.name for robot in simulation.robots]
         self._given = dict.fromkeys(self._names, 0)  # orders that each node has received
         self._running = dict.fromkeys(self._names, False)
-        self._started = dict.fromkeys(self._names, -math.inf)  # s, last start of its motors
+        self._started = dict.fromkeys(self._names, -math.inf)  # s, time of the last motor start
         self._immobile = dict.fromkeys(self._names, -math.inf)  # s, when it was last unable to give way
         self._free = dict.fromkeys(self._names, False)  # a pilot or a failsafe has control
         self._said: dict[str, str] = {}
         self._contacts = 0
-        self._quiet = 0  # ticks for which all have been down after the last order
+        self._quiet = 0  # ticks for which all motors have been off since the last order
         self.failures: set[str] = set()
         self.starts = 0
         self._path: list[np.ndarray] = []
@@ -157,7 +157,7 @@ class Referee:
         return np.array(self._path)
 
     def observe(self, path: np.ndarray) -> None:
-        """Judge new contacts."""
+        """Classify new contacts."""
         contacts = self._simulation.world.contacts
         for contact in contacts[self._contacts :]:
             pair = (contact.first, contact.second)
@@ -171,7 +171,6 @@ class Referee:
         self._contacts = len(contacts)
 
     def record(self, record: TickRecord) -> None:
-        """Take one tick."""
         self._path.append(record.truth.position)
         for row, name in enumerate(self._names):
             autopilot, status = record.autopilots[row], record.status[row]
@@ -200,7 +199,7 @@ class Referee:
             self._simulation.last_tick = record.tick
 
     def _give(self, name: str, time: float) -> None:
-        """Call a node's services; a caller waits for a node that is down."""
+        """Deliver due orders as service calls. Orders for a node that is down wait until it restarts."""
         for at, order, robots in self._orders[self._given[name] :]:
             if at > time:
                 return
@@ -214,7 +213,7 @@ class Referee:
             for at, order, robots in self._orders
             if name in robots and ((order == "arm" and at <= time) or (order == "disarm" and at <= time - IN_TRANSIT_S))
         ]
-        # the log may deliver an order late, and a `disarm` with it
+        # The log may deliver any order late, including a `disarm`.
         signed = bool(self._simulation.scenario.operators)
         arming = [each for each in arming if each[1] == "arm"] if signed else arming
         if not arming or arming[-1][1] != "arm" or arming[-1][0] < self._started[name]:
@@ -230,7 +229,7 @@ class Referee:
             print(f"{record.time:6.2f} {name} {said} at {record.truth.position[row].round(1)} {status.active}")
 
     def finish(self) -> set[str]:
-        """Return what has failed."""
+        """Return the names of the failed checks."""
         return self.failures | ({"airborne"} if any(self._running.values()) else set())
 
 
@@ -238,7 +237,6 @@ class ArmsAtBoot(Agent):
     """Reports ``armed`` until it has passed its start check, as version 0.2.0 does."""
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
-        """Overwrite the order to the driver."""
         output = super().tick(tick_input, report=report)
         if not self._started:
             output.status.armed = "armed"
@@ -246,7 +244,7 @@ class ArmsAtBoot(Agent):
 
 
 class StaysAlone(Agent):
-    """Neither descends nor hands over to the autopilot without a link or a majority, as version 0.2.0."""
+    """Neither descends nor hands over to the autopilot without a link or a quorum, as in version 0.2.0."""
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
         """Keep the driver from landing."""
@@ -264,7 +262,7 @@ class StaysAlone(Agent):
 
 
 class IgnoresColumns(Agent):
-    """Lands where it is, and gives way to nobody, as version 0.2.0."""
+    """Lands in place and never leaves another drone's landing column, as in version 0.2.0."""
 
     def _hold(self, odometry: Any, neighbours: Any, tick: int) -> TickDecision | None:
         self._way_out = None
@@ -272,7 +270,7 @@ class IgnoresColumns(Agent):
 
 
 class Released(ArmsAtBoot, StaysAlone, IgnoresColumns):
-    """All three."""
+    """All three defects of version 0.2.0."""
 
 
 MUTANTS: dict[str, Callable[..., Agent]] = {
@@ -304,13 +302,13 @@ def fly(world: dict[str, Any], orders: Orders, seed: int = 0, mutant: str = "", 
 
 
 def judge(seed: int, mutant: str = "") -> tuple[set[str], int]:
-    """Return what fails in the flight of a seed, and how often motors were started."""
+    """Return the failed checks of one seed's flight, and the number of motor starts."""
     referee = fly(*draw(seed), seed, mutant)
     return referee.finish(), referee.starts
 
 
 def _plain(value: Any) -> Any:
-    """Replace numpy's scalars, which YAML does not know."""
+    """Convert numpy scalars, which YAML cannot serialise."""
     if isinstance(value, dict):
         return {key: _plain(each) for key, each in value.items()}
     if isinstance(value, list):
@@ -319,7 +317,6 @@ def _plain(value: Any) -> Any:
 
 
 def main() -> None:
-    """Fly the seeds, and print what failed."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("count", type=int, nargs="?", default=100, help="flights (100)")
     parser.add_argument("--seed", type=int, default=0, help="first seed (0)")

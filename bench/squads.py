@@ -1,9 +1,9 @@
-"""Squads on the air: commands settled a second by one log and by several, beside the model, and what a barrier costs.
+"""Squads over the radio: commit throughput of one log and of several, compared with a model, and the barrier's cost.
 
-Forty robots stand still as in `mesh`, and all write as much as their logs take. The model is Amdahl's law for logs:
-S(k) = k c(n/k) / c(n) * P / (P + T), where c(m) is the rate of one log of m robots that have the air for themselves, as
-each squad does when it is measured by itself; P is the time between two barriers, and T the pause at one. Without a
-pause, as squads do it, T is 0. With one nobody writes from the squad's mark until it goes by the new global state.
+Forty robots are stationary as in `mesh`, and all saturate their logs. The model is Amdahl's law for logs: S(k) = k
+c(n/k) / c(n) * P / (P + T). Here c(m) is the throughput of one log of m robots on a private radio channel, found by
+measuring each squad alone; P is the barrier period, and T the pause at a barrier. Squads do not pause, so T is 0. In
+the variant with a pause, no robot writes from its squad's barrier mark until it adopts the new global state.
 """
 
 from __future__ import annotations
@@ -46,28 +46,20 @@ from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.orders import SquadConfig
 
-BEACON = 300  # bytes of a frame beside the mesh
+BEACON = 300  # bytes per frame that the mesh cannot use
 BARRIER_S = 10  # s, P
 PICTURE = Path(__file__).parents[1] / "docs" / "images" / "squads.svg"
-OFTEN = 4  # ticks after which a robot writes again, if its last line is settled: more than any log takes
-START_S = 12  # s, until logs have begun and squads have met
-BATCH = 20  # clusters that are written down together
+OFTEN = 4  # ticks between a robot's writes, once the last is committed; saturates any log
+START_S = 12  # s, warm-up until the logs have started and the squads have synchronised
+BATCH = 20  # clusters per recorded batch
 _decoder = msgspec.msgpack.Decoder(Parcels)
 
 
 class Field:
-    """Robots that stand still, each with its mesh; all write a line a second.
+    """Stationary robots, each with its own mesh, that write to their squads' logs.
 
-    Parameters
-    ----------
-    place
-        Of each robot, (n, 2), in radio ranges.
-    size
-        Robots of a squad.
-    pauses
-        Whether nobody writes while a barrier is open.
-    settings
-        Of all logs.
+    `place` is their positions, (n, 2), in radio ranges, and `size` the number of robots per squad. With `pauses`, no
+    robot writes while a barrier is open. `settings` applies to all logs.
     """
 
     def __init__(self, place: Array, size: int, pauses: bool = False, settings: Settings = SETTINGS) -> None:
@@ -80,7 +72,7 @@ class Field:
         self.meshes = [Mesh(robot, count, log.mesh, RATE) for robot in range(count)]
         self.robots = [self._robot(robot) for robot in range(count)]
         self.air = [b""] * count
-        self.waited = 0  # ticks that robots did not write, in all
+        self.waited = 0  # total ticks that robots spent paused
         self.settled: set[bytes] = set()
         self._seen = [0] * len(squads)
 
@@ -90,7 +82,6 @@ class Field:
         return SquadMember(robot, self.config, RATE, self.meshes[robot], disk, MemoryDisk())
 
     def step(self) -> None:
-        """Let a tick pass."""
         self.tick += 1
         heard, self.air = self.air, [b""] * len(self.robots)
         for i, (robot, mesh) in enumerate(zip(self.robots, self.meshes, strict=True)):
@@ -114,7 +105,7 @@ class Field:
 
 
 def alone(place: Array, squads: int, seconds: int) -> float:
-    """Return commands settled a second by all squads, each measured by itself."""
+    """Return the total commits per second of all squads, each measured alone."""
     groups = Field(place, len(place) // squads).config.squads
     return sum([rate(place[list(group)], 1, seconds)[0] for group in groups])
 
@@ -122,7 +113,7 @@ def alone(place: Array, squads: int, seconds: int) -> float:
 def rate(
     place: Array, squads: int, seconds: int, pauses: bool = False, settings: Settings = SETTINGS
 ) -> tuple[float, float, float]:
-    """Return commands settled a second, bytes a second of a robot, and seconds of pause a barrier."""
+    """Return commits per second, bytes/s per robot, and seconds of pause per barrier."""
     field = Field(place, len(place) // squads, pauses, settings)
     for _ in range(START_S * RATE):
         field.step()
@@ -135,14 +126,14 @@ def rate(
 
 
 def code() -> str:
-    """Return what names the code that a simulated cluster of squads runs on."""
+    """Return a fingerprint of the squad and simulator code."""
     ours = Path(swarm_consensus.__file__).parent
     folders = [ours / "agreement", ours / "systems" / "squads", ours / "systems" / "shared_log"]
     return fingerprint([*sorted(path for folder in folders for path in folder.rglob("*.py")), Path(played)])
 
 
 def batch(name: str, first: int, last: int) -> Tally:
-    """Play the clusters from `first` to below `last` through losses, cuts and crashes, each as small as can be."""
+    """Run minimal clusters with the seeds in [first, last) under packet loss, partitions and crashes."""
     began, counts, violations = time.process_time(), Counter[str](), list[str]()
     for seed in range(first, last):
         found = play(seed, pace=COARSE, barriers=14, most=4).found
@@ -157,7 +148,7 @@ def batch(name: str, first: int, last: int) -> Tally:
 
 
 def check(chosen: argparse.Namespace) -> int:
-    """Play clusters, go on where a record ends, and print what was seen; return how many violations there were."""
+    """Run the clusters that are not yet recorded, print the totals and return the number of violations."""
     name, wanted = code(), chosen.clusters
     done = [each for each in read(chosen.record, Tally) if each.code == name and each.last <= wanted]
     firsts = (first for first in range(0, wanted, BATCH) if first not in {tally.first for tally in done})
@@ -177,7 +168,7 @@ def check(chosen: argparse.Namespace) -> int:
 
 
 def show_planted(most: int) -> int:
-    """Plant bugs, play clusters until one shows each, and print which; return how many none of so many found."""
+    """Print the first of `most` seeds that detects each mutant, and return the number of undetected mutants."""
     missed = 0
     for bug in PLANTED:
         with planted(bug) as kind:
@@ -191,7 +182,6 @@ def show_planted(most: int) -> int:
 
 
 def main() -> None:
-    """Print the table."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seconds", nargs="?", type=int, default=20, help="of each measurement, simulated (20)")
     parser.add_argument("--robots", type=int, default=40, help="in all (40)")
@@ -224,7 +214,7 @@ def main() -> None:
 
 
 def draw(found: Array) -> None:
-    """Draw the table: squads, then rates measured and by the model, without a pause and with one."""
+    """Plot throughput against the number of squads, measured and modelled, with and without a pause."""
     squads, settled, model, paused, slower = found
 
     def plot(axes: Axes) -> None:

@@ -40,19 +40,20 @@ COUNTS = tuple(range(2, 21))
 NEAR = 0.5  # m, in the plane
 MOVED = 0.1  # m
 LATER = 5.0  # s
-HIGH = 1.2  # m, at which multirotors fly
+HIGH = 1.2  # m, altitude of multirotors
 STILL_S, RATIO = 30.0, 1.5  # targets
 KINDS: Sequence[Sequence[Vehicle]] = (("rover",), ("multirotor",), ("rover", "multirotor"))
 
 
 def swap(count: int, seed: int, duration: float = 150.0) -> Scenario:
-    """Antipodal goals on a circle with 1.2 m for each.
+    """Antipodal goals on a circle with 1.2 m of arc per robot.
 
-    The radio reaches three quarters of the way across, so that links bind, or as far as neighbours are at first.
+    The radio range is three quarters of the diameter, so that link constraints become active, and at least the initial
+    distance between neighbours.
     """
     rng = np.random.default_rng([count, seed])
     radius = max(2.0, 1.2 * count / (2.0 * math.pi))
-    beside = math.hypot(2.0 * radius * math.sin(math.pi / count) + 0.2, HIGH)  # m, between neighbours at most
+    beside = math.hypot(2.0 * radius * math.sin(math.pi / count) + 0.2, HIGH)  # m, maximum distance between neighbours
     robots, goals = [], {}
     for k in range(count):
         vehicle = KINDS[seed % len(KINDS)][k % len(KINDS[seed % len(KINDS)])]
@@ -75,7 +76,7 @@ def swap(count: int, seed: int, duration: float = 150.0) -> Scenario:
 
 
 def flown(scenario: Scenario, seed: int) -> tuple[float, float | None]:
-    """Run once; return the longest standstill, s, and when all were near their goals for good, s, or None: never."""
+    """Return the longest standstill of one run, s, and the final arrival time, s, or None if a robot never arrives."""
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
     simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng)
@@ -90,7 +91,7 @@ def flown(scenario: Scenario, seed: int) -> tuple[float, float | None]:
 
 
 class Watch:
-    """Notes where the robots truly are, and ends the run `LATER` after all are near their goals."""
+    """Records ground-truth positions, and ends the run `LATER` after all robots are near their goals."""
 
     def __init__(self, simulation: Simulation, goals: Sequence[Array | None], near: float) -> None:
         self.places: list[Array] = []  # by tick, (n, 2) m
@@ -100,10 +101,9 @@ class Watch:
         self._later = round(LATER * simulation.scenario.control.rate_hz)
 
     def observe(self, path: Array) -> None:
-        """Steps within a tick are not looked at."""
+        """Ignore the physics steps within a tick."""
 
     def record(self, record: TickRecord) -> None:
-        """Note one tick."""
         place = record.truth.position[:, :2].copy()
         self.places.append(place)
         self.away.append(np.linalg.norm(place - self._goals, axis=1) > self._near)
@@ -112,7 +112,7 @@ class Watch:
 
 
 def _standstill(path: Array, asked: Array) -> int:
-    """Return the longest run of ticks at which a robot that is away from its goal does not leave a place."""
+    """Return the most consecutive ticks for which a robot away from its goal moved less than `MOVED`."""
     longest = since = 0
     for tick in range(1, len(path)):
         if not asked[tick] or np.linalg.norm(path[tick] - path[since]) > MOVED:
@@ -129,7 +129,7 @@ def crossed(code: str, world: str, count: int, seed: int) -> Crossed:
 
 
 def row(world: str, found: Sequence[Crossed]) -> tuple[list[str], bool]:
-    """Return a row of the table, and whether both targets held."""
+    """Return a table row, and whether both targets were met."""
     slowest = max(found, key=lambda run: run.still)
     ratios = {run.seed: run.ratio for run in found}
     worst = max(ratios, key=ratios.__getitem__)
@@ -145,7 +145,7 @@ def row(world: str, found: Sequence[Crossed]) -> tuple[list[str], bool]:
 
 
 def main() -> None:
-    """Run what is due and print the table of all."""
+    """Run the remaining seeds and print the totals."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=3, help="seeds per swarm size (3)")
     options(parser)

@@ -23,7 +23,7 @@ from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
 TICKS = 3000
-REPORTED = 10  # ticks from one status to the next, as over ROS
+REPORTED = 10  # ticks between status reports, as over ROS
 
 
 def scene(vehicle: Vehicle, seal: Sealing = "none") -> Scenario:
@@ -56,7 +56,7 @@ def scene(vehicle: Vehicle, seal: Sealing = "none") -> Scenario:
 
 
 def tick_times(vehicle: Vehicle, seal: Sealing = "none") -> list[float]:
-    """Run the swarm standing where it is, so that every tick is as full as the first; time the middle robot."""
+    """Time the middle robot's ticks, us. The robots do not move, so that every tick has the same load."""
     scenario = scene(vehicle, seal)
     robots = place(scenario, np.random.default_rng(0))
     make = Disks().making(Agent)
@@ -78,7 +78,7 @@ def tick_times(vehicle: Vehicle, seal: Sealing = "none") -> list[float]:
 
 
 def filter_time(rows: int) -> float:
-    """Median time of the filter with so many random rows, of which some bind, us."""
+    """Median time of the safety filter with `rows` random constraints, some of them active, us."""
     rng = np.random.default_rng(rows)
     normals = rng.normal(size=(rows, 3))
     normals /= np.linalg.norm(normals, axis=1, keepdims=True)
@@ -89,7 +89,6 @@ def filter_time(rows: int) -> float:
 
 
 def main() -> None:
-    """Print the table."""
     table = Table("quantity", "median us", "p99 us", "target us", title="One robot's tick")
     ways: tuple[tuple[Vehicle, Sealing], ...] = (
         ("multirotor", "none"),

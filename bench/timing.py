@@ -20,7 +20,7 @@ def timed(call: Callable[[], object], repeat: int = 3000) -> float:
 
 
 def best(call: Callable[[], object], repeat: int) -> float:
-    """Time of one call in the quickest of seven rounds, us."""
+    """Mean time of a call in the fastest of seven rounds, us."""
     times = []
     for _ in range(ROUNDS):
         begin = time.perf_counter_ns()

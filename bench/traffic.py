@@ -39,10 +39,10 @@ from swarm_consensus.systems.right_of_way.lanes import lanes_of
 LIMIT = 240.0  # s
 NEAR = 0.5  # m
 ROVER = VEHICLES["rover"]
-GRID = 0.95  # m, between places at which robots start
-DEPTH = 6.0  # m, of the room on either side
+GRID = 0.95  # m, spacing of start positions
+DEPTH = 6.0  # m, depth of the room on each side
 BUILDINGS: Mapping[str, Callable[[np.random.Generator, int], Building]] = {"office": office, "warehouse": warehouse}
-PLACES = {  # rovers a side; in a building, in all
+PLACES = {  # rovers per side; in a building, the total
     "door": (1, 2, 3, 5),
     "aisle": (1, 2, 3, 5),
     "bays": (1, 2, 3),
@@ -53,7 +53,7 @@ PLACES = {  # rovers a side; in a building, in all
 
 
 def _spots(rng: np.random.Generator, count: int, west: float, height: float) -> list[list[float]]:
-    """Return places in a room, as far apart as robots start at least."""
+    """Return random positions in a room, at least `GRID` apart."""
     grid = np.stack(np.meshgrid(np.arange(west, west + 4.0, GRID), np.arange(0.7, height - 0.7, GRID)), axis=-1)
     spots = rng.choice(grid.reshape(-1, 2), count, replace=False).round(3)
     return [[float(x), float(y)] for x, y in spots]
@@ -79,7 +79,7 @@ def _between_rooms(kind: str, rng: np.random.Generator, side: int) -> tuple[list
 
 
 def _cross(rng: np.random.Generator, side: int) -> tuple[list[Obstacle], Sequence[list[float]], ...]:
-    """Return four blocks about a crossing with room all round, and who has to get to the far side."""
+    """Return four blocks around a crossing, with starts and goals on opposite sides, and the bounds."""
     half, block = float(rng.uniform(0.95, 1.25)) / 2.0, 4.0
     spans = [(-block, -half), (half, block)]
     walls = [box(west, south, east, north) for west, east in spans for south, north in spans]
@@ -94,7 +94,7 @@ def _cross(rng: np.random.Generator, side: int) -> tuple[list[Obstacle], Sequenc
 
 
 def scene(kind: str, side: int, seed: int) -> Scenario:
-    """Draw one."""
+    """Draw a scenario with `side` rovers per side."""
     rng = np.random.default_rng([*kind.encode(), side, seed])
     if kind in BUILDINGS:
         walls, starts, goals, bounds = BUILDINGS[kind](rng, side)
@@ -118,26 +118,24 @@ def scene(kind: str, side: int, seed: int) -> Scenario:
 
 @dataclass(frozen=True)
 class TrafficResult:
-    """What came of one run."""
-
     place: str
     side: int
     seed: int
-    time: float | None  # s, until all were there for good; None: not in time
-    least: float  # s, that it takes at least
-    nearest: float  # m, between the middles of any two
+    time: float | None  # s, final arrival of the last rover; None: timed out
+    least: float  # s, lower bound on `time`
+    nearest: float  # m, minimum distance between two centres
 
     @property
     def ratio(self) -> float:
-        """Time to the least one."""
+        """The time relative to its lower bound."""
         return math.inf if self.time is None else self.time / self.least
 
 
 def least_time(ways: ShortestPaths, ends: Sequence[tuple[Array, Array]]) -> float:
-    """Return what it takes at least until all are at their goals, s, whoever plans it.
+    """Return a lower bound, for any planner, on the time until all robots are at their goals, s.
 
-    Nobody is sooner there than alone on the shortest way. And where all ways of some lead through a lane for one, from
-    both sides, that is first used one way for as long as it takes to follow each other through, and then the other way.
+    No robot arrives sooner than it would alone on its shortest path. If robots must pass a single lane in both
+    directions, the lane serves one direction at a time, with the robots following each other at the minimum separation.
     """
     apart = 2.0 * (ROVER.radius + ROVER.reach)
     found = max(ways.distance(*each) for each in ends)
@@ -158,7 +156,7 @@ def least_time(ways: ShortestPaths, ends: Sequence[tuple[Array, Array]]) -> floa
 
 
 def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficResult:
-    """Run one, with the right of way or without."""
+    """Run one scenario, with or without right of way."""
     if without:
         systems.SHIPPED.pop("right_of_way", None)
     scenario = scene(kind, side, seed)
@@ -181,7 +179,6 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficRes
 
 
 def main() -> None:
-    """Run all and print the table."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=5, help="seeds per swarm size (5)")
     parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed (0)")

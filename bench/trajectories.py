@@ -22,7 +22,7 @@ from joblib import Parallel, delayed
 HERE = Path(__file__).parent
 STORED = HERE / "trajectories.json"
 PHYSICS = {"kinematic": (), "pybullet": ("--duration", "10")}
-SAME = {  # as `make campaign` has it
+SAME = {  # the same as in `make campaign`
     "OPENBLAS_CORETYPE": "Haswell",
     "OPENBLAS_NUM_THREADS": "1",
     "NPY_DISABLE_CPU_FEATURES": "X86_V4 AVX512_ICL AVX512_SPR",
@@ -30,7 +30,7 @@ SAME = {  # as `make campaign` has it
 
 
 def digest(world: str, physics: str) -> str:
-    """Return what names the paths of a run, or why there are none."""
+    """Return a run's trajectory digest, or the error if the run produced no verdict."""
     with tempfile.TemporaryDirectory() as folder:
         asked = ("run", world, "--transport", "memory", "--physics", physics, "--out", folder, *PHYSICS[physics])
         told = subprocess.run(
@@ -47,7 +47,6 @@ def digest(world: str, physics: str) -> str:
 
 
 def main() -> None:
-    """Run the worlds, and compare or write."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("worlds", nargs="*", metavar="WORLD", help="(all)")
     parser.add_argument("--physics", choices=PHYSICS, action="append", help="(both)")

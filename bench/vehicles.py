@@ -8,9 +8,8 @@ All checks use the ground truth at every physics step.
 In every twelfth run the wind is three times what the vehicle data allow. Runs in which a vehicle exceeded its tracking
 error bound are counted separately, since they violate the assumption behind the safety distances. ``--storm`` tests the
 robots' own monitoring in twelve times the wind, and ``--baseline`` runs robots that ignore inertia and command
-timeouts,
-each on the first 100 runs. A record file makes the campaign resumable. Exit status 1 if a run fails in which all
-vehicles stayed within their bounds.
+timeouts, each on the first 100 runs. A record file makes the campaign resumable. Exit status 1 if a run fails in which
+all vehicles stayed within their bounds.
 """
 
 from __future__ import annotations
@@ -60,25 +59,25 @@ from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 from swarm_consensus.simulation.record import TickRecord
 
-TOGETHER = 10  # seeds that one process runs before it writes them down
-TAUGHT = 100  # runs of the baseline, and in a storm
-EXAMPLES = (1, 2, 3, 5)  # seeds that name how robots move
+TOGETHER = 10  # seeds per recorded batch
+TAUGHT = 100  # runs with --baseline or --storm
+EXAMPLES = (1, 2, 3, 5)  # seeds that fingerprint the motion
 JUDGED = ("contacts", "links_kept", "connected", "inside", "stands", "strayed")
-BLOWN = 12  # in every so manieth run the wind is stronger than the data say
-STRONGER, STORM = 3.0, 12.0  # so many times, there and in a storm
-RATES = (10, 10, 10, 10, 10, 20)  # ticks a second
-SUBSTEPS = {10: 8, 20: 4}  # physics steps in a tick: 80 a second
-NOISE = 0.05  # m, of the odometry: five standard deviations
-STANDS_S = 30.0  # s, for which nobody stands without saying why
-SLOW = 0.01  # m/s, below which a body stands
-HOME = 0.05  # m/s: who wishes no more has nowhere to go
+BLOWN = 12  # in one run of this many, the wind exceeds what the vehicle data allow
+STRONGER, STORM = 3.0, 12.0  # wind factors for those runs and for --storm
+RATES = (10, 10, 10, 10, 10, 20)  # ticks per second
+SUBSTEPS = {10: 8, 20: 4}  # physics steps per tick, for 80 per second
+NOISE = 0.05  # m, odometry noise: five standard deviations
+STANDS_S = 30.0  # s, longest allowed stop without a reported reason
+SLOW = 0.01  # m/s, below which a vehicle counts as stopped
+HOME = 0.05  # m/s, preferred speed below which a robot counts as arrived
 KINDS: dict[str, Callable[[AgentConfig], Agent]] = {"ours": Agent, "in a storm": Agent, "sudden": baselines.sudden}
 Goals = dict[str, list[float]]
 
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """Where robots start and what is in their way."""
+    """Start positions, goals and obstacles."""
 
     places: Array  # (n, 3) m
     goals: Array  # (n, 2) m
@@ -86,28 +85,28 @@ class Layout:
 
 
 class Witness:
-    """Sees what the verdict does not ask: dead vehicles outside the fence, and robots that stand and do not say why."""
+    """Checks what the verdict omits: geofence violations after a node's crash, and stops without a reported reason."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
         self._low, self._high = scenario.altitude_m
         self._flies = np.array([robot.model.dims == 3 for robot in robots])
-        self._since = np.zeros(len(robots))  # s, at which each was last seen to move, or to have a reason
+        self._since = np.zeros(len(robots))  # s, when each robot last moved or had a reason to stop
         self._robots = robots
         self._told: list[Status | None] = [None] * len(robots)
         self.outside = self.stands = self.strays = False
 
     def observe(self, path: Array) -> None:
-        """Look where bodies are, dead or alive."""
+        """Check the geofence for all vehicles, including those whose node has crashed."""
         height = path[:, self._flies, 2]
         within = shapely.contains_xy(self._fence, path[..., 0], path[..., 1]).all()
         self.outside |= not within or bool(((height < self._low) | (height > self._high)).any())
 
     def record(self, record: TickRecord) -> None:
-        """Look who stands, and what it says; and who has inertia, does not say so, and is not where it says."""
+        """Check for unexplained stops, and for excess tracking error of vehicles with inertia that report no tail."""
         for robot, told, body in zip(self._robots, self._told, record.truth.position, strict=True):
             if told is not None and told.tail is None and robot.model.trails:
-                self.strays |= float(length(body - told.reference)) > robot.model.reach  # NaN: it is nowhere so far
+                self.strays |= float(length(body - told.reference)) > robot.model.reach  # NaN until there is a setpoint
         self._told = list(record.status)
         moves = length(record.truth.velocity) > SLOW
         for index, status in enumerate(record.status):
@@ -117,7 +116,7 @@ class Witness:
 
 
 def random_vehicle(rng: np.random.Generator, fastest: float, wind: float, rate: int) -> Vehicle:
-    """Draw a vehicle no faster than that, m/s, whose data are honest in a wind that pushes so hard, m/s^2."""
+    """Draw a vehicle with a speed up to `fastest`, m/s, whose data hold under a wind acceleration of `wind`, m/s^2."""
     flies = bool(rng.random() < 0.6)
     speed = float(rng.uniform(max(0.3, rng.choice([0.0, 0.6]) * fastest), fastest))
     braking = float(8.0 ** rng.random())
@@ -151,25 +150,25 @@ def random_vehicle(rng: np.random.Generator, fastest: float, wind: float, rate: 
 
 
 def honest(model: VehicleModel, wind: float, rate: int) -> float:
-    r"""Return a bound on how far a body of the kinematic world strays from its robot's segment, m: in part an estimate.
+    """Return a partly empirical bound on a kinematic vehicle's distance from its robot's segment, m.
 
-    The body always moves towards the point s where it would come to rest, as the tail does towards the reference r. The
-    map from the way left to the velocity, w(x) x / ``|x|`` with d(w) = ``|x|``, is monotone, and its slopes along and
-    across x differ by a factor of 2 at most. Hence body and tail are never farther apart than 3 / sqrt(8) = 1.06 of
-    what r and s are. That is at most
+    The vehicle always moves towards its stopping point s, as the tail moves towards the setpoint r. The map from
+    remaining distance to velocity, w(x) x / ``|x|`` with d(w) = ``|x|``, is monotone, and its slopes along and across x
+    differ by at most a factor of 2. The distance between vehicle and tail is therefore at most 3 / sqrt(8) = 1.06 times
+    that between r and s. The latter is at most the sum of:
 
-    - what a body goes on by in its dead time, half of the lag: lag V / 2; or, if that is less, in the periods that
-      news of the body and orders to it take;
-    - V^2 / (4 a): while it speeds up at a, s moves at twice its speed, and from V / 2 on ahead of r, up to V;
+    - the distance travelled in the dead time, which is half the lag: lag V / 2; or in the periods of odometry and
+      command latency, if those are longer;
+    - V^2 / (4 a): while the vehicle accelerates at a, s moves at twice its speed, and gains on r from V / 2 up to V.
 
-    So far it is derived. Robots ease their wishes, by 0.7 a, and half of both is taken for that: a choice, after which
-    2,000 simulated drones with random wishes strayed by 0.91 of the bound at most, without wind. A rover turns while it
-    comes to rest, and half of its way to rest is added: a choice, too, that only the runs of this benchmark try. What
-    the wind pushes a drone off in the long run is p / (k h), with the gains of the autopilot's loops. Each run counts
-    bodies that are beyond the bound all the same.
+    Up to here the bound is derived. Robots limit the acceleration of their preferred velocity to 0.7 a, so both terms
+    are halved. This is a heuristic: with it, 2,000 simulated drones with random preferred velocities reached at most
+    0.91 of the bound, without wind. A rover turns while it stops, so half its stopping distance is added; only this
+    benchmark tests that heuristic. The steady-state wind offset of a drone is p / (k h), with the gains of the
+    autopilot's loops. Each run counts the vehicles that nevertheless exceed the bound.
     """
     ahead = max(0.25 * model.lag, 2.0 / rate) * model.speed + 0.125 * model.speed**2 / model.braking
-    least = 1.01 * model.speed / (LEASH * rate)  # a reference runs by a leash in a tick at most
+    least = 1.01 * model.speed / (LEASH * rate)  # a setpoint advances by at most the leash length per tick
     if model.dims == 2:
         return max(ahead + 0.5 * model.stopping(model.speed) + NOISE, least)
     gain = velocity_gain(model)
@@ -178,7 +177,7 @@ def honest(model: VehicleModel, wind: float, rate: int) -> float:
 
 
 def random_swarm(seed: int, *, storm: bool = False) -> Scenario:
-    """Draw a scenario that passes all checks."""
+    """Draw a scenario that passes validation."""
     rng = np.random.default_rng(seed)
     while True:
         drawn = _drawn(rng, STORM if storm else STRONGER if seed % BLOWN == BLOWN - 1 else 1.0)
@@ -200,10 +199,11 @@ def _drawn(rng: np.random.Generator, stronger: float) -> Scenario | None:
     apart = (reach + radius)[:, None] + (reach + radius)[None]
     widest = float(apart.max())
     ways = max(model.stopping(model.speed) for model in models)
-    link = widest * float(rng.uniform(1.1, 2.0)) + float(rng.uniform(0.0, 4.0)) * ways + 0.2  # room to get up speed
+    link = widest * float(rng.uniform(1.1, 2.0)) + float(rng.uniform(0.0, 4.0)) * ways + 0.2  # space to accelerate
     span = float(control.margin_m + 2.0 * reach.max() + link)
     low = float(radius.max()) + 0.1
-    high = low + 2.0 * float(reach.max()) + float(rng.choice([0.02, rng.random()])) * widest  # or all on one level
+    # 0.02: all at one altitude
+    high = low + 2.0 * float(reach.max()) + float(rng.choice([0.02, rng.random()])) * widest
     layout = _layout(rng, models, apart, span - control.margin_m - reach[:, None] - reach[None], (low, high))
     if layout is None:
         return None
@@ -242,7 +242,7 @@ def _drawn(rng: np.random.Generator, stronger: float) -> Scenario | None:
 
 
 def _model(vehicle: Vehicle) -> VehicleModel:
-    """Return the data of a vehicle that leaves nothing out."""
+    """Return the model of a fully specified vehicle."""
     numbers = ("radius_m", "speed_m_s", "tracking_m", "lookahead_m", "yaw_rate_rad_s", "height_m", "lag_s")
     radius, speed, tracking, ahead, turning, height, lag = (getattr(vehicle, name) or 0.0 for name in numbers)
     braking, silence = vehicle.braking_m_s2 or np.inf, vehicle.silence_s or 0.0
@@ -252,7 +252,7 @@ def _model(vehicle: Vehicle) -> VehicleModel:
 def _layout(
     rng: np.random.Generator, models: list[VehicleModel], apart: Array, links: Array, band: tuple[float, float]
 ) -> Layout | None:
-    """Grow a swarm robot by robot, each near one that stands; then put goals on the far side, and walls."""
+    """Place robots one by one, each near a placed one, then add goals and walls. Return None on failure."""
     places: list[Array] = []
     ahead = np.array([2.0 * model.lookahead for model in models])
     for index, model in enumerate(models):
@@ -274,15 +274,15 @@ def _layout(
             return None
     spots = np.array(places)
     middle = spots[:, :2].mean(axis=0)
-    if rng.random() < 0.5:  # each to where another one is, which wants to go elsewhere
+    if rng.random() < 0.5:  # each robot's goal is another robot's start
         goals = np.roll(spots[:, :2], 1, axis=0)
-    else:  # into the middle, or through it to the other side
+    else:  # goals at the centre, or beyond it on the opposite side
         goals = middle + rng.choice([0.0, 1.0, 1.5]) * (middle - spots[:, :2])
     return Layout(spots, goals, _walls(rng, spots, goals, float(apart.max())))
 
 
 def _walls(rng: np.random.Generator, spots: Array, goals: Array, size: float) -> list[Obstacle]:
-    """Draw nothing, a corridor, or a few blocks, as large as robots need room."""
+    """Draw no walls, a corridor or a few blocks, scaled by the robots' separation distance."""
     kind = rng.choice(["none", "corridor", "blocks"])
     if kind == "none":
         return []
@@ -321,7 +321,7 @@ def _radio(rng: np.random.Generator, span: float, robots: list[Robot], duration:
 
 
 def _deaths(rng: np.random.Generator, models: list[VehicleModel], duration: float) -> list[Fault]:
-    """Let nodes die, and every second come back; a drone without inertia would fall, and hit what it hits."""
+    """Draw node crashes, half with a restart. Drones that would fall, and might hit anything, are exempt."""
     able = [k for k, model in enumerate(models) if model.trails or model.silence or model.dims == 2]
     faults = []
     for robot in rng.permutation(able)[: (len(models) - 1) // 2].tolist():
@@ -332,7 +332,7 @@ def _deaths(rng: np.random.Generator, models: list[VehicleModel], duration: floa
 
 
 def _gusts(rng: np.random.Generator, push: float, duration: float) -> list[Gust]:
-    """Draw gusts one after the other, each in its own direction and up to so hard, m/s^2."""
+    """Draw consecutive gusts in random directions, with accelerations up to `push`, m/s^2."""
     gusts, now = [], 0.0
     while now < duration:
         start, end = now + float(rng.uniform(0.0, 3.0)), 0.0
@@ -345,7 +345,7 @@ def _gusts(rng: np.random.Generator, push: float, duration: float) -> list[Gust]
 
 
 def random_run(seed: int, kind: str = "ours") -> tuple[Verdict, tuple[str, ...]]:
-    """Run one random swarm; return its verdict and what failed."""
+    """Run one random swarm; return its verdict and the failed checks."""
     scenario = random_swarm(seed, storm=kind == "in a storm")
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
@@ -369,24 +369,24 @@ def _missed(verdict: Verdict, witness: Witness) -> Iterator[str]:
 
 
 def movement() -> str:
-    """Return what names how robots move, and what is drawn: how far each went in some runs, to a millimetre."""
+    """Return a fingerprint of the scenarios and the motion: path lengths in a few runs, to a millimetre."""
     return named(repr([random_run(seed)[0].metrics["path_length_m"] for seed in EXAMPLES]).encode())
 
 
 def judged(code: str, kind: str, first: int, last: int) -> Judged:
-    """Run some seeds."""
+    """Run the seeds in [first, last)."""
     began = time.perf_counter()
     failed = {seed: missed for seed in range(first, last) if (missed := random_run(seed, kind)[1])}
     return Judged(code, "vehicles", kind, first, last, time.perf_counter() - began, failed)
 
 
 def broken(run: Judged) -> dict[int, tuple[str, ...]]:
-    """Return what failed by seed where all bodies were where their data say."""
+    """Return the failures by seed, for runs in which all vehicles stayed within their tracking error bounds."""
     return {seed: names for seed, names in run.failed.items() if "strayed" not in names}
 
 
 def table(runs: Sequence[Judged]) -> Table:
-    """Return a row for each kind of robots, and for honest data and others."""
+    """Return a table with rows per controller for runs within and beyond the tracking error bounds."""
     shown = Table("robots", "bodies", "runs", *JUDGED[:-1], "first seeds", title="Random vehicles")
     for kind in KINDS:
         mine = [run for run in runs if run.robots == kind]
@@ -403,7 +403,7 @@ def table(runs: Sequence[Judged]) -> Table:
 
 
 def main() -> None:
-    """Run what is due and print the table."""
+    """Run the remaining batches and print the totals."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("runs", nargs="?", type=int, default=2000, help="number of runs (2000)")
     parser.add_argument("--first", type=int, default=0, help="seed of the first run (0)")
@@ -414,7 +414,7 @@ def main() -> None:
     chosen = parser.parse_args()
     kind, count = chosen.kind, chosen.runs if chosen.kind == "ours" else min(chosen.runs, TAUGHT)
     code = movement()
-    if kind == "sudden":  # what it does is not seen in our ways
+    if kind == "sudden":  # `code` does not cover the baseline
         code = f"{code}-{fingerprint((Path(baselines.__file__),))}"
     end = chosen.first + count
     asked = [(kind, first, min(first + TOGETHER, end)) for first in range(chosen.first, end, TOGETHER)]

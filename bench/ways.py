@@ -27,7 +27,7 @@ from swarm_consensus.motion.planning.path_planner import ShortestPaths
 
 CLEARANCE = 0.4  # m
 WALKS, STEPS = 12, 400
-SITES = {  # name: walls, m of the site's side, m of the longest wall, m of its thickness
+SITES = {  # name: number of walls, side length of the site, maximum wall length, wall thickness (m)
     "cage, 3 walls, 4 m": (3, 4.0, 1.0, 0.2),
     "100 walls, 200 m": (100, 200.0, 20.0, 0.5),
     "1,000 boxes, 5 km": (1000, 5000.0, 2.0, 2.0),
@@ -35,7 +35,7 @@ SITES = {  # name: walls, m of the site's side, m of the longest wall, m of its 
 
 
 def site(walls: int, side: float, long: float, thick: float) -> tuple[shapely.Geometry, Array]:
-    """Return random walls and their fence."""
+    """Return random walls and the geofence."""
     rng = np.random.default_rng(0)
     boxes = []
     for _ in range(walls):
@@ -46,14 +46,14 @@ def site(walls: int, side: float, long: float, thick: float) -> tuple[shapely.Ge
 
 
 def cpu(call: Callable[[], object]) -> float:
-    """Return the processor time of a call, ms."""
+    """Return the CPU time of a call, ms."""
     begin = time.process_time()
     call()
     return 1e3 * (time.process_time() - begin)
 
 
 def walked(ways: ShortestPaths, side: float) -> tuple[list[float], list[float]]:
-    """Return the times of questions in full and of those on the way, us, for robots that walk round walls."""
+    """Return the times of full and of cached waypoint queries along paths around walls, us."""
     rng = np.random.default_rng(2)
     full, kept, walks = [], [], 0
     while walks < WALKS:
@@ -75,7 +75,7 @@ def walked(ways: ShortestPaths, side: float) -> tuple[list[float], list[float]]:
 
 
 def measured(name: str) -> list[str]:
-    """Return the figures of one site."""
+    """Return the measurements of one site."""
     walls, fence = site(*SITES[name])
     side = SITES[name][1]
     made: list[ShortestPaths] = []
@@ -93,7 +93,6 @@ def measured(name: str) -> list[str]:
 
 
 def main() -> None:
-    """Print the table."""
     asked = ("question us, median, 99 %", "on the way us, median, 99 %")
     table = Table("site", "ready s", "MB", "new goal ms", *asked, "death ms", "new map ms")
     for name in SITES:

@@ -26,7 +26,7 @@ from swarm_consensus.graph.weights.projection import Projection
 
 solver = importlib.import_module("swarm_consensus.graph.weights.fastest")  # the module, not its function
 SOLVER = importlib.util.find_spec("cvxpy") is not None
-LARGEST = 50  # nodes the solver is asked for: a hundred take it minutes
+LARGEST = 50  # most nodes given to the SDP solver, which needs minutes for 100
 
 
 def graphs() -> dict[str, np.ndarray]:
@@ -58,7 +58,7 @@ def norm(weights: np.ndarray) -> float:
 
 
 def solved(links: np.ndarray) -> tuple[float, float]:
-    """Return the least norm by the SDP solver, and the time it took, s."""
+    """Return the optimal norm according to the SDP solver, and the solve time, s."""
     import cvxpy as cp  # noqa: PLC0415 - of the extra `test`
 
     count = len(links)
@@ -72,14 +72,14 @@ def solved(links: np.ndarray) -> tuple[float, float]:
 
 
 def above(links: np.ndarray) -> float:
-    """Return by how much the norm is above what is proved to be least."""
+    """Return the gap between our norm and the dual lower bound."""
     edges = connected_links(links)
     weight, multiplier = solver.solved(edges)
     return norm(edges.averaging(weight)) - Projection(edges).least_norm(multiplier)
 
 
 def timed(links: np.ndarray) -> tuple[float, float]:
-    """Return the norm of the fastest weights, and the median time of three, s."""
+    """Return the norm of the fastest weights, and the median time of three runs, s."""
     times = []
     for _ in range(3):
         begin = time.perf_counter()
@@ -89,7 +89,6 @@ def timed(links: np.ndarray) -> tuple[float, float]:
 
 
 def main() -> None:
-    """Print the tables."""
     table = Table(
         "graph", "links", "norm", "time, s", "minus bound", "minus SDP", "SDP / ours, time", title="Fastest weights"
     )

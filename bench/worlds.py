@@ -22,13 +22,13 @@ from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.find import load
 
-SEEDS = 1  # unless another number is given
+SEEDS = 1  # default
 ROOT = Path(__file__).parents[1]
 WORLDS = ROOT / "worlds"
 
 
 def ran(world: Path, physics: Physics, seed: int, code: str | None = None) -> Ran:
-    """Run one seed; what names the code is the world's file and what came of it, unless it is given."""
+    """Run one seed. Without `code`, the fingerprint is computed from the world file and this run's outcome."""
     began, source = time.perf_counter(), "" if code else source_of(world)
     verdict = judged_run(load(world), seed, physics)
     failed = tuple(f"{each.name}: {each.value}" for each in verdict.expectations if not each.held)
@@ -39,12 +39,12 @@ def ran(world: Path, physics: Physics, seed: int, code: str | None = None) -> Ra
 
 
 def source_of(world: Path) -> str:
-    """Return what names all that may change how a world goes."""
+    """Return a fingerprint of the package's source and the world file."""
     return fingerprint((*sorted((ROOT / "swarm_consensus").rglob("*.py")), world))
 
 
 def table(runs: list[Ran], seeds: int) -> Table:
-    """Return one row for each world: how many runs held all that it expects."""
+    """Return one row per world, with the number of runs that met all expectations."""
     kinds: tuple[Physics, ...] = get_args(Physics)
     shown = Table("world", *kinds, "failed", title=f"seeds 0 to {seeds - 1}")
     for world in sorted({run.world for run in runs}):
@@ -59,7 +59,7 @@ def table(runs: list[Ran], seeds: int) -> Table:
 
 
 def known(record: Path | None, first: list[Ran], seeds: int) -> list[Ran]:
-    """Return further runs on record, each seed once, of worlds in which the first seed went as it goes now."""
+    """Return the recorded runs of later seeds, without duplicates, for worlds whose first seed is unchanged."""
     codes = {(run.world, run.physics): run.code for run in first}
     found = {
         (run.world, run.physics, run.seed): run
@@ -70,7 +70,7 @@ def known(record: Path | None, first: list[Ran], seeds: int) -> list[Ran]:
 
 
 def first_seeds(worlds: dict[str, Path], chosen: Namespace) -> list[Ran]:
-    """Return the first seed of every world with all physics that are asked for, from the record or run now."""
+    """Return the first seed's run for each chosen world and physics, from the record file if possible."""
     pairs = [(name, kind) for kind in chosen.physics for name in chosen.world]
     sources = {name: source_of(worlds[name]) for name in chosen.world}
     there = {
@@ -83,7 +83,7 @@ def first_seeds(worlds: dict[str, Path], chosen: Namespace) -> list[Ran]:
 
 
 def main() -> None:
-    """Run what is due and print the table of all."""
+    """Run the remaining seeds and print the totals."""
     kinds: tuple[Physics, ...] = get_args(Physics)
     worlds = {path.stem: path for path in sorted(WORLDS.glob("*.yaml"))}
     parser = ArgumentParser(description=__doc__)
@@ -96,7 +96,7 @@ def main() -> None:
     chosen = parser.parse_args()
     began = time.monotonic()
     first = first_seeds(worlds, chosen)
-    chosen.minutes -= (time.monotonic() - began) / 60  # the rest of the time is for further seeds
+    chosen.minutes -= (time.monotonic() - began) / 60  # the remaining time is for later seeds
     runs = first + known(chosen.record, first, chosen.seeds)
     seen = {(run.world, run.physics, run.seed) for run in runs}
     jobs = (

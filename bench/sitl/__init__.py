@@ -1,1 +1,1 @@
-"""What ``flights.py`` needs to fly the real autopilot programs in their own simulators."""
+"""Support for ``flights.py``, which flies real autopilot software in its own simulator (SITL)."""

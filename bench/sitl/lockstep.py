@@ -35,12 +35,12 @@ from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.transport import connect
 
-REPORT_TICKS = 10  # between two status messages of a node, and between two repetitions of an order
-REPEATS = 6  # of an order
+REPORT_TICKS = 10  # interval of a node's status messages and of an order's repetitions
+REPEATS = 6  # transmissions of each order
 
 
 class Driver:
-    """What the driver's ROS node does, without ROS."""
+    """The logic of the driver's ROS node, without ROS."""
 
     def __init__(self, world: Path, robot: str, connection: str) -> None:
         _, task = load_task({"scenario": str(world), "connection": connection, "configure": True}, robot)
@@ -72,17 +72,17 @@ class Field:
     Parameters
     ----------
     stack
-        Ends the programs.
+        Terminates the autopilot processes on exit.
     folder
-        For the world file, the log and the programs' files.
+        Receives the world file, the log and the autopilots' files.
     kind
-        The autopilot.
+        The autopilot class.
     world
         The content of the world file.
     parameters
-        For each autopilot.
+        Parameter overrides for each autopilot.
     misplaced
-        How far each drone stands east and north of its place in the file, m.
+        Each drone's offset east and north of its start position in the world file, m.
     """
 
     substeps = 1
@@ -129,21 +129,21 @@ class Field:
             stack.callback(self.stop_driver, i)
 
     def start_driver(self, drone: int) -> None:
-        """Start a driver that knows nothing of an earlier one."""
+        """Start a new driver, without any state from an earlier one."""
         self.drivers[drone] = Driver(self._file, self.names[drone], self.programs[drone].connection)
 
     def stop_driver(self, drone: int) -> None:
-        """End a driver without notice."""
+        """Stop a driver abruptly, as in a crash."""
         if driver := self.drivers[drone]:
             driver.link.close()
         self.drivers[drone] = None
 
     def stop_node(self, drone: int) -> None:
-        """End a robot's node without notice."""
+        """Stop a robot's node abruptly, as in a crash."""
         self._simulation.set_power(drone, False)
 
     def start_node(self, drone: int) -> None:
-        """Start a robot's node again, with its disk."""
+        """Restart a robot's node from its disk."""
         self._agents[drone] = self._make(agent_configs(self.scenario, self._robots, rejoin=True)[drone])
         self._simulation.set_power(drone, True)
 
@@ -214,13 +214,12 @@ class Field:
             self.say(f"{name} {words}; true {true} estimate {estimate} {bounds} {limits}")
 
     def truth(self) -> Truth:
-        """See `World`."""
         states = np.zeros((len(self.programs), 13))
         states[:, :3], states[:, 6] = [program.position for program in self.programs], 1.0
         return Truth.of(states)
 
     def step(self, _: Array) -> Array:
-        """See `World`; the drivers have sent the commands already."""
+        """Advance the autopilots by one tick. The drivers have already sent the commands."""
         step = self.programs[0].step
         for _ in range(round(1.0 / self.scenario.control.rate_hz / step)):
             self.now = round(self.now + step, 6)
@@ -236,7 +235,7 @@ class Field:
         return self.truth().position[None]
 
     def set_power(self, robot: int, on: bool) -> None:
-        """See `World`; an autopilot outlives the robot's node."""
+        """Do nothing: an autopilot keeps running without the robot's node."""
 
     def close(self) -> None:
-        """See `World`."""
+        """Do nothing: the exit stack terminates the processes."""

@@ -48,24 +48,24 @@ def isolate() -> None:
         if os.environ.get("SWARM_ISOLATED"):
             sys.exit("the network namespace has interfaces other than loopback")
         os.execvpe("unshare", inside, {**os.environ, "SWARM_ISOLATED": "1"})
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the programs are ended too
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the autopilots are terminated too
 
 
 class Sitl:
-    """One autopilot program and its ground truth.
+    """One autopilot process and its ground truth.
 
     Parameters
     ----------
     number
-        Of the instance; it selects the ports.
+        The instance number, which selects the ports.
     spot
-        Where the drone stands: east, north, m.
+        The drone's start position: east, north, m.
     folder
-        For the files that the program writes.
+        Receives the files that the process writes.
     parameters
-        That differ from the program's defaults.
+        Overrides of the autopilot's defaults.
     stepped
-        Whether its time advances only by `allow`.
+        Whether its time advances only through `allow`.
     """
 
     name = ""
@@ -75,10 +75,10 @@ class Sitl:
         self, number: int, spot: Sequence[float], folder: Path, parameters: Mapping[str, float], stepped: bool
     ) -> None:
         self.connection = f"udpin:127.0.0.1:{14540 + number}"  # for the driver
-        self.position: Array = np.array([*spot, 0.0])  # m, true
+        self.position: Array = np.array([*spot, 0.0])  # m, ground truth
         self.armed = self.alive = False
         self.texts: list[str] = []
-        self.clock = 0.0  # s, of the autopilot
+        self.clock = 0.0  # s, the autopilot's clock
         self.wind = math.nan  # m/s, at the vehicle; known for ArduCopter in lockstep
         self._number, self._folder = number, folder
         self._place = ORIGIN.latitude + spot[1] / NORTH, ORIGIN.longitude + spot[0] / EAST
@@ -158,7 +158,7 @@ class Sitl:
         self._mav.seq = (self._mav.seq + 1) % 256
 
     def close(self) -> None:
-        """End the program, and the shells that PX4 starts in its process group."""
+        """Kill the autopilot and the shells that PX4 starts in its process group."""
         os.killpg(self._process.pid, signal.SIGKILL)
         self._process.wait()
         self._observer.close()
@@ -184,11 +184,9 @@ class ArduCopter(Sitl):
         return command, {} if gate is None else {"LOCKSTEP": f"{gate},{gate}"}
 
     def allow(self, time: float) -> None:
-        """See `Sitl.allow`."""
         self._gate.send(struct.pack("d", time * 1e6))
 
     def reached(self) -> float:
-        """See `Sitl.reached`."""
         time, *_, self.wind, _ = struct.unpack("10d", self._gate.recv(80))
         return float(time * 1e-6)
 
@@ -219,27 +217,25 @@ class Px4(Sitl):
         return [f"{build}/bin/px4", "-d", "-i", str(self._number), "-w", str(self._folder), f"{build}/etc"], environment
 
     def allow(self, time: float) -> None:
-        """See `Sitl.allow`."""
         self._gate.send(struct.pack("Q", round(time * 1e6)))
 
     def reached(self) -> float:
-        """See `Sitl.reached`."""
         return float(struct.unpack("Q", self._gate.recv(8))[0] * 1e-6)
 
 
 class Judge:
-    """Judges a flight by the ground truth of its programs."""
+    """Evaluates a flight against the simulators' ground truth."""
 
     def __init__(self, programs: Sequence[Sitl]) -> None:
         self.programs = programs
         self.ordered = False  # an order to arm is in force
-        self.nearest = math.inf  # m, between two centres
+        self.nearest = math.inf  # m, minimum distance between two centres
         self.misses: list[str] = []
         self.figures: dict[str, Any] = {}
         self._armed = [False] * len(programs)
 
     def observe(self) -> None:
-        """Read and judge the ground truth."""
+        """Read the ground truth, check for arming without an order, and update the minimum distance."""
         for i, program in enumerate(self.programs):
             program.observe()
             self.expect(self.ordered or self._armed[i] or not program.armed, f"drone_{i + 1} armed without an order")
@@ -248,7 +244,7 @@ class Judge:
             self.nearest = min(self.nearest, math.dist(first.position, second.position))
 
     def expect(self, holds: object, miss: str) -> None:
-        """Note a miss unless a condition holds."""
+        """Record a failed expectation unless the condition holds."""
         if not holds and miss not in self.misses:
             self.misses.append(miss)
 
@@ -261,11 +257,10 @@ class Judge:
         return max(math.dist(each.position[:2], spot[:2]) for each, spot in zip(self.programs, spots, strict=True))
 
     def note(self, name: str, value: float) -> None:
-        """Add a figure to the result."""
+        """Add a measurement to the result."""
         self.figures.setdefault(name, []).append(round(float(value), 2))
 
     def result(self) -> dict[str, Any]:
-        """Return the row of the flight."""
         self.expect(self.nearest >= CONTACT, "contact")
         return {"nearest_m": round(self.nearest, 2), **self.figures, "misses": self.misses}
 

@@ -25,7 +25,7 @@ from swarm_consensus.ros.qos import CLOCK
 
 GUIDE = Path(__file__).resolve().parents[2] / "docs" / "flying.md"
 MISSION_S = 20.0
-AWAY = 8.0  # m, from its pad, that each drone must reach in that time
+AWAY = 8.0  # m, distance from its pad that each drone must reach in that time
 
 
 def guide_world(kind: type[Sitl], count: int) -> dict[str, Any]:
@@ -103,7 +103,7 @@ class Site:
         return time.monotonic() - began
 
     def swarm(self, words: str) -> None:
-        """Run a verb of ``swarm``, which must succeed."""
+        """Run a ``swarm`` subcommand, which must succeed."""
         process = self._start(f"swarm {words}", "commands.log")
         self.wait(60, lambda: process.poll() is not None, f"swarm {words} did not end")
         self.judge.expect(process.returncode == 0, f"swarm {words} failed")
