@@ -1,4 +1,4 @@
-"""Every file of bench/ is a benchmark that `swarm bench` runs, or a part that one of them uses; the docs name each."""
+"""Every file in bench/ is either a documented benchmark that `swarm bench` runs, or a module that benchmarks share."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import standstill
 from swarm_consensus.run import benchmarks
 
 ROOT = Path(__file__).parents[1]
-# print nothing themselves
+# shared modules, which print nothing themselves
 SHARED = {
     "_support",
     "arguments",
@@ -35,7 +35,7 @@ FILES = sorted((ROOT / "bench").glob("*.py"))
 
 @pytest.fixture
 def started(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """Names of the benchmarks that would have been run: no process is started."""
+    """Record the names of the benchmarks that would run, without starting a process."""
     names: list[str] = []
 
     def run(command: list[str], check: bool) -> subprocess.CompletedProcess[bytes]:
@@ -46,7 +46,7 @@ def started(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return names
 
 
-def test_swarm_bench_runs_all_that_measure_and_nothing_else(
+def test_swarm_bench_runs_all_measurements_and_nothing_else(
     started: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert benchmarks.run_benchmarks([]) == 0
@@ -54,21 +54,19 @@ def test_swarm_bench_runs_all_that_measure_and_nothing_else(
     assert "== tick: One robot's tick and the filter alone" in capsys.readouterr().out
 
 
-def test_one_that_fails_does_not_keep_the_others_from_running(
-    started: list[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_failing_benchmark_does_not_stop_the_others(started: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(FAILS, "batch", 3)
     assert benchmarks.run_benchmarks(["asked", "batch", "tick"]) == 3
     assert started == ["asked", "batch", "tick"]
 
 
-def test_what_draws_a_committed_file_is_run_by_name(started: list[str]) -> None:
+def test_generator_of_a_committed_file_runs_when_named(started: list[str]) -> None:
     assert benchmarks.run_benchmarks(["picture"]) == 0
     assert started == ["picture"]
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_a_file_says_what_it_measures_and_has_a_main(path: Path) -> None:
+def test_every_file_has_a_docstring_and_every_benchmark_a_main(path: Path) -> None:
     tree = ast.parse(path.read_text(encoding="utf-8"))
     assert ast.get_docstring(tree)
     mains = [node for node in tree.body if isinstance(node, ast.FunctionDef) and node.name == "main"]
@@ -78,7 +76,7 @@ def test_a_file_says_what_it_measures_and_has_a_main(path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["bundles", "claims", "fuzz", "liars", "safety", "worlds"])
-def test_wrong_words_are_answered_with_a_sentence(name: str) -> None:
+def test_invalid_argument_is_reported_without_a_traceback(name: str) -> None:
     command = [sys.executable, str(ROOT / "bench" / f"{name}.py"), "many"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 2, done.stderr
@@ -87,7 +85,7 @@ def test_wrong_words_are_answered_with_a_sentence(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [path.stem for path in FILES if path.stem not in SHARED])
-def test_the_page_of_benchmarks_says_how_to_run_it(name: str) -> None:
+def test_benchmarks_page_gives_the_command(name: str) -> None:
     assert f"`swarm bench {name}`" in (ROOT / "docs" / "benchmarks.md").read_text(encoding="utf-8")
 
 
@@ -95,7 +93,7 @@ def test_the_page_of_benchmarks_says_how_to_run_it(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "counts"), [("clusters.py", (50, 52)), ("worlds.py --world swap --physics kinematic", (2, 3))]
 )
-def test_a_campaign_in_two_processes_goes_on_where_it_ended(name: str, counts: tuple[int, int], tmp_path: Path) -> None:
+def test_campaign_in_two_processes_resumes_from_its_record(name: str, counts: tuple[int, int], tmp_path: Path) -> None:
     record = tmp_path / "record.jsonl"
     script, *options = name.split()
     for lines, count in enumerate(counts, start=1):
@@ -108,14 +106,14 @@ def test_a_campaign_in_two_processes_goes_on_where_it_ended(name: str, counts: t
 
 
 @pytest.mark.slow
-def test_a_swap_is_written_down_and_read_back(tmp_path: Path) -> None:
+def test_swap_record_round_trips(tmp_path: Path) -> None:
     run = standstill.crossed("code", "swap, 2 robots", 2, 0)
     records.add(tmp_path / "record.jsonl", run)
     assert records.read(tmp_path / "record.jsonl", records.Crossed) == [run]
     assert run.kept >= run.free > 0.0
 
 
-def test_who_never_arrives_misses_the_target_also_where_nobody_does_without_links(tmp_path: Path) -> None:
+def test_run_without_arrival_misses_the_target_even_if_the_baseline_does_not_arrive(tmp_path: Path) -> None:
     assert standstill.flown(standstill.swap(2, 0, duration=2.0), 0)[1] is None
     run = records.Crossed("code", "swap, 2 robots", 0, still=1.0, kept=None, free=None)
     records.add(tmp_path / "record.jsonl", run)

@@ -1,4 +1,4 @@
-"""The compiled form of the package and its source: they do the same to the last bit, and a changed line runs."""
+"""The compiled package and its source give bit-identical results, and an edit to the source takes effect."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ for each, top in ((ways, 6.0), (ways.past(shapely.box(4.0, 6.0, 5.0, 7.0)), 7.0)
 
 
 def told(package: Path, **environment: str) -> list[str]:
-    """Run the same robots with a package; return which form of it ran, and the digest of what they said and did."""
+    """Run a fixed swarm on `package`; return the form that ran and a digest of the robots' outputs."""
     settings = os.environ | {"PYTHONPATH": str(package.parent)} | environment
     done = subprocess.run([sys.executable, str(TOLD)], env=settings, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -44,14 +44,14 @@ def test_the_compiled_form_and_its_source_give_the_same_bits() -> None:
 
 @pytest.mark.slow
 @pytest.mark.skipif(not is_current(), reason="not compiled: python setup.py build_ext --inplace")
-def test_a_program_can_make_ways_of_its_own() -> None:
+def test_user_program_can_construct_a_compiled_path_planner() -> None:
     settings = os.environ | {"PYTHONPATH": str(PACKAGE.parent)}
     done = subprocess.run([sys.executable, "-c", ASKED], env=settings, capture_output=True, text=True, check=False)
-    assert done.stdout.split() == ["0.5", "0.5"], done.stderr  # m, from the corner round which it leads
+    assert done.stdout.split() == ["0.5", "0.5"], done.stderr  # m, from the corner that the path goes around
 
 
 @pytest.mark.slow
-def test_a_gain_that_is_changed_by_one_percent_runs_and_is_noticed(tmp_path: Path) -> None:
+def test_one_percent_gain_change_runs_from_source_and_changes_the_digest(tmp_path: Path) -> None:
     copied = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
     before = told(copied)
     law = copied / "motion" / "safety" / "separation.py"

@@ -1,6 +1,6 @@
-"""Values from numpy and from users' laws do not end the compiled program.
+"""Values from numpy and from user behaviours do not crash the compiled program.
 
-Compiled modules check types that the source does not. Tests import the source, so these run ``swarm`` as a program.
+Compiled modules check types that the source does not. These tests run ``swarm`` as a subprocess with SWARM_COMPILED=1.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def list_note(situation):
 
 
 def run(folder: Path, mission: str) -> str:
-    """Run a mission on a field without obstacles, assert that it holds, and return the verdict as text."""
+    """Run a mission without obstacles, assert that its expectations pass, and return the verdict as text."""
     (folder / "own_laws.py").write_text(LAWS)
     (folder / "world.yaml").write_text(OPEN_FIELD.format(mission=mission))
     environment = os.environ | {"PYTHONPATH": str(Path(swarm_consensus.__file__).parents[1]), "SWARM_COMPILED": "1"}
@@ -88,7 +88,7 @@ def test_missions_that_ask_for_a_line_of_sight_run_without_obstacles(tmp_path: P
 
 
 @pytest.mark.parametrize("law", ["numpy_values", "NumpyValues"])
-def test_numpy_values_of_a_law_are_converted(tmp_path: Path, law: str) -> None:
+def test_numpy_values_from_a_behaviour_are_converted(tmp_path: Path, law: str) -> None:
     assert "its behaviour" not in run(tmp_path, f'{{behaviour: "own_laws:{law}", goal_m: [0, 0, 1]}}')
 
 

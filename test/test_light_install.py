@@ -85,7 +85,7 @@ def test_requirements_file_follows_setup_cfg() -> None:
     assert len(full) - len(on_board) == len(LEFT_OUT)
 
 
-def test_venv_has_the_compiled_package_and_none_of_the_three(start: Start) -> None:
+def test_venv_has_the_compiled_package_without_the_optional_dependencies(start: Start) -> None:
     finished(start("bin/python", "-c", "from swarm_consensus.compiled import RUNS; assert RUNS"))
     assert not re.search("|".join(LEFT_OUT), finished(start("bin/pip", "freeze")))
 
@@ -106,5 +106,5 @@ def test_node_drives_its_base_and_answers_preflight(start: Start) -> None:
 
 
 @pytest.mark.parametrize("command", ["run world.yaml --transport memory", "graph swap --draw graph.png"])
-def test_command_that_needs_more_names_the_repair(start: Start, command: str) -> None:
+def test_command_with_a_missing_dependency_names_the_repair(start: Start, command: str) -> None:
     assert "pip install matplotlib rosbags pillow" in finished(start("bin/swarm", *command.split()), status=2)

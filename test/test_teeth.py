@@ -1,4 +1,4 @@
-"""What no change may lose: short runs that keep their promises, and robots without a filter that do not."""
+"""Smoke tests: short runs keep the safety guarantees, and the same runs fail without the safety filter."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", 
 
 
 @pytest.mark.parametrize("name", ["swap", "corridor", "outage", "docks", "jobs", "formation"])
-def test_a_world_keeps_its_promises_from_the_start(name: str) -> None:
+def test_world_keeps_its_guarantees_in_the_first_seconds(name: str) -> None:
     verdict = judged_run(with_duration(load(WORLDS / f"{name}.yaml"), 4.0), 0)
     judged = [each for each in verdict.expectations if each.name in PROMISES]
     assert len(judged) >= 2
@@ -25,10 +25,10 @@ def test_a_world_keeps_its_promises_from_the_start(name: str) -> None:
 
 
 @pytest.mark.parametrize("seed", [0, 9, 10])
-def test_a_random_run_holds(seed: int) -> None:
+def test_random_run_meets_its_expectations(seed: int) -> None:
     verdict = random_run(seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
-def test_without_the_filter_bodies_touch_in_the_same_runs() -> None:
+def test_same_runs_collide_without_the_safety_filter() -> None:
     assert failures([random_run(seed, "deaf") for seed in (0, 9)], "contacts")

@@ -1,4 +1,4 @@
-"""Robots to test with: orders for a small swarm of one kind, and agents driven by hand."""
+"""Fixtures: the configuration of a small homogeneous swarm, and tick inputs that drive an agent directly."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def orders() -> Orders:
 
 @pytest.fixture
 def at() -> Callable[..., TickInput]:
-    """Build a stimulus at a tick and place, upright and at rest."""
+    """Return a factory for the tick input of a robot that is level and at rest at a given position."""
 
     def build(
         tick: int, place: tuple[float, float, float] = (0.0, 0.0, 1.0), frames: tuple[bytes, ...] = ()

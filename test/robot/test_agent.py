@@ -1,4 +1,4 @@
-"""The tick: what a robot does on what it hears, and that nothing it hears can hurt it."""
+"""The robot's tick: how it reacts to odometry and frames, including malformed and hostile ones."""
 
 from __future__ import annotations
 
@@ -33,20 +33,20 @@ def still(response: TickOutput) -> bool:
     return not response.status.velocity.any()
 
 
-def test_alone_in_the_world_it_goes_to_its_goal(orders: Orders, at: At) -> None:
+def test_single_robot_moves_to_its_goal(orders: Orders, at: At) -> None:
     response = Agent(orders(count=1)).tick(at(0))
     assert response.status.mode == "moving"
     np.testing.assert_allclose(response.command.linear, [1.0, 0.0, 0.0])  # full speed east, facing east
 
 
-def test_it_goes_round_an_inward_corner_of_the_fence(orders: Orders, at: At) -> None:
+def test_robot_steers_around_a_concave_geofence_corner(orders: Orders, at: At) -> None:
     corners = np.array([[-1, -1], [9, -1], [9, 9], [5, 9], [5, 3], [-1, 3]], dtype=float)
     response = Agent(orders(count=1, fence=corners, goal=np.array([7.0, 8.0, 1.0]))).tick(at(0))
     east, north, _ = response.status.velocity
-    assert east > north  # straight on to the goal, [7, 8], it would be less; the corner is at [5, 3]
+    assert east > north  # heading straight for the goal, [7, 8], would give east < north; the corner is at [5, 3]
 
 
-def test_it_waits_until_it_has_heard_of_everyone(orders: Orders, at: At) -> None:
+def test_robot_waits_until_it_has_the_state_of_every_other_robot(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=3))
     assert agent.tick(at(0)).status.mode == "waiting for r1"
     response = agent.tick(at(1, frames=(news(1, 1, (1.5, 1.0, 1.0)),)))
@@ -57,30 +57,30 @@ def test_it_waits_until_it_has_heard_of_everyone(orders: Orders, at: At) -> None
     assert response.status.mode == "moving"
 
 
-def test_a_held_neighbour_that_falls_silent_stops_it_and_is_let_go_when_presumed_dead(orders: Orders, at: At) -> None:
+def test_silent_linked_neighbour_stops_the_robot_until_it_is_declared_lost(orders: Orders, at: At) -> None:
     agent = Agent(orders())
     agent.tick(at(0, frames=(news(1, 0, (0.0, 2.0, 1.0)),)))
     modes = [agent.tick(at(tick)).status.mode for tick in range(1, 110)]
-    assert modes[19] == "moving"  # news of 20 ticks ago: just fresh enough
+    assert modes[19] == "moving"  # the state is 20 ticks old, exactly max_age
     assert modes[20] == "r1 not heard"
     assert modes[99] == "r1 not heard"
-    assert modes[100] == "alone"  # 101 ticks of silence
+    assert modes[100] == "alone"  # 101 ticks without a frame
     assert agent.tick(at(110)).status.lost == ("r1",)
 
 
-def test_one_that_is_heard_again_is_back(orders: Orders, at: At) -> None:
+def test_lost_robot_rejoins_when_its_frames_arrive_again(orders: Orders, at: At) -> None:
     agent = Agent(orders())
     for tick in range(105):
         agent.tick(at(tick))
     assert agent.tick(at(105)).status.lost == ("r1",)
     response = agent.tick(at(106, frames=(news(1, 106, (0.0, 2.0, 1.0)),)))
     assert response.status.lost == ()
-    response = agent.tick(at(120, frames=(news(1, 120, (0.0, 2.0, 1.0)),)))  # links form where an epoch ends
+    response = agent.tick(at(120, frames=(news(1, 120, (0.0, 2.0, 1.0)),)))  # links form at the end of an epoch
     assert response.status.held == ("r1",)
 
 
 @pytest.mark.parametrize(("until", "mode"), [(101, "moving"), (80, "alone")])
-def test_without_a_link_it_leaves_a_wall_that_hides_it_if_it_hears_the_others_now(
+def test_unlinked_robot_moves_away_from_a_blocking_wall_only_while_it_receives_frames(
     orders: Orders, at: At, until: int, mode: str
 ) -> None:
     wall = Prism(np.array([[0.3, -2.0], [0.6, -2.0], [0.6, 2.0], [0.3, 2.0]]), 3.0)
@@ -93,8 +93,8 @@ def test_without_a_link_it_leaves_a_wall_that_hides_it_if_it_hears_the_others_no
     assert (response.status.velocity[0] < -0.5) == (mode == "moving")
 
 
-def test_the_dead_stay_obstacles_where_they_were_last_known(orders: Orders, at: At) -> None:
-    # r2 is alive far to the side and keeps the robot from being alone; r1 dies right in the way
+def test_lost_robot_remains_an_obstacle_at_its_last_known_position(orders: Orders, at: At) -> None:
+    # r1 fails on the path; r2 stays alive far to the side, so the robot is not alone
     agent = Agent(orders(count=3, goal=np.array([6.0, 0.0, 1.0]), radio_range=30.0))
     place = np.array([0.0, 0.0, 1.0])
     nearest = np.inf
@@ -105,13 +105,13 @@ def test_the_dead_stay_obstacles_where_they_were_last_known(orders: Orders, at: 
         response = agent.tick(at(tick, tuple(place), tuple(frames)))
         place = place + 0.05 * response.command.linear
         nearest = min(nearest, float(np.linalg.norm(place - [3.0, 0.0, 1.0])))
-    # S = 2 (0.07 + 0.20), and up to 1.1 s at 1 m/s of uncertainty about where it stopped
+    # S = 2 (0.07 + 0.20), plus up to 1.1 s at 1 m/s of uncertainty about where r1 stopped
     assert nearest >= 0.54
     assert np.linalg.norm(place - [6.0, 0.0, 1.0]) < 0.1
 
 
-def test_where_the_dead_lie_is_told_to_who_has_just_been_switched_on(orders: Orders, at: At) -> None:
-    """It waits for that as long as it takes, since nobody else keeps it from driving into them."""
+def test_positions_of_lost_robots_are_relayed_to_a_newly_started_robot(orders: Orders, at: At) -> None:
+    """The new robot waits indefinitely for these positions: nothing else prevents a collision with a lost robot."""
     knows, comes = Agent(orders(count=3)), Agent(orders(index=2, count=3, start_links=frozenset()))
     knows.tick(at(0, frames=(news(1, 0, (3.0, 0.0, 1.0)), news(2, 0, (0.0, 2.0, 1.0)))))
     said = b""
@@ -135,16 +135,16 @@ def test_without_odometry_the_command_is_zero(orders: Orders, at: At) -> None:
 
 
 @pytest.mark.parametrize("value", [np.nan, np.inf])
-def test_odometry_that_is_no_number_is_none(orders: Orders, at: At, value: float) -> None:
+def test_non_finite_odometry_counts_as_missing(orders: Orders, at: At, value: float) -> None:
     agent = Agent(orders(count=1))
     first = agent.tick(at(0, (value, 0.0, 1.0)))
     assert first.status.mode == "odometry stale"
-    assert first.frame == b""  # it does not know where it is, and says nothing
+    assert first.frame == b""  # a robot without a position sends no frame
     agent.tick(at(1))
     assert agent.tick(at(2, (0.0, value, 1.0))).status.mode == "odometry stale"
 
 
-def test_halt_is_obeyed_and_stays(orders: Orders, at: At) -> None:
+def test_halt_stops_the_robot_and_persists(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=1))
     agent.tick(at(0))
     agent.halt()
@@ -156,7 +156,7 @@ def test_halt_is_obeyed_and_stays(orders: Orders, at: At) -> None:
     assert decode(response.frame).position == decode(agent.tick(at(3)).frame).position
 
 
-def test_a_halted_robot_moves_on_when_it_is_told_so_and_by_a_later_order_of_people(orders: Orders, at: At) -> None:
+def test_halt_is_released_by_resume_or_by_a_later_operator_order(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=1))
     agent.tick(at(0))
     agent.halt()
@@ -164,23 +164,23 @@ def test_a_halted_robot_moves_on_when_it_is_told_so_and_by_a_later_order_of_peop
     agent.resume()
     assert agent.tick(at(2)).status.mode == "moving"
     agent.halt()
-    agent._active_orders.released = 2  # it was given before
+    agent._active_orders.released = 2  # this order predates the halt
     assert agent.tick(at(3)).status.mode == "halted"
     agent._active_orders.released = 3
     assert agent.tick(at(4)).status.mode == "moving"
 
 
-def test_the_frame_tells_the_reference_at_the_end_of_the_period(orders: Orders, at: At) -> None:
+def test_frame_carries_the_setpoint_at_the_end_of_the_period(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=1))
     frame = decode(agent.tick(at(7)).frame)
     assert frame.tick == 8
-    # the reference starts where the robot is and moves one period at 1 m/s
+    # the setpoint starts at the robot's position and advances for one period at 1 m/s
     np.testing.assert_allclose(frame.position, [0.05, 0.0, 1.0])
 
 
-def test_a_link_forms_only_well_within_range_or_when_the_other_claims_it(orders: Orders, at: At) -> None:
-    kept = 6.0 - 0.1 - 2 * 0.2  # range less margin and tracking of both
-    step = 0.05  # what one period adds to what is surely within
+def test_link_forms_only_well_within_range_or_when_the_neighbour_advertises_it(orders: Orders, at: At) -> None:
+    kept = 6.0 - 0.1 - 2 * 0.2  # range minus the margin and both tracking error bounds
+    step = 0.05  # m, position uncertainty after one period
 
     def holds(distance: float, held: tuple[int, ...]) -> bool:
         agent = Agent(orders(start_links=frozenset()))
@@ -194,7 +194,7 @@ def test_a_link_forms_only_well_within_range_or_when_the_other_claims_it(orders:
     assert not holds(kept - step + 1e-6, (0,))
 
 
-def test_a_restarted_robot_is_believed_again(orders: Orders, at: At) -> None:
+def test_frames_of_a_restarted_robot_are_accepted(orders: Orders, at: At) -> None:
     listener = Agent(orders(index=1))
     first = Agent(orders(index=0))
     for tick in range(50):
@@ -210,7 +210,7 @@ def test_a_restarted_robot_is_believed_again(orders: Orders, at: At) -> None:
 
 @settings(max_examples=200, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.lists(st.binary(max_size=200), max_size=5))
-def test_bytes_from_the_air_never_raise(orders: Orders, at: At, noise: list[bytes]) -> None:
+def test_random_bytes_from_the_radio_never_raise(orders: Orders, at: At, noise: list[bytes]) -> None:
     agent = Agent(orders())
     response = agent.tick(at(0, frames=tuple(noise)))
     assert still(response)
@@ -225,7 +225,7 @@ def test_bytes_from_the_air_never_raise(orders: Orders, at: At, noise: list[byte
     st.binary(max_size=32),
     st.lists(st.tuples(st.integers(0, 255), st.integers(0, 2**40), st.floats(-1e6, 1e6)), max_size=8),
 )
-def test_whatever_a_neighbour_claims_the_command_stays_within_its_limits(
+def test_command_stays_bounded_for_any_neighbour_frame(
     orders: Orders,
     at: At,
     place: tuple[float, float, float],
@@ -238,20 +238,21 @@ def test_whatever_a_neighbour_claims_the_command_stays_within_its_limits(
     for now in range(3):
         frame = encode(Frame(1, now, now, place, velocity, held, True, (message,)))
         response = agent.tick(at(now, frames=(frame,)))
-        assert (response.status.dropped, response.status.mode) != (0, "waiting for r1")  # it is believed
+        assert (response.status.dropped, response.status.mode) != (0, "waiting for r1")  # the frame was accepted
         assert np.isfinite(response.command.linear).all()
         assert np.linalg.norm(response.command.linear) <= RESERVE + 1e-9
 
 
-def test_a_vehicle_that_does_not_move_holds_its_reference_back(orders: Orders, at: At) -> None:
+def test_setpoint_does_not_run_away_from_a_stalled_vehicle(orders: Orders, at: At) -> None:
     agent = Agent(orders(count=1))
     for tick in range(100):
         reference = agent.tick(at(tick)).status.reference
-    assert np.linalg.norm(reference - [0.0, 0.0, 1.0]) <= 0.2 + 1e-9  # the tracking bound; the leash is shorter
+    # the tracking error bound; the setpoint's lead is limited to less
+    assert np.linalg.norm(reference - [0.0, 0.0, 1.0]) <= 0.2 + 1e-9
 
 
-def test_the_filter_comes_last(orders: Orders, at: At) -> None:
-    """A wall between robot and goal stops it at its clearance, although the behaviour wishes on."""
+def test_safety_filter_overrides_the_behaviour(orders: Orders, at: At) -> None:
+    """The geofence stops the robot at its clearance, although the preferred velocity points beyond it."""
     fence = np.array([[-3.0, -3.0], [3.0, -3.0], [3.0, 3.0], [-3.0, 3.0]])
     agent = Agent(replace(orders(count=1, goal=np.array([50.0, 0.0, 1.0])), fence=fence))
     place = np.array([0.0, 0.0, 1.0])
@@ -270,46 +271,46 @@ def test_the_filter_comes_last(orders: Orders, at: At) -> None:
         (("near", "obstacle"), True, True),
         (("link", "obstacle"), True, True),
         (("sight",), True, True),
-        (("obstacle", "fence", "ceiling"), True, False),  # guidance knows the way round
+        (("obstacle", "fence", "ceiling"), True, False),  # the path planner finds the detour
         (("obstacle",), False, True),
-        (("link",), True, False),  # whoever it waits for is behind it
+        (("link",), True, False),  # the neighbour that it waits for is behind it
         (("link", "link"), False, False),
         (("dock",), True, True),
         (("strayed",), True, True),
         ((), True, False),
     ],
 )
-def test_a_blocked_robot_steps_aside_where_that_can_help(active: tuple[Kind, ...], guided: bool, helps: bool) -> None:
+def test_blocked_robot_steps_aside_only_where_that_can_help(
+    active: tuple[Kind, ...], guided: bool, helps: bool
+) -> None:
     assert _can_step_aside([Limit(kind) for kind in active], guided) == helps
 
 
-def test_a_robot_that_is_not_where_the_scenario_has_it_says_so_and_stands(
-    orders: Orders, at: Callable[..., TickInput]
-) -> None:
+def test_start_position_mismatch_stops_the_robot_and_is_reported(orders: Orders, at: Callable[..., TickInput]) -> None:
     robot = Agent(orders(count=1, start=np.array([3.0, 0.0, 1.0])))
     for tick in range(3):
-        response = robot.tick(at(tick))  # odometry that counts from where it was switched on
+        response = robot.tick(at(tick))  # odometry relative to the power-on position
         assert response.status is not None
         assert response.status.mode == "odom says 0.0, 0.0, the scenario 3.0, 0.0"
-        assert decode(response.frame).position == (0.0, 0.0, 1.0)  # where it is, so that the others avoid it
+        assert decode(response.frame).position == (0.0, 0.0, 1.0)  # the measured position, so that others avoid it
         assert not response.command.linear.any()
     assert robot.tick(at(3, (2.9, 0.1, 1.0))).command.linear.any()
 
 
 @pytest.mark.parametrize(("place", "away"), [((0.0, 3.0, 1.0), 3.0), ((0.0, 0.0, 6.0), 5.0)])
-def test_a_robot_that_was_steered_away_by_hand_does_not_drive_back_by_itself(
+def test_manually_displaced_robot_does_not_drive_back_by_itself(
     orders: Orders, at: At, place: tuple[float, float, float], away: float
 ) -> None:
-    """Nor does one whose odometry jumped, also in altitude."""
+    """The same applies after an odometry jump, horizontal or vertical."""
     robot = Agent(orders(count=1))
     robot.tick(at(0))
     response = robot.tick(at(1, place))
     assert response.status.mode == f"{away:.1f} m off its reference: bring it back, or start it anew"
     assert not response.command.linear.any()
-    assert robot.tick(at(2, (0.0, 0.1, 1.0))).command.linear.any()  # brought back
+    assert robot.tick(at(2, (0.0, 0.1, 1.0))).command.linear.any()  # moved back to its setpoint
 
 
-def test_a_drone_that_is_off_its_reference_lands_where_it_is(orders: Orders, at: At) -> None:
+def test_drone_with_a_large_tracking_error_lands_in_place(orders: Orders, at: At) -> None:
     robot = Agent(orders(count=1))
     robot.tick(at(0))
     robot.order("land")
@@ -319,12 +320,12 @@ def test_a_drone_that_is_off_its_reference_lands_where_it_is(orders: Orders, at:
     assert down[2] < -0.1
 
 
-def test_who_is_given_every_second_tick_only_still_takes_turns(orders: Orders, at: At) -> None:
+def test_sequence_number_takes_both_parities_when_every_second_tick_is_skipped(orders: Orders, at: At) -> None:
     robot = Agent(orders(count=1))
     assert len({decode(robot.tick(at(tick)).frame).sequence % 2 for tick in range(100, 108, 2)}) == 2
 
 
-def test_a_robot_whose_clock_is_set_after_its_restart_is_believed(orders: Orders, at: At) -> None:
+def test_frames_are_accepted_from_a_robot_whose_clock_is_set_after_its_restart(orders: Orders, at: At) -> None:
     listener, first, again = Agent(orders(index=1)), Agent(orders()), Agent(orders())
     listener.tick(at(5000, (0.0, 2.0, 1.0), (first.tick(at(5000)).frame,)))
     again.tick(at(7))

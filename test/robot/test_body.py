@@ -1,4 +1,4 @@
-"""A robot's vehicle as others count on it: where it trails and rests, whether it strays, jumps, or goes by itself."""
+"""Vehicles with inertia: trail, stopping point, tracking error, odometry jumps and motion outside the swarm's control."""
 
 from __future__ import annotations
 
@@ -47,12 +47,12 @@ def tick_input(
 
 
 def trail_of(response: TickOutput) -> Trail:
-    """Return what a robot says of its own, before what it passes on."""
+    """Return the sender's own trail, which precedes the relayed ones."""
     return next(each for each in messages_of(decode(response.frame)) if isinstance(each, Trails)).entries[0]
 
 
 @given(speed=st.floats(0.0, 8.0), turn=st.floats(-math.pi, math.pi))
-def test_a_body_rests_as_far_on_as_its_data_say_whatever_its_heading(speed: float, turn: float) -> None:
+def test_stopping_point_follows_the_vehicle_model_at_any_heading(speed: float, turn: float) -> None:
     nose = np.array([0.0, 0.0, math.sin(turn / 2), math.cos(turn / 2)])
     seen = Odometry(0, np.array([1.0, 2.0, 3.0]), nose, np.array([speed, 0.0, 0.0]), np.zeros(3))
     way = rest_point(COPTER, seen) - seen.position
@@ -60,16 +60,16 @@ def test_a_body_rests_as_far_on_as_its_data_say_whatever_its_heading(speed: floa
     assert way == pytest.approx([far * math.cos(turn), far * math.sin(turn), 0.0], abs=1e-9)
 
 
-def test_the_point_ahead_of_an_axle_also_comes_to_rest_where_the_rover_turns() -> None:
+def test_stopping_point_of_a_rovers_lookahead_point_includes_the_yaw_rate() -> None:
     seen = Odometry(0, np.zeros(3), np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.array([0.0, 0.0, 0.5]))
     assert rest_point(HUSKY, seen)[:2] == pytest.approx([0.4, 0.2 * 0.2 + 0.2**2 / 2], abs=1e-9)  # at 0.4 * 0.5 m/s
 
 
 def swing(law: Callable[[np.ndarray], float]) -> float:
-    """Return how far a copter still swings after 20 s that is told to go on by 0.6 m, m.
+    """Return a copter's remaining oscillation, in m peak to peak, 20 s after a setpoint step of 0.6 m.
 
-    Its autopilot changes velocity with a limited jerk and acceleration, as ArduCopter does by default (5 m/s^3,
-    2.5 m/s^2), 0.15 s after it was told, and its body follows with a lag.
+    The autopilot limits jerk and acceleration as ArduCopter does by default (5 m/s^3, 2.5 m/s^2) and has a dead time of
+    0.15 s. The airframe follows with a first-order lag.
     """
     place, speed, shaped, push, told = 0.0, 0.0, 0.0, 0.0, [0.0] * 3
     seen = []
@@ -89,16 +89,16 @@ def swing(law: Callable[[np.ndarray], float]) -> float:
     return max(seen[400:]) - min(seen[400:])
 
 
-def test_a_copter_comes_to_rest_at_its_reference() -> None:
+def test_copter_settles_at_its_setpoint() -> None:
     assert swing(lambda gap: float(follow(COPTER, 0.0, gap, np.zeros(3), 3.0).linear[0])) < 0.01
-    assert swing(lambda gap: FOLLOW_GAIN * float(gap[0])) > 0.5  # as a vehicle without inertia is led
+    assert swing(lambda gap: FOLLOW_GAIN * float(gap[0])) > 0.5  # baseline: the controller for vehicles without inertia
 
 
-def test_a_robot_tells_where_its_body_trails(orders: Orders) -> None:
+def test_robot_broadcasts_its_trail(orders: Orders) -> None:
     robot, other = copters(orders), copters(orders, index=1)
     place, speed = np.array([0.0, 0.0, 4.0]), 0.0
     heard: tuple[bytes, ...] = ()
-    for tick in range(150):  # an ideal body: it is where its tail is
+    for tick in range(150):  # an ideal vehicle, always at the tail of its trail
         response = robot.tick(tick_input(tick, place, (speed, 0, 0), heard))
         heard = (other.tick(tick_input(tick, (0, 9, 4), frames=(response.frame,))).frame,)
         trail = trail_of(response)
@@ -112,7 +112,7 @@ def test_a_robot_tells_where_its_body_trails(orders: Orders) -> None:
     assert other.neighbours.places.tails()[0] == pytest.approx(np.array(trail.tail))
 
 
-def test_who_is_carried_off_gives_way_and_needs_more_room_from_then_on(orders: Orders) -> None:
+def test_disturbed_robot_moves_its_setpoint_and_requests_more_separation(orders: Orders) -> None:
     robot, other = copters(orders), copters(orders, index=1)
     heard: tuple[bytes, ...] = ()
     for tick in range(60):
@@ -131,7 +131,7 @@ def test_who_is_carried_off_gives_way_and_needs_more_room_from_then_on(orders: O
 
 
 @pytest.mark.parametrize("away", [0.7, 0.95])
-def test_who_jumps_stands_until_its_reference_is_where_its_body_is_said_to_be(orders: Orders, away: float) -> None:
+def test_odometry_jump_stops_the_robot_until_the_setpoint_reaches_the_new_position(orders: Orders, away: float) -> None:
     robot = copters(orders, count=1)
     for tick in range(5):
         robot.tick(tick_input(tick, (0, 0, 4)))
@@ -145,10 +145,10 @@ def test_who_jumps_stands_until_its_reference_is_where_its_body_is_said_to_be(or
         assert not response.command.linear.any()
     assert said[0] == f"odometry jumped by {away:.2f} m: stands until its reference is there"
     assert said[-1] == "moving"
-    assert response.status.strays == 0.0  # nothing has carried it
+    assert response.status.strays == 0.0  # a jump is not a disturbance
 
 
-def test_one_measurement_that_is_off_is_no_jump_for_longer_than_it_lasts(orders: Orders) -> None:
+def test_single_odometry_outlier_stops_the_robot_for_one_tick_only(orders: Orders) -> None:
     robot = copters(orders, count=1)
     modes = []
     for tick in range(8):
@@ -158,7 +158,7 @@ def test_one_measurement_that_is_off_is_no_jump_for_longer_than_it_lasts(orders:
     assert [mode.partition(" ")[0] for mode in modes] == ["moving"] * 5 + ["odometry", "moving", "moving"]
 
 
-def test_a_vehicle_that_goes_by_itself_is_told_of_and_tied_to_nobody(orders: Orders) -> None:
+def test_uncontrolled_vehicle_is_announced_and_drops_its_links(orders: Orders) -> None:
     robot, other = copters(orders), copters(orders, index=1)
     heard: tuple[bytes, ...] = ()
     for tick in range(70):
@@ -177,10 +177,10 @@ def test_a_vehicle_that_goes_by_itself_is_told_of_and_tied_to_nobody(orders: Ord
     assert trail_of(response).adrift
     assert answer.status.held == response.status.held == ()
     assert other.neighbours is not None
-    assert other.neighbours.positions([0])[0, 2] < 2.6  # where it would rest: others keep clear of that
+    assert other.neighbours.positions([0])[0, 2] < 2.6  # the stopping point, which others avoid
 
 
-def test_a_vehicle_that_waits_on_the_ground_keeps_the_links_of_its_start(orders: Orders) -> None:
+def test_vehicle_waiting_on_the_ground_keeps_its_initial_links(orders: Orders) -> None:
     robot = copters(orders)
     for tick in range(40):
         response = robot.tick(tick_input(tick, (0, 0, 0.1), away="on the ground, disarmed: waits for an order"))
@@ -190,11 +190,11 @@ def test_a_vehicle_that_waits_on_the_ground_keeps_the_links_of_its_start(orders:
     assert not trail_of(response).adrift
 
 
-def test_who_is_carried_far_off_in_the_air_stands_until_its_reference_is_there_and_goes_on(orders: Orders) -> None:
+def test_drone_blown_far_off_stops_until_the_setpoint_catches_up_and_then_resumes(orders: Orders) -> None:
     robot = copters(orders, count=1)
     modes = []
     for tick in range(120):
-        off = min(0.1 * max(tick - 20, 0), 3.0)  # m, faster than the reference may give way
+        off = min(0.1 * max(tick - 20, 0), 3.0)  # m, faster than the setpoint may follow
         response = robot.tick(tick_input(tick, (0, -off, 4)))
         assert response.status is not None
         modes.append(response.status.mode)
@@ -204,8 +204,8 @@ def test_who_is_carried_far_off_in_the_air_stands_until_its_reference_is_there_a
     assert modes[-1] == "moving"
 
 
-def test_a_reference_stays_where_others_presume_it_while_its_robot_hears_nobody(orders: Orders) -> None:
-    robot = copters(orders)  # alone it is a minority, and stands before the other one presumes it dead
+def test_setpoint_stays_fixed_while_the_robot_receives_no_frames(orders: Orders) -> None:
+    robot = copters(orders)  # a minority on its own, it stops before the other robot declares it lost
     references = []
     for tick in range(200):
         response = robot.tick(tick_input(tick, (0, 0.9 if tick > 150 else 0, 4)))
@@ -216,7 +216,7 @@ def test_a_reference_stays_where_others_presume_it_while_its_robot_hears_nobody(
 
 
 @pytest.mark.parametrize(("told", "counts"), [(0.3, 0.3), (1e6, most_room(COPTER.reach))])
-def test_room_is_what_was_said_last_and_no_liar_takes_all_there_is(orders: Orders, told: float, counts: float) -> None:
+def test_extra_margin_is_the_latest_reported_value_and_is_capped(orders: Orders, told: float, counts: float) -> None:
     robot = copters(orders, count=3)
     robot.tick(tick_input(0, (0, 0, 4)))
     table = robot.neighbours
@@ -229,7 +229,7 @@ def test_room_is_what_was_said_last_and_no_liar_takes_all_there_is(orders: Order
         assert table.separation[1] == pytest.approx(least + (counts if room else 0.0))
 
 
-def test_who_goes_by_itself_says_where_it_will_be_when_that_is_heard(orders: Orders) -> None:
+def test_uncontrolled_vehicle_broadcasts_its_position_predicted_to_the_end_of_the_period(orders: Orders) -> None:
     robot = copters(orders, count=1)
     for tick in range(40):
         home = "flies home by itself" if tick > 30 else ""
@@ -238,20 +238,20 @@ def test_who_goes_by_itself_says_where_it_will_be_when_that_is_heard(orders: Ord
     assert trail_of(response).x - trail_of(response).tail[0] == pytest.approx(COPTER.stopping(5.0))
 
 
-def test_one_without_inertia_that_goes_by_itself_takes_its_reference_along(orders: Orders) -> None:
+def test_setpoint_follows_an_uncontrolled_vehicle_without_inertia(orders: Orders) -> None:
     robot = Agent(orders(count=1, vehicle=VEHICLES["multirotor"]))
     for tick in range(20):
         response = robot.tick(tick_input(tick, (0.1 * tick, 0, 1), away="a pilot steers" if tick else ""))
     assert decode(response.frame).position == pytest.approx((1.9, 0, 1))
 
 
-def test_a_rover_with_inertia_is_on_the_ground_whatever_its_odometry_counts_altitude_from(orders: Orders) -> None:
+def test_rover_with_inertia_is_at_ground_level_for_any_altitude_datum(orders: Orders) -> None:
     peer = Peer("r0", HUSKY.radius, HUSKY.reach, HUSKY.speed, trails=True)
     rover = Agent(orders(count=1, vehicle=HUSKY, roster=(peer,)))
     trail = trail_of(rover.tick(tick_input(0, (0, 0, 120.0))))
     assert trail.z == trail.tail[2] == HUSKY.height
 
 
-def test_drivers_of_version_0_1_find_what_they_follow_with() -> None:
+def test_helpers_that_version_0_1_drivers_import_remain_available() -> None:
     assert vehicle.heading_of(np.array([0.0, 0.0, 1.0, 0.0])) == pytest.approx(math.pi)
-    assert not hasattr(vehicle, "lead")  # nothing else
+    assert not hasattr(vehicle, "lead")  # no other name is re-exported

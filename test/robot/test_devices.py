@@ -1,4 +1,4 @@
-"""What devices answer: where frames are sealed, only what they signed is believed."""
+"""Replies from devices: with authentication enabled, a robot accepts only those that the device signed."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def trust(seal: Sealing = "identity", expires: int = 0) -> Trust:
 
 
 @pytest.mark.parametrize("seal", ["identity", "group"])
-def test_what_the_device_signed_is_heard_also_where_robots_share_a_key(seal: Sealing) -> None:
+def test_signed_reply_is_accepted_with_identity_and_group_keys(seal: Sealing) -> None:
     devices = Devices(trust(seal))
     assert devices.heard(EXECUTOR, voice(KEY, b"us")(SAID), 0) == SAID
     assert not devices.refused
@@ -38,13 +38,13 @@ def test_what_the_device_signed_is_heard_also_where_robots_share_a_key(seal: Sea
     ],
     ids=["unsigned", "nothing", "other key", "other swarm", "other purpose", "no such device"],
 )
-def test_anything_else_is_refused_and_counted(who: str, packet: bytes, cause: str) -> None:
+def test_invalid_reply_is_rejected_and_counted(who: str, packet: bytes, cause: str) -> None:
     devices = Devices(trust())
     assert devices.heard(who, packet, 0) is None
     assert devices.refused == {cause: 1}
 
 
-def test_a_key_counts_for_nothing_from_the_second_at_which_it_expires() -> None:
+def test_key_is_rejected_from_the_second_at_which_it_expires() -> None:
     devices, packet = Devices(trust(expires=100)), voice(KEY, b"us")(SAID)
     assert devices.heard(EXECUTOR, packet, 99) == SAID
     assert devices.heard(EXECUTOR, packet, 100) is None
@@ -59,10 +59,10 @@ def test_no_altered_byte_is_accepted(place: int, change: int) -> None:
 
 
 @given(st.binary(max_size=200))
-def test_whatever_comes_never_raises(packet: bytes) -> None:
+def test_random_bytes_never_raise(packet: bytes) -> None:
     assert Devices(trust()).heard(EXECUTOR, packet, 0) is None
 
 
 @pytest.mark.parametrize("nobody", [None, trust("none")])
-def test_without_seals_whoever_answers_is_believed(nobody: Trust | None) -> None:
+def test_any_reply_is_accepted_without_authentication(nobody: Trust | None) -> None:
     assert Devices(nobody).heard(EXECUTOR, SAID, 0) == SAID

@@ -1,4 +1,4 @@
-"""Position errors that robots report at run time reach the others, also second-hand."""
+"""Position error bounds that a robot reports at run time reach the others, also through relays."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CHAIN = """
 
 
 class Chain:
-    """Three hovering drones, of which the first and the last do not hear each other."""
+    """Three hovering drones in a row; the first and the last are out of each other's radio range."""
 
     def __init__(self):
         scenario = parse(CHAIN, "chain")
@@ -32,7 +32,7 @@ class Chain:
         self.frames, self.tick = [b""] * 3, 0
 
     def run(self, ticks, first, off=0.0):
-        """Return what the last drone knows of the others after some ticks."""
+        """Run for `ticks` ticks and return the last drone's neighbour table."""
         for _ in range(ticks):
             frames = []
             for index, agent in enumerate(self.agents):
@@ -45,7 +45,7 @@ class Chain:
         return self.agents[2].neighbours
 
 
-def test_a_reported_error_widens_the_bound_until_it_is_over():
+def test_reported_error_widens_the_bound_only_while_it_lasts():
     chain = Chain()
     for reported, expected in (((0.8, 0.2), (2.0, 1.0)), ((4.0, 2.0), (5.0, 2.5)), ((0.0, 0.0), (2.0, 1.0))):
         known = chain.run(4, VehicleState(LifeState.IN_SWARM, Fix.GOOD, *reported))
@@ -54,7 +54,7 @@ def test_a_reported_error_widens_the_bound_until_it_is_over():
 
 def test_a_drone_without_a_position_is_a_growing_column():
     known = Chain().run(42, VehicleState(LifeState.FAILSAFE, Fix.LOST))
-    assert known.wide[0] == pytest.approx(2.0 + 5.0 * 2.0, abs=0.11)  # 5 m/s for 40 ticks; two are the relay's
+    assert known.wide[0] == pytest.approx(2.0 + 5.0 * 2.0, abs=0.11)  # 5 m/s for 40 ticks; relaying takes two more
     assert known.descends(0)
 
 
@@ -66,7 +66,7 @@ def test_a_misplaced_robot_is_avoided_at_its_start_too():
 
 
 @pytest.mark.parametrize("words", [[[9, 1, 1.0, 0.0]], [[0, 1, 1.0, 0.0]], [[2, 99, 1.0, 0.0]], [[2, 1, -1.0]], "x"])
-def test_reports_of_strangers_of_oneself_from_the_future_or_out_of_range_are_ignored(words):
+def test_unknown_own_future_and_malformed_reports_are_ignored(words):
     bounds = ErrorBounds(0, 3)
     assert not bounds.hear(1, 5, [Raw(msgspec.msgpack.encode(words))])
     assert not bounds.reports

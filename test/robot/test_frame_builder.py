@@ -1,4 +1,4 @@
-"""A frame is put together by what is more urgent, and always fits."""
+"""A frame is filled in order of priority and never exceeds its byte budget."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ BEACON = decode_frame(encode(PLAIN))
 
 
 def message(size: int) -> Raw:
-    """Any message of so many bytes, at least 3."""
+    """Return an arbitrary message of `size` bytes, at least 3."""
     return Raw(
         msgspec.msgpack.encode(["x" * (size - 2)])
         if size < 34
@@ -26,7 +26,7 @@ def message(size: int) -> Raw:
 
 
 @given(st.lists(st.integers(3, 400), max_size=40))
-def test_what_is_offered_is_said_as_long_as_it_fits(sizes: list[int]) -> None:
+def test_offered_messages_are_included_while_they_fit(sizes: list[int]) -> None:
     speech, said = FrameBuilder(BEACON), []
     for size in sizes:
         before = speech.left
@@ -38,11 +38,11 @@ def test_what_is_offered_is_said_as_long_as_it_fits(sizes: list[int]) -> None:
             assert speech.left == before
     data = speech.frame()
     assert list(decode(data).messages) == said
-    # what is kept back for the length of a long list is all that may be left unused
+    # only the bytes reserved for the header of a long list may remain unused
     assert ROOM - len(data) - speech.left == (0 if len(said) > 15 else 2)
 
 
-def test_nothing_is_offered_into_what_must_stay_free() -> None:
+def test_offered_message_does_not_use_reserved_bytes() -> None:
     speech = FrameBuilder(BEACON)
     speech.offer((message(100),), spare=speech.left - 99)
     assert decode(speech.frame()).messages == ()
@@ -50,14 +50,14 @@ def test_nothing_is_offered_into_what_must_stay_free() -> None:
     assert len(decode(speech.frame()).messages) == 1
 
 
-def test_what_is_too_much_is_no_frame() -> None:
+def test_oversized_frame_raises() -> None:
     speech = FrameBuilder(BEACON)
     speech.add((message(LONGEST),))
     with pytest.raises(FrameError):
         speech.frame()
 
 
-def test_a_note_that_is_too_long_is_not_said() -> None:
+def test_oversized_note_is_omitted() -> None:
     words = msgspec.msgpack.encode(bytes(WORDS - 3))
     assert len(words) == WORDS
     assert len(note("go_to", words)) == 1
@@ -66,7 +66,7 @@ def test_a_note_that_is_too_long_is_not_said() -> None:
     assert len(encode(msgspec.structs.replace(PLAIN, messages=note("x" * 16, words)))) < ROOM
 
 
-def test_a_frame_for_a_smaller_network_has_less_room() -> None:
+def test_frame_respects_a_smaller_byte_budget() -> None:
     speech, room = FrameBuilder(BEACON, 1000), 0
     while speech.left >= 100:
         speech.offer((message(100),))

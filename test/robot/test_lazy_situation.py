@@ -1,4 +1,4 @@
-"""Our own laws see the same as those of users, who get all of it at once."""
+"""The lazy situation of the shipped behaviours equals the fully evaluated one that user behaviours receive."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ FIELDS = {name: getattr(Situation, name) for name in dir(Situation) if not name.
 
 
 @pytest.mark.parametrize("vehicle", ["rover", "multirotor"])
-def test_each_part_and_answer_is_the_same(vehicle: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lazy_and_full_situation_agree_in_every_field_and_query(vehicle: str, monkeypatch: pytest.MonkeyPatch) -> None:
     ask, pushed = BehaviourArbiter.situation, []
 
     def situation(self: BehaviourArbiter, context: object) -> Situation:
         lazy = ask(self, context)
-        if lazy.tick % 20 == 3:  # what it has holds for this tick alone
+        if lazy.tick % 20 == 3:  # the lazy situation is valid during this tick only
             _compare(lazy, whole(lazy))
             pushed.append(lazy.repulsion(2.0, 1.0))
         return lazy
@@ -48,7 +48,7 @@ def _compare(lazy: Situation, all_of_it: Situation) -> None:
     assert isinstance(all_of_it, Situation)
     for name, kind in FIELDS.items():
         if callable(kind) or name in {"waypoint", "beside"}:
-            continue  # asked below
+            continue  # compared below
         one, other = getattr(lazy, name), getattr(all_of_it, name)
         np.testing.assert_array_equal(one, other, err_msg=name)
         assert np.shape(one) == np.shape(other), name

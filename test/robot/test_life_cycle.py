@@ -24,12 +24,12 @@ WORLD = """
  robots: [{name: c, vehicle: copter_450, position_m: [0, 0, 3]}], mission: {behaviour: go_to, goal_m: [4, 0]},
  control: {rate_hz: 10}, duration_s: 9}
 """
-RATE, GROUND, TOP = 10, 0.15, 1.5  # TOP: the floor and the tracking bound
+RATE, GROUND, TOP = 10, 0.15, 1.5  # TOP: the minimum altitude plus the tracking error bound
 LEVEL = np.array([0.0, 0.0, 0.0, 1.0])
 
 
 class Drone:
-    """A node, and an ideal vehicle whose driver does exactly what the key ``armed`` says."""
+    """A robot node with an ideal vehicle whose driver follows the status key ``armed`` exactly."""
 
     def __init__(self, kind=Agent, armed=False):
         scenario = parse(WORLD % str(armed).lower(), "one")
@@ -192,7 +192,7 @@ def test_armed_true_allows_one_take_off_also_across_a_restart():
     assert (drone.run(5.0).state, drone.starts) == (LifeState.LANDED, 1)
 
 
-def test_an_arm_that_cannot_be_carried_out_lapses():
+def test_arm_order_expires_if_it_cannot_be_executed():
     drone = Drone()
     drone.agent.unready = "its disk is full"
     drone.run(0.1)
@@ -212,7 +212,7 @@ def test_a_drone_does_not_take_off_when_its_battery_is_changed():
     assert (drone.run(3.0).reason, drone.starts) == (Reason.DISARMED, 0)
 
 
-def test_a_misplaced_drone_does_not_take_off_when_it_is_carried_to_its_place():
+def test_misplaced_drone_does_not_take_off_when_carried_to_its_start_position():
     drone = Drone()
     drone.position = np.array([1.0, 0.0, GROUND])
     drone.run(0.1)
@@ -230,7 +230,7 @@ def test_a_restart_does_not_bypass_the_start_check():
     assert (drone.run(3.0).reason, drone.starts) == (Reason.MISPLACED, 0)
 
 
-def test_a_node_that_restarts_in_the_air_goes_on():
+def test_node_that_restarts_in_flight_continues():
     drone = flying()
     drone.start(True)
     assert (drone.run(3.0).state, drone.state) == (LifeState.IN_SWARM, LifeState.IN_SWARM)
@@ -255,7 +255,7 @@ def test_an_unreadable_record_counts_as_a_halt():
 
 
 @pytest.mark.parametrize(("orders", "lands"), [(("halt", "disarm"), True), (("disarm", "halt"), False)])
-def test_of_a_halt_and_a_disarm_the_later_one_counts(orders, lands):
+def test_later_of_halt_and_disarm_takes_precedence(orders, lands):
     drone = flying()
     for order in orders:
         drone.agent.order(order)

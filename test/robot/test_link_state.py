@@ -1,4 +1,4 @@
-"""Each robot's estimate of the network's algebraic connectivity: exact for what it knows, silent where it does not."""
+"""Each robot's estimate of algebraic connectivity: exact if it knows the whole graph, otherwise None."""
 
 from __future__ import annotations
 
@@ -31,23 +31,23 @@ def told(*claims: LinkClaim) -> tuple[Raw]:
     return (packed(LinkClaims(claims)),)
 
 
-# --- degenerate
+# --- degenerate cases
 
 
-def test_one_robot_alone_has_no_connectivity() -> None:
+def test_single_robot_has_zero_connectivity() -> None:
     alone = LinkState(0, 1, EPOCH, LOST_AFTER, EVERY)
     alone.look(0, b"", ())
     assert alone.lambda2 == 0.0
     assert alone.claims() == ()
 
 
-def test_a_robot_that_has_heard_nothing_of_another_does_not_guess() -> None:
+def test_no_estimate_without_data_from_every_robot() -> None:
     network = Network(path(3), loss=1.0)
     network.run(50)
     assert network.estimates() == [None] * 3
 
 
-def test_a_link_that_only_one_end_claims_is_none() -> None:
+def test_link_advertised_by_one_end_only_does_not_count() -> None:
     robot = LinkState(0, 2, EPOCH, LOST_AFTER, EVERY)
     hear(robot, said(1, 0, b""))
     robot.look(0, pack_ids([1]), ())
@@ -57,19 +57,19 @@ def test_a_link_that_only_one_end_claims_is_none() -> None:
     assert robot.lambda2 == pytest.approx(2.0)  # two nodes and a link
 
 
-# --- the number
+# --- accuracy
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("loss", [0.0, 0.3])
 @pytest.mark.parametrize("name", GRAPHS)
-def test_twenty_robots_know_it_within_a_hundred_ticks(name: str, loss: float) -> None:
+def test_estimates_of_twenty_robots_are_exact_within_a_hundred_ticks(name: str, loss: float) -> None:
     links = GRAPHS[name]
     true = algebraic_connectivity(links)  # 0.0246 for the path
     for seed in range(2):
         network = Network(links, seed, loss, delay=2 if loss else 0)
         network.run(100)
-        # asked for: 5 %; what is known is exact but for the order of sums
+        # the requirement is 5 %; the estimate is exact up to rounding
         assert network.estimates() == pytest.approx([true] * 20, rel=1e-9)
 
 
@@ -86,21 +86,21 @@ def test_power_iteration_would_still_be_far_off_after_a_hundred_rounds() -> None
 
 
 @pytest.mark.slow
-def test_a_hundred_robots_know_it_too() -> None:
+def test_estimates_of_a_hundred_robots_are_exact() -> None:
     links = random_geometric(100, 0.2, np.random.default_rng(0))
     network = Network(links, loss=0.2)
     network.run(150)
     assert network.estimates() == pytest.approx([algebraic_connectivity(links)] * 100, rel=1e-9)
 
 
-# --- change
+# --- changing graphs
 
 
 @pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(st.integers(2, 9), st.integers(0, 2**32 - 1), st.floats(0.0, 0.4))
-def test_any_network_that_stops_changing_is_known(count: int, seed: int, loss: float) -> None:
-    """Also one in parts: nobody then hears of the others, and nobody guesses."""
+def test_estimates_converge_on_any_graph_that_stops_changing(count: int, seed: int, loss: float) -> None:
+    """In a disconnected network, no robot receives data from the other components, so none gives an estimate."""
     rng = np.random.default_rng(seed)
     upper = np.triu(rng.random((count, count)) < 0.5, 1).astype(float)
     network = Network(cycle(count), seed, loss)
@@ -111,16 +111,16 @@ def test_any_network_that_stops_changing_is_known(count: int, seed: int, loss: f
     assert network.estimates() == ([pytest.approx(true)] if true > 0.0 else [None]) * count
 
 
-def test_old_claims_are_not_relied_upon() -> None:
+def test_stale_advertisements_are_not_used() -> None:
     network = Network(path(4))
     network.run(60)
     assert None not in network.estimates()
-    network.links = np.zeros((4, 4))  # all fall silent to each other
+    network.links = np.zeros((4, 4))  # all links fail
     network.run(LOST_AFTER + 2 * EPOCH)
     assert network.estimates() == [None] * 4
 
 
-def test_the_dead_are_left_out() -> None:
+def test_lost_robots_are_excluded() -> None:
     network = Network(path(4))
     network.run(60)
     network.dead = {3}
@@ -128,10 +128,10 @@ def test_the_dead_are_left_out() -> None:
     assert network.estimates() == pytest.approx([1.0] * 3)  # a path of three
     network.dead = {1}
     network.run(EPOCH)
-    assert network.estimates() == [0.0] * 3  # known to be split
+    assert network.estimates() == [0.0] * 3  # known to be disconnected
 
 
-def test_a_later_claim_replaces_an_earlier_one_and_never_the_other_way() -> None:
+def test_newer_advertisement_replaces_an_older_one_but_not_vice_versa() -> None:
     robot = LinkState(0, 3, EPOCH, LOST_AFTER, EVERY)
     late, early = said(1, 2 * EPOCH, pack_ids([0, 2])), said(1, 0, b"")
     for frame in (late, early, said(2, 2 * EPOCH, pack_ids([1]))):
@@ -144,30 +144,30 @@ def test_a_later_claim_replaces_an_earlier_one_and_never_the_other_way() -> None
 @pytest.mark.parametrize(
     "claim",
     [
-        LinkClaim(1, 2**53, b"\xff"),  # of an epoch that the frame can't know: believed once, it would stay for ever
-        LinkClaim(0, 0, b"\xff"),  # about the robot itself
-        LinkClaim(200, 0, b"\xff"),  # about a stranger
-        LinkClaim(1, 0, b"\xff\xff"),  # of robots that are not in the roster: passed on it would take others' room
+        LinkClaim(1, 2**53, b"\xff"),  # from a future epoch: once accepted, it would never be replaced
+        LinkClaim(0, 0, b"\xff"),  # about the receiver itself
+        LinkClaim(200, 0, b"\xff"),  # about an index outside the roster
+        LinkClaim(1, 0, b"\xff\xff"),  # links to robots outside the roster: relaying it would waste bytes
     ],
 )
-def test_a_claim_that_nobody_can_make_is_ignored(claim: LinkClaim) -> None:
+def test_impossible_advertisement_is_ignored(claim: LinkClaim) -> None:
     robot = LinkState(0, 3, EPOCH, LOST_AFTER, EVERY)
     hear(robot, said(2, 5, pack_ids([0]), told(claim)))
     hear(robot, said(1, 5, b""))
     robot.look(5, pack_ids([2]), ())
-    assert robot.lambda2 == 0.0  # robot 1 holds nothing
+    assert robot.lambda2 == 0.0  # robot 1 maintains no link
     robot.look(5 + EVERY, pack_ids([2]), (1,))
     assert robot.lambda2 == pytest.approx(2.0)
 
 
-def test_bits_beyond_the_roster_mean_nothing() -> None:
+def test_bits_beyond_the_roster_are_ignored() -> None:
     robot = LinkState(0, 2, EPOCH, LOST_AFTER, EVERY)
     hear(robot, said(1, 0, b"\xff"))
     robot.look(0, pack_ids([1]), ())
     assert robot.lambda2 == pytest.approx(2.0)
 
 
-# --- what it costs
+# --- cost
 
 
 def test_the_eigenvalue_is_computed_only_when_the_graph_changed(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -180,42 +180,42 @@ def test_the_eigenvalue_is_computed_only_when_the_graph_changed(monkeypatch: pyt
     monkeypatch.setattr("swarm_consensus.robot.link_state.algebraic_connectivity", counted)
     link_state._connectivity.cache_clear()
     Network(path(6)).run(10 * EVERY)
-    assert len(calls) == 1  # once for all, as they run in one process
+    assert len(calls) == 1  # the robots run in one process and share the cache
 
 
-def test_all_do_not_compute_in_the_same_tick() -> None:
+def test_robots_compute_the_eigenvalue_in_different_ticks() -> None:
     network = Network(path(6))
     known = []
     for _ in range(3 * EVERY):
         network.run(1)
         known.append(sum(estimate is not None for estimate in network.estimates()))
-    assert np.diff(known).max() == 2  # in the last quarter of an epoch of 20 ticks, one after the other
+    assert np.diff(known).max() == 2  # staggered over the last quarter of a 20-tick epoch
 
 
-def test_a_claim_is_told_a_few_times_and_no_more() -> None:
+def test_advertisement_is_relayed_a_fixed_number_of_times() -> None:
     robot = LinkState(0, 9, EPOCH, LOST_AFTER, EVERY)
     for sender in range(1, 9):
         hear(robot, said(sender, 0, pack_ids([0])))
     told = [len(messages_of(said(0, 0, b"", robot.claims()))) for _ in range(20)]
-    assert told == [1] * 8 + [0] * 12  # 8 claims six times each, six in a frame
+    assert told == [1] * 8 + [0] * 12  # 8 advertisements, six times each, six per frame
     assert PER_FRAME == 6
 
 
-def test_where_more_is_new_than_frames_can_tell_the_newest_is_told_as_often_as_ever() -> None:
+def test_newest_advertisements_keep_their_repeat_count_under_overload() -> None:
     robot, told, epochs = LinkState(0, 200, EPOCH, LOST_AFTER, EVERY), Counter[int](), 30
     for epoch in range(epochs):
         for sender in range(1, 200):
             hear(robot, said(sender, epoch * EPOCH, b""))
         for _ in range(EPOCH):
             told.update(claim.robot for claim in decoded(robot.claims()) if claim.epoch == epochs - 1)
-    while messages := robot.claims():  # nothing is new any more
+    while messages := robot.claims():  # drain the queue
         told.update(claim.robot for claim in decoded(messages))
     assert told == dict.fromkeys(range(1, 200), TOLD)
 
 
 @pytest.mark.parametrize("anchored", [False, True])
 @pytest.mark.parametrize("count", [2, 20, 100, 256])
-def test_claims_leave_room_in_the_frame(count: int, anchored: bool) -> None:
+def test_advertisements_use_less_than_a_fifth_of_the_frame(count: int, anchored: bool) -> None:
     robot = LinkState(0, count, EPOCH, LOST_AFTER, EVERY, anchored)
     late = 2**36  # ticks: a century at 20 Hz, and an epoch of five bytes
     for sender in range(1, count):
@@ -230,7 +230,7 @@ def passed_on(*claims: LinkClaim, sender: int = 1, tick: int = 3 * EPOCH) -> Fra
     return replace(said(sender, tick, pack_ids([0]), told(*claims)), anchor=(1000, 0, 0))
 
 
-def test_what_others_said_is_news_once_and_never_of_an_epoch_to_come() -> None:
+def test_relayed_advertisement_is_accepted_once_and_never_from_a_future_epoch() -> None:
     robot = LinkState(0, 9, EPOCH, LOST_AFTER, EVERY, anchored=True)
     fresh = LinkClaim(5, 3, pack_ids([1]), (7000, -2000, 0))
     (news,) = hear(robot, passed_on(fresh))
@@ -242,7 +242,7 @@ def test_what_others_said_is_news_once_and_never_of_an_epoch_to_come() -> None:
 
 
 @pytest.mark.parametrize("anchored", [False, True])
-def test_anchors_are_passed_on_only_where_they_are_needed(anchored: bool) -> None:
+def test_anchors_are_relayed_only_where_they_are_needed(anchored: bool) -> None:
     robot = LinkState(0, 9, EPOCH, LOST_AFTER, EVERY, anchored)
     hear(robot, passed_on())
     ((_, _, _, anchor),) = [astuple(claim) for claim in decoded(robot.claims())]
@@ -257,21 +257,21 @@ def decoded(messages: Sequence[Raw]) -> tuple[LinkClaim, ...]:
     return claims.entries
 
 
-def test_where_everybody_is_is_known_of_those_who_were_heard_of() -> None:
+def test_network_view_has_positions_only_of_robots_with_an_advertisement() -> None:
     robot = LinkState(0, 4, EPOCH, LOST_AFTER, EVERY, anchored=True)
     hear(robot, passed_on(LinkClaim(2, 3, pack_ids([1]), (7000, -2000, 500))))
     robot.look(3 * EPOCH + 1, pack_ids([1]), (3,), (10, 20, 30))
     assert robot.network is not None
     np.testing.assert_array_equal(robot.network.places[:3], [[0.01, 0.02, 0.03], [1, 0, 0], [7, -2, 0.5]])
     assert np.isnan(robot.network.places[3]).all()
-    assert np.argwhere(robot.network.links).tolist() == [[0, 1], [1, 0]]  # 1 does not say that it holds one to 2
+    assert np.argwhere(robot.network.links).tolist() == [[0, 1], [1, 0]]  # 1 does not advertise a link to 2
 
 
-# --- whole robots
+# --- complete robots
 
 
 class Watcher:
-    """Keeps the last tick; an `Observer`."""
+    """An `Observer` that keeps the last tick record."""
 
     def observe(self, path: np.ndarray) -> None:
         pass
@@ -281,7 +281,7 @@ class Watcher:
 
 
 def at_rest(places: np.ndarray, loss: float) -> TickRecord:
-    """Run multirotors that stay where they are for a hundred ticks, over a lossy radio; return the last of them."""
+    """Run hovering multirotors for 100 ticks over a lossy radio and return the last tick record."""
     names = [f"r{i}" for i in range(len(places))]
     scenario = Scenario(
         file_version=1,
@@ -312,7 +312,7 @@ RING = 2.0 / (2 * np.sin(np.pi / 20)) * np.column_stack([np.cos(TURN), np.sin(TU
 
 
 def scattered(seed: int) -> np.ndarray:
-    """Spots each within 2.2 m of an earlier one, none nearer than 1 m to any."""
+    """Return 20 positions, each within 2.2 m of an earlier one and at least 1 m from all others."""
     rng = np.random.default_rng(seed)
     spots = [np.zeros(2)]
     while len(spots) < 20:
@@ -325,7 +325,7 @@ def scattered(seed: int) -> np.ndarray:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("places", [LINE, RING, scattered(0), scattered(1)], ids=["line", "ring", "a", "b"])
-def test_a_lossy_swarm_at_rest_knows_its_connectivity_within_a_hundred_ticks(places: np.ndarray) -> None:
+def test_stationary_swarm_estimates_connectivity_within_a_hundred_ticks_under_packet_loss(places: np.ndarray) -> None:
     record = at_rest(places, loss=0.3)
     says = np.zeros((20, 20), dtype=bool)
     for robot, held in enumerate(record.held):

@@ -1,4 +1,4 @@
-"""What a robot makes of whom it has not heard for long, or only by way of others."""
+"""The neighbour table: robots that are silent for a long time or known only through relayed state."""
 
 from __future__ import annotations
 
@@ -20,17 +20,17 @@ def said(sender: int, tick: int, held: tuple[int, ...] = (0,), sightings: tuple[
     return from_decoded(Heard(sender, tick, tick, (0.0, 3.0, 1.0), (0.0, 0.0, 0.0), links, False, told, (0, 0, 0)))
 
 
-def test_the_link_to_one_that_is_switched_on_late_is_kept_and_that_to_one_that_died_is_not(orders: Orders) -> None:
+def test_link_to_a_late_starter_is_kept_and_link_to_a_failed_robot_is_dropped(orders: Orders) -> None:
     table = Neighbours(orders(count=4), boot=0)
     table.update(said(2, 1))
     for tick in range(200):
         table.update(said(1, tick))
         table.look(HERE, tick)
     assert table.lost == (2, 3)
-    assert table.links.held == (1, 3)  # 3 was never heard of, and nobody moves before it is
+    assert table.links.held == (1, 3)  # 3 has not been seen yet, and no robot moves before it is
 
 
-def test_news_of_the_dead_that_come_late_count(orders: Orders) -> None:
+def test_late_updates_about_a_lost_robot_are_used(orders: Orders) -> None:
     table = Neighbours(orders(count=5, start_links=frozenset({1})), boot=0)
     table.update(said(3, 10, (1, 4)))
     table.update(said(4, 10, (3,)))
@@ -38,14 +38,14 @@ def test_news_of_the_dead_that_come_late_count(orders: Orders) -> None:
     for tick in range(300):
         table.update(said(1, tick, (0, 3)))
         table.update(said(2, tick))
-        if tick == 200:  # it had let go of the link that would have stopped it soon
+        if tick == 200:  # robot 3 had dropped the link that would have stopped it early
             table.update(said(2, tick, sightings=(Sighting(3, 60, 5.0, 5.0, 1.0),)))
             table.learn(tick, [LinkAdvertisement(3, 2, pack_ids((4,)), None)])
         walks.append(table.look(HERE, tick).rho[3])
     assert walks[150] < walks[250] == pytest.approx(102 * 0.05)  # m: for `lost_after` and two ticks, at 1 m/s
 
 
-def test_who_lived_after_the_last_news_of_its_place_may_be_farther_from_there(orders: Orders) -> None:
+def test_uncertainty_grows_for_a_robot_that_was_alive_after_its_last_position_update(orders: Orders) -> None:
     table = Neighbours(orders(count=4, start_links=frozenset({1})), boot=0)
     table.update(said(3, 10))
     rho = []
@@ -56,14 +56,14 @@ def test_who_lived_after_the_last_news_of_its_place_may_be_farther_from_there(or
             table.learn(tick, [LinkAdvertisement(3, tick // 20, b"", None)])
             table.update(
                 said(2, tick, sightings=(Sighting(3, 11, 0.0, 3.0, 1.0),))
-            )  # older than the claim: it goes on living
+            )  # older than the advertisement, so robot 3 stays alive
         rho.append(table.look(HERE, tick).rho[3])
         assert (3 in table.lost) == (tick > 280)
     assert rho[-1] >= 0.05 * (180 - 11)
 
 
 @pytest.mark.slow
-def test_a_long_chain_with_a_bad_radio_hears_that_most_of_it_live(orders: Orders) -> None:
+def test_long_chain_keeps_its_quorum_under_packet_loss(orders: Orders) -> None:
     count, rng = 30, np.random.default_rng(0)
     places = np.array([[4.5 * robot, 0.0, 1.0] for robot in range(count)])
     near = [[j for j in (i - 1, i + 1) if 0 <= j < count] for i in range(count)]

@@ -1,4 +1,4 @@
-"""Odometry that cannot be right, and odometry that counts altitude from elsewhere."""
+"""Implausible odometry, and odometry with a different altitude datum."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ ROVER = VEHICLES["rover"]
 
 
 @pytest.mark.parametrize("higher", [0.0, 0.8, 120.0])
-def test_rovers_whose_odometry_counts_altitude_from_elsewhere_keep_apart(orders: Orders, higher: float) -> None:
-    """Two that swap places, the second with another datum; on a slope it is the same."""
+def test_rovers_with_different_altitude_datums_keep_their_separation(orders: Orders, higher: float) -> None:
+    """Two rovers swap positions; the second has a different datum. A slope has the same effect."""
     poses = [[-1.5, 0.0, 0.0], [1.5, 0.05, math.pi]]  # m, m, rad
     agents = [
         Agent(orders(index=k, kind="rover", task=Task("go_to", goal=np.array([*poses[1 - k][:2], ROVER.height]))))
@@ -43,7 +43,7 @@ def test_rovers_whose_odometry_counts_altitude_from_elsewhere_keep_apart(orders:
             pose[1] += ahead * math.sin(pose[2])
             pose[2] += response.command.yaw_rate * PERIOD
         nearest = min(nearest, math.dist(poses[0][:2], poses[1][:2]))
-    assert 2.0 * ROVER.radius < nearest < 2.0  # they did meet
+    assert 2.0 * ROVER.radius < nearest < 2.0  # they came close without touching
 
 
 @pytest.mark.parametrize(
@@ -68,10 +68,8 @@ def test_a_drone_that_was_set_down_takes_off_again(orders: Orders, at: At) -> No
 
 
 @pytest.mark.parametrize(("turned", "stands"), [(0.2, False), (1.5, True)])
-def test_a_robot_whose_odometry_is_turned_against_the_scenario_stands(
-    orders: Orders, turned: float, stands: bool
-) -> None:
-    """It counts from where it was switched on: there its place is right, and its heading is not."""
+def test_start_heading_mismatch_stops_the_robot(orders: Orders, turned: float, stands: bool) -> None:
+    """Odometry relative to the power-on pose gives the right position here but the wrong heading."""
     robot = Agent(orders(count=1, kind="rover", start=np.array([0.0, 0.0, ROVER.height]), heading=2.0))
     nose = np.array([0.0, 0.0, math.sin(0.5 * (2.0 - turned)), math.cos(0.5 * (2.0 - turned))])
     seen = Odometry(0, np.array([0.0, 0.0, ROVER.height]), nose, np.zeros(3), np.zeros(3))

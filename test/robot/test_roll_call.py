@@ -1,4 +1,4 @@
-"""Robots that were never heard of hold nobody up, and nobody is elsewhere than others believe."""
+"""Roll call: absent robots do not block the swarm, and a robot that the others do not know stays at its start."""
 
 from __future__ import annotations
 
@@ -73,21 +73,21 @@ def orders(count: int) -> tuple[AgentConfig, ...]:
 
 
 class Trusting(RollCall):
-    """A mutant that goes as soon as it has waited, without asking who knows it."""
+    """A mutant that leaves after the waiting time without confirming which robots know about it."""
 
     def _may_go(self, dead: int, tick: int) -> bool:
         return self._knows_all or tick >= (self._due or 0)
 
 
 def unaware(kind: type[RollCall], seed: int) -> int:
-    """Count pairs of robots that both go far, while one never heard of the other, with a radio that does its worst."""
+    """Count pairs of robots that both leave their start while one does not know the other, over an adversarial radio."""
     rng = np.random.default_rng(seed)
     count = int(rng.integers(2, 7))
     calls, tables = [kind(config) for config in orders(count)], [Known() for _ in range(count)]
     begins = rng.integers(0, 60, count)
     begins[rng.random(count) < 0.2] = 10**9  # never switched on
-    works = rng.random((count, count)) < rng.uniform(0.2, 1.0)  # who can hear whom at all, one way
-    waiting: list[tuple[int, int, bytes | None, frozenset[int]]] = []  # due, receiver, words, who is news
+    works = rng.random((count, count)) < rng.uniform(0.2, 1.0)  # directed links that work at all
+    waiting: list[tuple[int, int, bytes | None, frozenset[int]]] = []  # due tick, receiver, payload, known robots
     wrong = 0
     for tick in range(200):
         for due, to, words, news in waiting:
@@ -107,27 +107,27 @@ def unaware(kind: type[RollCall], seed: int) -> int:
 
 
 @pytest.mark.source
-def test_nobody_goes_far_of_whom_another_that_does_never_heard():
+def test_robots_that_leave_their_start_all_know_each_other():
     assert not any(unaware(RollCall, seed) for seed in range(150))
 
 
-def test_that_needs_the_others_word():
+def test_mutant_that_skips_confirmation_leaves_while_unknown():
     assert any(unaware(Trusting, seed) for seed in range(20))
 
 
 def nearest(path: np.ndarray) -> float:
-    """Return how near any two robots came, m."""
+    """Return the minimum distance between any two robots, in m."""
     offset = path[:, :, :, None] - path[:, :, None]
     return float((np.sqrt((offset**2).sum(axis=-1)) + 99.0 * np.eye(path.shape[2])).min())
 
 
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
-def test_others_set_out_without_who_is_not_switched_on(seed):
+def test_swarm_starts_without_robots_that_are_switched_off(seed):
     path = true_path(parse(LATE % (0.2, 99, 99), "late"), seed)
     assert np.abs(path[-1, -1, :3, :2] - [[4, 0], [4, 1.5], [4, 3]]).max() < 0.3
     still = np.abs(path[:, -1, 3] - path[0, -1, 3]).max()
     assert still == 0.0
-    assert nearest(path) > 0.36  # bodies of two rovers touch there
+    assert nearest(path) > 0.36  # two rovers touch at this distance
 
 
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow)])
@@ -140,7 +140,7 @@ def test_late_comers_join_and_arrive(seed):
 
 def test_two_of_five_wait_for_the_majority():
     path = true_path(parse((LATE % (0.0, 99, 99)).replace("[-3, 3]}", "[-3, 3], joins_s: 99}"), "late"), 0)
-    assert np.abs(path[:, -1, :, :2] - path[0, -1, :, :2]).max() < 0.18  # as far as a rover strays
+    assert np.abs(path[:, -1, :, :2] - path[0, -1, :, :2]).max() < 0.18  # a rover's tracking error bound
 
 
 def row(count: int) -> tuple[AgentConfig, ...]:
@@ -152,7 +152,7 @@ def row(count: int) -> tuple[AgentConfig, ...]:
 
 
 def drive(agents: list[Agent], ticks: int):
-    """Run agents with ideal bodies and a perfect radio, and return their last statuses."""
+    """Run agents with ideal vehicles and a perfect radio, and return their last statuses."""
     places, frames = [agent.config.start for agent in agents], ()
     for tick in range(ticks):
         seen = [Odometry(tick, each, np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.zeros(3)) for each in places]
@@ -169,7 +169,7 @@ def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
 
 
 @pytest.mark.source
-def test_robots_set_out_beside_one_of_version_0_1_that_reports_no_view(monkeypatch):
+def test_swarm_starts_with_a_version_0_1_robot_that_reports_no_view(monkeypatch):
     agents = [*map(Agent, row(3))]
     agents[0]._roll_call.out = True
     monkeypatch.setattr(agents[0]._roll_call, "words", lambda _: None)

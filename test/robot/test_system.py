@@ -1,4 +1,4 @@
-"""Systems from a user's own modules: a part on each robot, a judge, and what happens where they fail."""
+"""User-defined systems: a component on each robot, a device, an evaluator, and how their failures are reported."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ duration_s: 4
 
 @pytest.fixture
 def module(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> str:
-    """Write a user's module, by a name that no other test has imported."""
+    """Write a user module under a name that no other test has imported."""
     name = f"tool_{abs(hash(request.node.name))}"
     (tmp_path / f"{name}.py").write_text(MODULE)
     monkeypatch.syspath_prepend(str(tmp_path))
@@ -111,42 +111,42 @@ def moved(verdict: Verdict) -> float:
     return max(verdict.metrics["path_length_m"].values())
 
 
-def test_parts_hear_each_other_and_the_judge_sees_what_they_tell(module: str) -> None:
+def test_components_exchange_messages_and_the_evaluator_sees_their_status(module: str) -> None:
     verdict = run(module)
     seen = verdict.metrics["tool"]
     assert verdict.held
-    assert min(each["heard"] for each in seen.values()) > 60  # of 80 ticks, less what the radio takes
+    assert min(each["heard"] for each in seen.values()) > 60  # 80 ticks, minus packet loss and latency
     assert [each["last"] for each in seen.values()] == ["[(1, 1)]", "[(0, 0)]"]
     assert moved(verdict) > 1.0
     assert {name: each["read"] < 19.0 for name, each in seen.items()} == {0: True, 1: False}  # a went west
 
 
-def test_a_part_can_hold_its_robot_or_lead_it_elsewhere(module: str) -> None:
+def test_component_can_stop_its_robot_or_override_its_velocity(module: str) -> None:
     assert moved(run(module, does="holds")) < 0.2
     led = run(module, does="pulls").metrics["path_length_m"]
-    assert led["b"] == pytest.approx(0.3 * 4.0, abs=0.2)  # m/s for s: the goal would be 3 m away
+    assert led["b"] == pytest.approx(0.3 * 4.0, abs=0.2)  # m/s times s; the goal would be 3 m away
 
 
 @pytest.mark.parametrize("where", ["hear", "act", "hold", "prefer", "say", "status"])
-def test_where_a_part_fails_its_robot_stands_and_names_the_line(module: str, where: str) -> None:
+def test_failing_component_stops_its_robot_and_reports_the_source_line(module: str, where: str) -> None:
     verdict = run(module, does="fails", where=where)
     assert moved(verdict) < 0.2
     assert "system tool failed: " in verdict.notes[0]
     assert verdict.notes[0].endswith(f"{module}.py:28: ValueError: {where}")
 
 
-def test_who_says_too_much_stands(module: str) -> None:
+def test_oversized_payload_stops_the_robot(module: str) -> None:
     verdict = run(module, does="shouts")
     assert "system tool says 307 bytes, must be at most 200" in verdict.notes[0]
 
 
-def test_a_device_that_fails_ends_the_run_with_its_line(module: str) -> None:
+def test_failing_device_ends_the_run_and_reports_the_source_line(module: str) -> None:
     with pytest.raises(PluginError, match=r"device of system tool failed: .*\.py:\d+: ValueError: device"):
         run(module, does="fails", where="device")
 
 
 @pytest.mark.parametrize("where", ["judge", "appointing"])
-def test_a_judge_that_fails_ends_the_run_with_its_line(module: str, where: str) -> None:
+def test_failing_evaluator_ends_the_run_and_reports_the_source_line(module: str, where: str) -> None:
     with pytest.raises(PluginError, match=rf"judge of system tool failed: .*\.py:\d+: ValueError: {where}"):
         run(module, does="fails", where=where)
 
@@ -162,9 +162,7 @@ def test_a_judge_that_fails_ends_the_run_with_its_line(module: str, where: str) 
         ("tool", {}, "must be package.module:name, or what a package offers"),
     ],
 )
-def test_what_keeps_a_system_from_running_is_told_by_the_check(
-    module: str, use: str, options: dict[str, Any], says: str
-) -> None:
+def test_check_reports_why_a_system_cannot_run(module: str, use: str, options: dict[str, Any], says: str) -> None:
     with pytest.raises(InputError) as refused:
         parse(WORLD.format(use.format(module), options), "")
     (problem,) = refused.value.problems

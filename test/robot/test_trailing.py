@@ -1,4 +1,4 @@
-"""Robots whose bodies have inertia: what they promise, and when they stand."""
+"""Vehicles with inertia or a command timeout: announced stops, tracking error and altitude limits."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Orders = Callable[..., AgentConfig]
 
 
 def free(count: int, active: tuple[Limit, ...] = (NEAR,)) -> np.ndarray:
-    """Return for each tick how many of a crowd, in which nobody gets on, may try to, (ticks,)."""
+    """Return which robots of a fully blocked crowd may try to move at each tick, shape (ticks, count)."""
     crowd = [TimeSlicing(index, count, RATE, SILENCE) for index in range(count)]
     found = []
     for tick in range(round(2 * count * (TURN + SILENCE) * RATE)):
@@ -39,13 +39,13 @@ def free(count: int, active: tuple[Limit, ...] = (NEAR,)) -> np.ndarray:
 
 
 @pytest.mark.parametrize("count", [2, 3, 7])
-def test_in_a_crowd_of_silent_bodies_each_goes_on_while_all_others_stand(count: int) -> None:
+def test_each_robot_with_a_command_timeout_gets_a_slot_in_which_all_others_stop(count: int) -> None:
     alone = free(count)[round((TURN + SILENCE) * RATE) + 1 :]
     for robot in range(count):
         assert (alone[:, robot] & (alone.sum(axis=1) == 1)).sum() >= TURN * RATE
 
 
-def test_a_body_that_goes_on_after_its_node_promises_only_once_its_reference_stands() -> None:
+def test_robot_with_a_command_timeout_announces_a_stop_only_once_its_setpoint_is_at_rest() -> None:
     turns, still = TimeSlicing(0, 2, RATE, SILENCE), (0.0, 0.0, 0.0)
     tick = 0
     while turns.until <= tick:
@@ -56,13 +56,15 @@ def test_a_body_that_goes_on_after_its_node_promises_only_once_its_reference_sta
 
 
 @pytest.mark.parametrize(("tracking", "stands"), [(0.5, True), (1.5, False)])
-def test_a_body_within_what_its_data_say_is_not_carried_off(orders: Orders, tracking: float, stands: bool) -> None:
+def test_tracking_error_within_the_vehicle_bound_does_not_stop_the_robot(
+    orders: Orders, tracking: float, stands: bool
+) -> None:
     config = orders(vehicle=replace(presets()["copter_450"], tracking=tracking))
     assert bool(carried_off(1.2, config)) is stands
 
 
 def altitudes(orders: Orders, height: float, ignorant: bool) -> np.ndarray:
-    """Return how high a copter is on its way to a height far beyond its band of 2 to 18 m, (steps,) m."""
+    """Return the altitudes, (steps,) m, of a copter that is sent far outside its band of 2 to 18 m."""
     copter = presets()["copter_450"]
     scenario = Scenario(
         file_version=1,
@@ -87,8 +89,8 @@ def altitudes(orders: Orders, height: float, ignorant: bool) -> np.ndarray:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("height", [-50.0, 50.0])
-def test_a_body_with_inertia_stays_within_its_altitudes(orders: Orders, height: float) -> None:
+def test_vehicle_with_inertia_stays_within_the_altitude_band(orders: Orders, height: float) -> None:
     flown, careless = altitudes(orders, height, ignorant=False), altitudes(orders, height, ignorant=True)
     assert 2.0 <= flown.min() <= flown.max() <= 18.0
-    assert abs(flown[-1] - 10.0) > 6.0  # it did go there
+    assert abs(flown[-1] - 10.0) > 6.0  # it did move towards the goal
     assert careless.min() < 2.0 or careless.max() > 18.0

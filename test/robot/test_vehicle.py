@@ -1,4 +1,4 @@
-"""How a vehicle follows its reference, and how far the reference may run ahead."""
+"""Setpoint tracking, and the limit on how far the setpoint may lead the vehicle."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ ROVER, DRONE = VEHICLES["rover"], VEHICLES["multirotor"]
 numbers = st.floats(-2, 2)
 
 
-def test_at_the_reference_a_multirotor_is_told_its_velocity() -> None:
+def test_multirotor_at_its_setpoint_gets_the_feedforward_velocity() -> None:
     command = follow(DRONE, 0.0, np.zeros(3), np.array([0.3, 0.2, 0.1]), speed=1.0)
     np.testing.assert_allclose(command.linear, [0.3, 0.2, 0.1])
     assert command.yaw_rate == 0.0
 
 
 def test_commands_are_in_the_heading_frame() -> None:
-    # facing north, a wish to go north is a wish to go forward
+    # facing north, a northward velocity is a forward command
     command = follow(DRONE, math.pi / 2, np.zeros(3), np.array([0.0, 0.5, 0.0]), speed=1.0)
     np.testing.assert_allclose(command.linear, [0.5, 0.0, 0.0], atol=1e-12)
 
 
-def test_behind_the_reference_it_hurries_but_not_beyond_the_reserve() -> None:
+def test_tracking_correction_is_proportional_and_saturates_at_the_speed_reserve() -> None:
     near = follow(DRONE, 0.0, np.array([0.1, 0, 0]), np.zeros(3), speed=1.0)
     np.testing.assert_allclose(near.linear, [0.1 * FOLLOW_GAIN, 0, 0])
     far = follow(DRONE, 0.0, np.array([9.0, 0, 0]), np.zeros(3), speed=1.0)
@@ -36,7 +36,7 @@ def test_behind_the_reference_it_hurries_but_not_beyond_the_reserve() -> None:
 
 
 @given(numbers, numbers, st.floats(-math.pi, math.pi), st.floats(-0.05, 0.05), st.floats(-0.05, 0.05))
-def test_a_rovers_followed_point_moves_as_wished(
+def test_rovers_lookahead_point_moves_at_the_requested_velocity(
     x: float, y: float, heading: float, ahead: float, aside: float
 ) -> None:
     # the velocity of the point l ahead of the axle is v e + w l e'
@@ -71,7 +71,7 @@ vectors = st.tuples(numbers, numbers).map(np.array)
 
 @given(vectors, vectors, vectors)
 @example(np.zeros(2), np.array([0.0, -3.665334378654178e-146]), np.array([1.0, 7.94e-12]))
-def test_the_reference_runs_no_farther_ahead_than_tracking_allows(
+def test_setpoint_lead_never_exceeds_the_tracking_error_bound(
     start: np.ndarray, velocity: np.ndarray, point: np.ndarray
 ) -> None:
     share = admit(start - point, velocity, period=0.05, tracking=0.2)
@@ -80,12 +80,12 @@ def test_the_reference_runs_no_farther_ahead_than_tracking_allows(
     assert np.linalg.norm(start + share * velocity * 0.05 - point) <= allowed + 1e-9
 
 
-def test_the_reference_is_held_back_no_more_than_needed() -> None:
-    # 0.15 m ahead and moving on at 2 m/s for 0.05 s: half of the 0.1 m are left
+def test_setpoint_is_slowed_no_more_than_needed() -> None:
+    # 0.15 m ahead, moving at 2 m/s for 0.05 s: half of the 0.1 m step is allowed
     assert admit(np.array([0.15, 0.0]), np.array([2.0, 0.0]), 0.05, 0.2) == pytest.approx(0.5)
 
 
-def test_a_reference_that_lost_its_vehicle_may_only_come_back() -> None:
+def test_setpoint_outside_the_bound_may_only_move_towards_the_vehicle() -> None:
     lost = np.array([1.0, 0.0])
     assert admit(lost, np.array([1.0, 0.0]), 0.05, 0.2) == 0.0
     assert admit(lost, np.array([-1.0, 0.0]), 0.05, 0.2) == 1.0

@@ -1,4 +1,4 @@
-"""On hardware ticks are counted from 1970: nothing may depend on their being few."""
+"""On hardware, ticks count from the Unix epoch, so no code may assume small tick numbers."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TODAY = 36_000_000_000  # ticks at 20 Hz since 1970, in 2027
 
 @pytest.mark.parametrize("count", [1, 2])
 @pytest.mark.parametrize("kind", ["multirotor", "rover"])
-def test_a_robot_decides_the_same_whenever_its_clock_began(
+def test_decisions_do_not_depend_on_the_clock_origin(
     orders: Callable[..., AgentConfig], at: Callable[..., TickInput], count: int, kind: str
 ) -> None:
     velocities = []

@@ -1,4 +1,4 @@
-"""Whom a robot comes to: of all who call it over a link, the one with least left to go, if it has more itself."""
+"""Yield requests: a robot follows the linked requester with the least remaining distance, if its own is greater."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Called = Callable[..., YieldRequests]
 
 @pytest.fixture
 def called(orders: Callable[..., AgentConfig]) -> Called:
-    """Return robot 0 after it heard calls: who calls, and with what left."""
+    """Return a factory for robot 0's state after requests, given as requester name = remaining distance."""
 
     def build(**left: int) -> YieldRequests:
         calls = YieldRequests(orders(count=4, kind="rover"), lambda _, there: there)
@@ -42,15 +42,17 @@ def situation(tick: int = 0) -> Situation:
 @pytest.mark.parametrize(
     ("left", "own", "to"),
     [
-        ({"r1": 20, "r2": 10}, HOME, 2),  # who has least left
-        ({"r1": 20, "r3": 20}, HOME, 3),  # of equal ones the farthest
-        ({"r1": 20, "r2": FIRST}, 1, 2),  # on its way to a dock: before whoever has anything left
+        ({"r1": 20, "r2": 10}, HOME, 2),  # the least remaining distance
+        ({"r1": 20, "r3": 20}, HOME, 3),  # on a tie, the farthest robot
+        ({"r1": 20, "r2": FIRST}, 1, 2),  # a robot that is heading for a dock has priority
         ({"r1": 20}, 20, None),
         ({"r1": 20}, 21, 1),
         ({}, HOME, None),
     ],
 )
-def test_who_has_less_left_is_come_to(called: Called, left: dict[str, int], own: int, to: int | None) -> None:
+def test_robot_yields_to_the_requester_with_the_least_remaining_distance(
+    called: Called, left: dict[str, int], own: int, to: int | None
+) -> None:
     answer = called(**left).answer(situation(), own)
     if to is None:
         assert answer is None
@@ -61,14 +63,14 @@ def test_who_has_less_left_is_come_to(called: Called, left: dict[str, int], own:
         assert least == left[f"r{to}"]
 
 
-def test_calls_are_forgotten_and_need_a_link(called: Called, orders: Callable[..., AgentConfig]) -> None:
+def test_requests_expire_and_need_a_link(called: Called, orders: Callable[..., AgentConfig]) -> None:
     calls, kept = called(r1=5), round(KEPT * orders().rate)
     assert calls.answer(situation(kept), HOME) is not None
     assert calls.answer(situation(kept + 1), HOME) is None
     assert calls.answer(replace(situation(), linked=np.zeros(3, dtype=bool)), HOME) is None
 
 
-def test_who_is_held_up_names_those_whose_links_do(called: Called) -> None:
+def test_blocked_robot_addresses_the_neighbours_whose_links_block_it(called: Called) -> None:
     calls, east = called(), PreferredVelocity(np.array([0.6, 0.0]), arrived=False)
     active = (Limit("near", 1), Limit("sight", 3), Limit("link", 2), Limit("link", 3), Limit("fence"))
     calls.call(east, np.array([0.1, 0.5, 0.0]), active, 17)
@@ -77,9 +79,9 @@ def test_who_is_held_up_names_those_whose_links_do(called: Called) -> None:
     assert calls.words is None
 
 
-@settings(suppress_health_check=[HealthCheck.function_scoped_fixture])  # it gives a function
+@settings(suppress_health_check=[HealthCheck.function_scoped_fixture])  # the fixture is a stateless factory
 @given(words=st.binary(max_size=20))
-def test_words_may_be_anything(called: Called, words: bytes) -> None:
+def test_random_payload_never_raises(called: Called, words: bytes) -> None:
     calls = called()
     calls.note_request(1, Raw(words), 0)
     calls.answer(situation(), HOME)

@@ -1,4 +1,4 @@
-"""Goals that no swarm could reach at once are refused; whatever a swarm can do is not."""
+"""The check rejects goals that no swarm can occupy simultaneously, and accepts all feasible ones."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ from test_checks import box, drone, group, rover, scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.checks.arrivals import arrival_problems
 
-LONGEST = 4 - 0.1 - 2 * 0.18  # m, of a link of two rovers: radio.range_m - control.margin_m - tracking
-REACH = 0.18  # m, of a rover
+LONGEST = 4 - 0.1 - 2 * 0.18  # m, longest link between two rovers: radio.range_m - control.margin_m - tracking
+REACH = 0.18  # m, a rover's tracking error bound
 
 
 def sent(within: float | None = 0.3, goals: dict[str, list[float]] | None = None, **parts: Any) -> list[str]:
-    """Return the problems of a scenario whose robots are expected near their goals."""
+    """Return the problems of a scenario that expects its robots to arrive near their goals."""
     mission = {"behaviour": "go_to", "goals_m": {"a": [-1, 0], "b": [1, 0]} if goals is None else goals}
     expect = {} if within is None else {"arrived_within_m": within}
     return check(scenario(**({"mission": mission, "expect": expect} | parts)))
 
 
-def test_goals_within_reach_of_each_other_are_fine() -> None:
+def test_goals_within_link_range_are_accepted() -> None:
     assert sent() == []
 
 
-def test_goals_beyond_every_link_are_refused_with_the_numbers() -> None:
+def test_goals_beyond_link_range_are_rejected_with_the_distances() -> None:
     (problem,) = sent(goals={"a": [-4, 0], "b": [4, 0]})
     assert problem == (
         "expect.arrived_within_m is 0.3, but 'a' and 'b' are to be 8.00 m apart with nobody between, "
@@ -38,29 +38,29 @@ def test_goals_beyond_every_link_are_refused_with_the_numbers() -> None:
 
 
 @pytest.mark.parametrize(("beyond", "problems"), [(-0.01, 0), (0.01, 1)])
-def test_the_bound_is_a_link_and_what_both_may_be_away(beyond: float, problems: int) -> None:
+def test_goal_distance_bound_is_the_link_length_plus_both_tolerances(beyond: float, problems: int) -> None:
     away = LONGEST + 2 * (0.3 + REACH) + beyond
     assert len(sent(goals={"a": [0, 0], "b": [away, 0]})) == problems
 
 
-def test_who_expects_no_arrival_or_no_links_may_ask_for_anything() -> None:
+def test_any_goals_are_accepted_without_an_arrival_expectation_or_without_links() -> None:
     far = {"a": [-4, 0], "b": [4, 0]}
     assert sent(None, far) == []
     assert sent(goals=far, control={"redundancy": 0}) == []
 
 
-def test_robots_without_a_goal_may_stand_between() -> None:
+def test_robots_without_a_goal_count_as_relays() -> None:
     robots = [rover("a", 0, 0), rover("b", 1, 0), rover("c", 2, 0)]
     assert sent(goals={"a": [-4, 0], "b": [4, 0]}, robots=robots) == []
 
 
-def test_the_dead_are_not_asked_to_arrive() -> None:
+def test_failed_robots_need_not_arrive() -> None:
     far = {"a": [-4, 0], "b": [4, 0]}
     assert sent(goals=far, faults=[{"robot": "b", "crash_s": 5}]) == []
     assert len(sent(goals=far, faults=[{"robot": "b", "crash_s": 5, "restart_s": 6}])) == 1
 
 
-def test_a_wall_that_blocks_the_radio_parts_goals() -> None:
+def test_radio_blocking_wall_between_goals_is_rejected() -> None:
     goals = {"a": [-1.5, 3], "b": [1.5, 3]}
     wall = box(-1, 1, 1, 5)
     assert sent(goals=goals, obstacles=[wall]) == []
@@ -71,10 +71,8 @@ def test_a_wall_that_blocks_the_radio_parts_goals() -> None:
 
 
 @pytest.mark.parametrize(("end", "problems"), [(0.47, 0), (0.55, 1), (3.0, 1)])
-def test_a_wall_thinner_than_what_robots_may_be_away_parts_them_unless_they_see_past_its_end(
-    end: float, problems: int
-) -> None:
-    goals = {"a": [1, 0], "b": [3.2, 0]}  # each may be 0.3 m and its reach, 0.18 m, beside it
+def test_thin_wall_separates_goals_unless_there_is_line_of_sight_past_its_end(end: float, problems: int) -> None:
+    goals = {"a": [1, 0], "b": [3.2, 0]}  # each robot may be 0.3 m plus its tracking error bound, 0.18 m, off its goal
     assert len(sent(goals=goals, obstacles=[box(2, -3, 2.2, end)], radio={"range_m": 4, "walls": "block"})) == problems
 
 
@@ -88,7 +86,7 @@ def test_a_goal_at_a_wall_is_refused_unless_it_can_be_flown_over() -> None:
 
 
 @pytest.mark.parametrize(("gap", "problems"), [(0.7, 1), (0.8, 0)])
-def test_a_goal_behind_walls_needs_a_way_as_wide_as_the_robot(gap: float, problems: int) -> None:
+def test_goal_behind_walls_needs_a_passage_as_wide_as_the_robot(gap: float, problems: int) -> None:
     goals = {"a": [0, 0], "b": [4, 0]}
     walls = [box(2, -5, 2.5, -gap / 2), box(2, gap / 2, 2.5, 5)]
     found = sent(goals=goals, obstacles=walls, radio={"range_m": 9})
@@ -102,12 +100,12 @@ def test_a_goal_behind_walls_needs_a_way_as_wide_as_the_robot(gap: float, proble
     assert sent(goals=goals, obstacles=low, radio={"range_m": 9}, robots=flying) == []
 
 
-def test_rovers_that_would_stand_in_each_others_place_are_refused() -> None:
+def test_rover_goals_closer_than_the_separation_are_rejected() -> None:
     (problem,) = sent(0.05, goals={"a": [0, 0], "b": [0.2, 0]})
     assert "'a' and 'b' are to be 0.20 m apart, and rovers keep 0.72 m" in problem
 
 
-def test_many_rovers_take_up_room_around_one_goal() -> None:
+def test_rovers_with_a_shared_goal_need_enough_area() -> None:
     mission = {"behaviour": "rendezvous", "goal_m": [0, 0]}
     many = {"robots": [group("r", 12, polygon=[[-3, -3], [3, -3], [3, 3], [-3, 3]])], "mission": mission}
     (problem,) = sent(0.3, **many)
@@ -125,8 +123,8 @@ def test_a_formation_wider_than_its_links_is_refused(apart: float, problems: int
 
 @pytest.mark.slow
 @given(st.integers(1, 5), st.floats(0.72, 1.5), st.floats(0, math.pi))
-def test_a_swarm_that_stands_is_never_refused(rings: int, spacing: float, turned: float) -> None:
-    """Rovers on a hexagonal lattice, which packs them best: they are as near to their middle as they are."""
+def test_feasible_arrangement_is_never_rejected(rings: int, spacing: float, turned: float) -> None:
+    """Rovers on a hexagonal lattice, the densest packing, pass with their actual distance from the centre as bound."""
     steps = np.arange(-rings, rings + 1)
     rows = [(i + j / 2, j * math.sqrt(3) / 2) for i in steps for j in steps if abs(i + j) <= rings]
     places = spacing * np.array(rows)

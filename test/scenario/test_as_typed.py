@@ -1,4 +1,4 @@
-"""Worlds as people type them: what can only mean one thing is taken for it."""
+"""World files as users type them: unambiguous variants are accepted."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def typed(before: str, after: str) -> Scenario:
         ("[1, 1]", "[1, 1, 0.0]"),
     ],
 )
-def test_what_means_the_same_reads_the_same(before: str, after: str) -> None:
+def test_equivalent_spellings_parse_to_the_same_values(before: str, after: str) -> None:
     found = typed(before, after)
     assert found.radio.range_m == 10
     assert found.robots[0].position_m[:2] == [-7, -2]  # type: ignore[index]
@@ -46,7 +46,7 @@ def test_a_rover_does_not_start_in_the_air() -> None:
         typed("[-7, -2]", "[-7, -2, 1.5]")
 
 
-def test_with_somebody_who_flies_a_goal_on_the_ground_is_outside_of_the_band() -> None:
+def test_goal_on_the_ground_is_outside_the_altitude_band_if_a_robot_flies() -> None:
     flying = (
         "  - {name: b, vehicle: multirotor, position_m: [-5, -2, 1]}\nmission: {behaviour: go_to, goal_m: [1, 1, 0]}"
     )

@@ -1,4 +1,4 @@
-"""A base in the world file: what makes no sense with it, and places that no chain of robots reaches from it."""
+"""Checks of a mission with a base: conflicting settings, and goals that no relay chain from the base can reach."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ def found(**mission: Any) -> list[str]:
     return check(scenario(**WIDE, mission={"base": "mast", **mission}))
 
 
-def test_every_behaviour_takes_a_base() -> None:
+def test_every_behaviour_accepts_a_base() -> None:
     assert found(behaviour="rendezvous") == []
     assert found(behaviour="coverage") == []
     assert found(behaviour="flocking", goal_m=[3, 0]) == []
 
 
-def test_places_that_no_chain_reaches_are_refused_with_what_would_do() -> None:
+def test_goal_beyond_the_relay_chain_is_rejected_with_working_repairs() -> None:
     """Rovers link up to 5 - 0.1 - 2 * 0.18 = 4.54 m, so two of them reach 9.08 m."""
     (problem,) = found(behaviour="go_to", goal_m=[20, 0])
     assert problem == (
@@ -49,12 +49,12 @@ def test_a_swarm_that_keeps_no_links_may_leave_its_base() -> None:
         ({"behaviour": "formation", "slots_m": [[0, 0], [1, 0], [2, 0]]}, "3 places for 2 robots"),
     ],
 )
-def test_the_base_is_sent_nowhere(mission: dict[str, Any], words: str) -> None:
+def test_base_cannot_be_given_a_goal_or_role(mission: dict[str, Any], words: str) -> None:
     (problem,) = found(**mission)
     assert words in problem
 
 
-def test_who_expects_all_to_arrive_needs_the_goal_within_a_link_of_the_base() -> None:
+def test_arrival_expectation_needs_the_goal_within_one_link_of_the_base() -> None:
     expect = {"arrived_within_m": 1}
     (problem,) = check(scenario(**WIDE, expect=expect, mission={"base": "mast", "goal_m": [8, 0]}))
     assert "'mast' and 'a' are to be 8.00 m apart with nobody between" in problem

@@ -1,4 +1,4 @@
-"""Relations between the parts of a scenario: each that does not hold is told, with the numbers that show it."""
+"""Consistency checks between the fields of a scenario: each violation is reported with the relevant numbers."""
 
 from typing import Any
 
@@ -16,7 +16,7 @@ SQUARE = [[-2, -2], [2, -2], [2, 2], [-2, 2]]
 
 
 def scenario(**parts: Any) -> Scenario:
-    """Two rovers a metre apart in a wide fence, but for what is given."""
+    """Return a scenario with two rovers 1 m apart in a wide geofence; `parts` override its sections."""
     content = {
         "file_version": 1,
         "name": "small",
@@ -49,7 +49,7 @@ def partition(*groups: list[str], **times: float) -> dict[str, Any]:
     return {"range_m": 4, "partitions": [{"from_s": 1, "until_s": 2, "groups": list(groups), **times}]}
 
 
-def test_the_base_has_no_problem() -> None:
+def test_default_scenario_has_no_problem() -> None:
     assert check(scenario()) == []
 
 
@@ -176,7 +176,7 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     ),
     ({"faults": [{"robot": "a", "crash_s": 10}]}, "faults[0].crash_s is 10, must be before duration_s, which is 10"),
     (
-        # in whatever order they stand: it falls at 1 and is off until 3
+        # the order in the file is irrelevant: the robot crashes at 1 s and is off until 3 s
         {"faults": [{"robot": "a", "crash_s": 2}, {"robot": "a", "crash_s": 1, "restart_s": 3}]},
         "faults[0].crash_s is 2, while 'a' is still off from an earlier crash",
     ),
@@ -274,7 +274,7 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         "mission.goals_m.a is [0.0, 9.0], outside the fence",
     ),
     ({"robots": [rover("a", 6, 0)]}, "robots[0]: 'a' is outside the fence"),
-    # a rover steers 0.10 m ahead: 5 - 4.6 - 0.1 to the fence; radius + reach + clearance = 0.18 + 0.18 + 0.02
+    # a rover steers a point 0.10 m ahead: 5 - 4.6 - 0.1 to the fence; radius + reach + clearance = 0.18 + 0.18 + 0.02
     ({"robots": [rover("a", 4.6, 0)]}, "robots[0]: 'a' is 0.30 m from the fence, must be at least 0.38 m"),
     ({"obstacles": [box(-1, -1, 0.5, 0.5)]}, "robots[0]: 'a' is inside obstacles[0]"),
     ({"obstacles": [box(-2, -1, -0.3, 1)]}, "robots[0]: 'a' is 0.30 m from obstacles[0], must be at least 0.38 m"),
@@ -300,7 +300,7 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         "robots: 'a' and 'b' are 0.70 m apart, must be at least 0.72 m",
     ),
     (
-        # face to face, their steered points are 2 * 0.10 m nearer than their bodies
+        # facing each other, their lookahead points are 2 * 0.10 m closer than their centres
         {"robots": [rover("a", 0, 0), rover("b", 0.9, 0, heading_rad=3.141592653589793)]},
         "robots: 'a' and 'b' are 0.70 m apart (between the points ahead of their axles, which they steer), must be at",
     ),
@@ -321,7 +321,7 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         "robots: the start is not connected but in 2 parts; 'a' and 'b', the nearest to a link, are near enough, but",
     ),
     (
-        # the wall ends 0.2 m beside the line between them: 0.18 m of tracking, 0.02 and 0.05 m are kept
+        # the wall ends 0.2 m from the line of sight; required: 0.18 m of tracking error + 0.02 m + 0.05 m
         {
             "robots": [rover("a", -1, 0), rover("b", 1, 0)],
             "obstacles": [box(-0.1, -1, 0.1, -0.2)],
@@ -333,11 +333,11 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         ),
     ),
     (
-        # a and c are 6 m apart, b stands between them
+        # a and c are 6 m apart, with b between them
         {"robots": [rover("a", -3, 0), rover("b", 0, 0), rover("c", 3, 0)], "control": {"redundancy": 2}},
         "robots: without 'b' the start falls apart, and control.redundancy is 2: the network must survive",
     ),
-    # rovers keep 2 * (0.18 + 0.18) apart, and a link up to 4 - 0.1 - 2 * 0.18
+    # rovers stay 2 * (0.18 + 0.18) apart, and the longest link is 4 - 0.1 - 2 * 0.18
     *[
         (
             {"robots": [group("r", 4)], "mission": {"behaviour": "flocking", "spacing_m": spacing}},
@@ -345,7 +345,7 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         )
         for spacing in (0.7, 3.6)
     ],
-    # at 20 ticks a second a rover may go at its 0.6 m/s
+    # at 20 Hz a rover may use its full 0.6 m/s
     (
         {
             "robots": [group("d", 2, "multirotor"), group("r", 2)],
@@ -353,13 +353,13 @@ PLACES: list[tuple[dict[str, Any], str]] = [
         },
         "mission.cruise_m_s is 0.7, must be at most 0.6, the speed limit of 'r', the slowest",
     ),
-    # 0.25 m for what a body strays, sqrt(2) times the clearance and a cell of 0.4 m
+    # 0.25 m of tracking error, sqrt(2) times the clearance, and a cell of 0.4 m
     (
         {"mission": {"behaviour": "explore", "base": "a", "sight_m": 0.9}},
         "mission.sight_m is 0.9, must be at least 1.19: robots keep 0.38 m from walls, and have to see into corners",
     ),
     ({"mission": {"cruise_m_s": 0.3}}, "mission.cruise_m_s is given, but rendezvous does not read it; flocking would"),
-    # a square metre holds one rover in the middle; a second one would have to be 0.72 m away
+    # the area fits one rover; a second one would have to be 0.72 m away
     (
         {"robots": [group("r", 4, polygon=[[0, 0], [0.5, 0], [0.5, 0.5], [0, 0.5]])]},
         "robots: group 'r' has count 4, but its spawn area holds only 1, each clear of the others,",
@@ -381,18 +381,18 @@ PLACES: list[tuple[dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("parts", "sentence"), SHAPES + ROBOTS + RELATIONS + REFERENCES + MISSIONS + PLACES)
-def test_what_does_not_hold_is_told_in_one_sentence(parts: dict[str, Any], sentence: str) -> None:
+def test_each_violation_is_reported_in_one_sentence(parts: dict[str, Any], sentence: str) -> None:
     (problem,) = check(scenario(**parts))
     assert problem.startswith(sentence), problem
 
 
-def test_a_robot_on_another_one_is_refused_whatever_their_number() -> None:
+def test_many_overlapping_robots_are_rejected_with_a_truncated_list() -> None:
     problems = check(scenario(robots=[rover(f"r{i}", 0, 0) for i in range(10)]))
-    assert len(problems) == 21  # 45 pairs, of which 20 are spelled out
+    assert len(problems) == 21  # 45 pairs, of which 20 are listed
     assert problems[-1] == "robots: 25 more pairs are as near"
 
 
-def test_problems_of_different_parts_are_told_together() -> None:
+def test_problems_of_different_sections_are_reported_together() -> None:
     problems = check(
         scenario(bounds_m=BOW_TIE, robots=[rover("a", 0, 0), rover("a", 1, 0)], expect={"by_s": 5}, duration_s=0.01)
     )
@@ -405,7 +405,7 @@ def test_problems_of_different_parts_are_told_together() -> None:
     ]
 
 
-def test_places_are_judged_beside_wrong_names_and_each_other() -> None:
+def test_position_problems_are_reported_together_with_unknown_names() -> None:
     problems = check(
         scenario(
             robots=[rover("a", 0, 0), rover("b", 0.1, 0), rover("c", 4.9, 0), rover("d", -4, 0), group("e", 99)],
@@ -423,7 +423,7 @@ def test_places_are_judged_beside_wrong_names_and_each_other() -> None:
     ]
 
 
-def test_places_that_are_none_are_told_and_not_looked_at() -> None:
+def test_malformed_position_is_reported_and_not_checked_further() -> None:
     mission = {"behaviour": "formation", "slots_m": [[0], [1, 0]]}
     (problem,) = check(scenario(mission=mission, expect={"formation_error_m": 0.2}))
     assert problem.startswith("mission.slots_m[0] has 1 numbers")
@@ -448,14 +448,16 @@ def test_a_multirotor_may_start_and_end_above_an_obstacle() -> None:
     assert check(scenario(robots=[drone("d", 0, 0, 1)], obstacles=[flat], mission={"goal_m": [0, 0, 1.0]})) == []
 
 
-def test_a_robot_may_crash_again_once_it_is_back() -> None:
+def test_robot_may_crash_again_after_its_restart() -> None:
     again = [{"robot": "a", "crash_s": 5}, {"robot": "a", "crash_s": 1, "restart_s": 3}]
     assert check(scenario(faults=again)) == []
 
 
 @pytest.mark.parametrize("world", ["plume", "captured"])
 @pytest.mark.parametrize("bounds", [[], [[-5.5], [5, 5]], [[-5, -5, 0, 1], [5, 5]]])
-def test_a_fence_that_is_none_is_a_sentence_also_where_others_look_at_it(world: str, bounds: list[list[float]]) -> None:
-    """A map lies on a grid over the fence, and lures are to be inside it."""
+def test_malformed_geofence_is_reported_also_where_other_checks_depend_on_it(
+    world: str, bounds: list[list[float]]
+) -> None:
+    """A map's grid spans the geofence, and lures must lie inside it."""
     problems = check(msgspec.structs.replace(load(find_world(world)), bounds_m=bounds))
     assert any(problem.startswith("bounds_m has") for problem in problems)

@@ -1,4 +1,4 @@
-"""Places in degrees: read as metres by the formula of the vehicles' driver, and refused in sentences."""
+"""Positions in latitude and longitude: converted to metres by the vehicle driver's formula, or rejected clearly."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def told(**changes: Any) -> tuple[str, ...]:
     return caught.value.problems
 
 
-def test_places_are_where_the_driver_of_a_vehicle_has_them() -> None:
+def test_conversion_matches_the_vehicle_driver() -> None:
     scenario = read()
     assert scenario.bounds_m[2] == metres(52.001, 4.001)
     assert scenario.obstacles[0].polygon_m[1] == metres(52.0005, 4.0001)
@@ -72,7 +72,7 @@ def test_runs_are_stored_in_metres() -> None:
     assert parse(stored, "world.yaml") == read()
 
 
-def test_what_has_no_degrees_stays_as_it_is() -> None:
+def test_content_without_degrees_is_unchanged() -> None:
     content = {"bounds_m": [[0, 1], [2, 3]], "mission": {"options": {"goal_m": {"latitude_deg": 1}}}, 3: None}
     assert InMetres(content).content == content
     assert InMetres([1]).content == [1]
@@ -82,7 +82,7 @@ def goal(place: Any, **changes: Any) -> tuple[str, ...]:
     return told(mission={"behaviour": "rendezvous", "goal_m": place}, **changes)
 
 
-def test_degrees_need_an_origin_and_are_told_one() -> None:
+def test_degrees_without_an_origin_are_rejected_with_a_suggested_origin() -> None:
     world = {key: value for key, value in WORLD.items() if key != "origin"}
     with pytest.raises(InputError) as caught:
         parse(yaml.safe_dump(world, sort_keys=False), "field.yaml")
@@ -101,18 +101,18 @@ def test_degrees_need_an_origin_and_are_told_one() -> None:
             at(52.0, 5.0),
             "mission.goal_m is {latitude_deg: 52, longitude_deg: 5}, 69 km from origin, must be within 50 km",
         ),
-        (at(-52.0, -176.0), "20038 km from origin"),  # right below it: the plane has it at [0, 0]
+        (at(-52.0, -176.0), "20038 km from origin"),  # the antipode, which projects to [0, 0]
         (at(152.0, 4.0), "mission.goal_m.latitude_deg is 152.0, must be at most 90"),
         ({"latitude_deg": 52.0}, "mission.goal_m.longitude_deg is missing"),
         (at(52.0, 4.0, height_m=3), "mission.goal_m.height_m is not a known key"),
     ],
 )
-def test_a_place_that_is_none_is_told_in_one_sentence(place: Any, words: str) -> None:
+def test_invalid_position_is_reported_in_one_sentence(place: Any, words: str) -> None:
     (problem,) = goal(place)
     assert words in problem
 
 
-def test_a_swap_that_leaves_the_range_of_latitudes_is_told_as_one() -> None:
+def test_latitude_out_of_range_suggests_swapped_coordinates() -> None:
     west = {"latitude_deg": 37.0, "longitude_deg": -122.0}
     (problem,) = goal(at(-122.0, 37.0), origin=west, bounds_m=[[-50, -50], [50, 50]], obstacles=[], robots=ROVERS)
     assert "must be at least -90; are latitude and longitude swapped" in problem
@@ -121,17 +121,17 @@ def test_a_swap_that_leaves_the_range_of_latitudes_is_told_as_one() -> None:
 ROVERS = [{"name": name, "vehicle": "rover", "position_m": [x, 0]} for x, name in enumerate("ab")]
 
 
-def test_a_wrong_origin_is_told_by_itself() -> None:
+def test_invalid_origin_is_the_only_reported_problem() -> None:
     (problem,) = told(origin={"latitude_deg": 52.0})
     assert "origin.longitude_deg is missing" in problem
 
 
-def test_a_drone_without_an_altitude_is_told_how_degrees_have_it() -> None:
+def test_drone_position_without_an_altitude_suggests_altitude_m() -> None:
     robots = [{"name": "drone", "vehicle": "multirotor", "position_m": at(52.0, 4.0)}, WORLD["robots"][1]]
     (problem,) = told(robots=robots)
     assert "must be [x, y, z] for a multirotor; in degrees z is altitude_m" in problem
 
 
-def test_places_of_a_formation_count_from_its_centre_and_are_no_places_on_earth() -> None:
+def test_formation_slots_are_offsets_and_cannot_be_in_degrees() -> None:
     found = told(mission={"behaviour": "formation", "slots_m": [at(52.0, 4.0), [1, 0]]})
     assert any("mission.slots_m[0] is {" in problem and "must be a list" in problem for problem in found)

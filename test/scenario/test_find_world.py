@@ -12,7 +12,7 @@ SHIPPED = Path(__file__).parents[2] / "worlds"
 
 @pytest.fixture
 def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """An empty working directory, and no installation but what a test makes."""
+    """Change to an empty working directory and hide all installations except those that the test creates."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("AMENT_PREFIX_PATH", raising=False)
     monkeypatch.setattr("sys.prefix", str(tmp_path / "prefix"))
@@ -36,12 +36,12 @@ def installed(prefix: Path, name: str) -> Path:
     return path
 
 
-def test_a_path_is_taken_as_it_is(here: Path) -> None:
+def test_path_is_used_unchanged(here: Path) -> None:
     (here / "mine.txt").write_text("x")
     assert find_world("mine.txt") == Path("mine.txt")
 
 
-def test_a_name_is_looked_for_in_worlds_here_first(here: Path) -> None:
+def test_local_worlds_folder_is_searched_first(here: Path) -> None:
     (here / "worlds").mkdir()
     (here / "worlds" / "zebra.yaml").write_text("x")
     installed(here / "prefix", "zebra")
@@ -66,26 +66,26 @@ def test_a_folder_called_like_a_world_does_not_hide_it(here: Path) -> None:
     assert find_world("zebra") == zebra
 
 
-def test_an_unknown_name_gets_the_nearest_one(here: Path) -> None:
+def test_unknown_name_suggests_the_closest_match(here: Path) -> None:
     installed(here / "prefix", "zebra")
     assert told(find_world, "zebr") == "there is no world 'zebr'; did you mean 'zebra'?"
     assert told(find_world, "quux") == "there is no world 'quux'"
 
 
 @pytest.mark.parametrize("function", [find_world, load])
-def test_a_missing_file_gets_the_nearest_name_in_its_folder(here: Path, function: object) -> None:
+def test_missing_file_suggests_the_closest_name_in_its_folder(here: Path, function: object) -> None:
     (here / "sub").mkdir()
     (here / "sub" / "mine.yaml").write_text("x")
     assert told(function, "sub/mien.yaml") == "sub/mien.yaml: no such file; did you mean 'mine.yaml'?"
     assert told(function, "nowhere/mine.yaml") == "nowhere/mine.yaml: there is no folder nowhere"
 
 
-def test_who_needs_a_file_and_got_the_name_of_a_world_is_told_where_that_is(here: Path) -> None:
+def test_loading_a_world_name_as_a_file_reports_the_worlds_path(here: Path) -> None:
     assert told(load, "alone") == f"alone: no such file; the world of that name is {SHIPPED / 'alone.yaml'}"
 
 
 @pytest.mark.parametrize("function", [find_world, load])
-def test_a_folder_is_no_world(here: Path, function: object) -> None:
+def test_folder_is_rejected(here: Path, function: object) -> None:
     (here / "sub.d").mkdir()
     assert told(function, "sub.d") == "sub.d: a folder, must be a file"
     (here / "sub.d" / "mine.yaml").write_text("x")
@@ -95,17 +95,17 @@ def test_a_folder_is_no_world(here: Path, function: object) -> None:
     assert told(function, ".") == ".: a folder, must be a file"
 
 
-def test_a_binary_file_is_no_world(here: Path) -> None:
+def test_binary_file_is_rejected(here: Path) -> None:
     (here / "photo.yaml").write_bytes(b"\x89PNG\xff\xfe\x00")
     assert told(load, "photo.yaml") == "photo.yaml: not a text file in UTF-8"
 
 
-def test_an_empty_file_is_no_world(here: Path) -> None:
+def test_empty_file_is_rejected(here: Path) -> None:
     (here / "empty.yaml").touch()
     assert told(load, "empty.yaml").startswith("empty.yaml: the file is empty, must be a mapping with the keys")
 
 
-def test_a_file_that_vanishes_or_may_not_be_read_is_told(here: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_file_is_reported(here: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(_: Path) -> bytes:
         raise PermissionError(13, "Permission denied")
 
@@ -115,7 +115,7 @@ def test_a_file_that_vanishes_or_may_not_be_read_is_told(here: Path, monkeypatch
 
 
 @pytest.mark.parametrize("name", ["a\0b", "x" * 300])
-def test_a_name_that_no_file_can_have_is_told(here: Path, name: str) -> None:
+def test_invalid_file_name_is_reported(here: Path, name: str) -> None:
     assert told(find_world, name).startswith("there is no world '")
     assert "no such file" in told(find_world, f"{name}.yaml")
     assert "no such file" in told(load, name)

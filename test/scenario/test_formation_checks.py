@@ -1,4 +1,4 @@
-"""What `swarm check` says of formations about a leader, upright ones, and those that change."""
+"""`swarm check` on formations: around a leader, vertical, and changing over time."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ PAIR = [drone("a", 0), drone("b", 1)]
 TRIO = [*PAIR, rover("guide", 2)]
 
 
-def test_what_can_stand_is_accepted() -> None:
+def test_feasible_formations_are_accepted() -> None:
     assert problems(PAIR, slots_m=COLUMN) == []
     assert problems(PAIR, slots_m=COLUMN, goal_m=[1, 0, 1.5]) == []
     assert problems(TRIO, slots_m=COLUMN, leader="guide", goal_m=[1, 0]) == []
@@ -53,8 +53,8 @@ def test_what_can_stand_is_accepted() -> None:
     assert problems(PAIR, slots_m=ROW, shapes=[{"at_s": 4, "slots_m": COLUMN}, {"at_s": 5, "slots_m": ROW}]) == []
 
 
-def test_a_rover_below_a_drone_needs_as_much_room_as_any_two() -> None:
-    """Both take either place; the rover is 0.1 m up or so, and the drone 1 m, or 1.8."""
+def test_rover_below_a_drone_needs_the_usual_separation() -> None:
+    """Either robot may take either slot. The rover is at about 0.1 m altitude, the drone at 1 m or 1.8 m."""
     assert problems([drone("a", 0), rover("b", 1)], slots_m=COLUMN) == []
     (problem,) = problems([drone("a", 0, 0.6), rover("b", 1)], slots_m=COLUMN)
     assert "mission.slots_m[0] and [1] are 0." in problem
@@ -109,12 +109,14 @@ WRONG: list[tuple[list[dict[str, Any]], dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("robots", "mission", "words"), WRONG)
-def test_what_can_not_be_is_said_once(robots: list[dict[str, Any]], mission: dict[str, Any], words: str) -> None:
+def test_infeasible_formation_is_reported_once(
+    robots: list[dict[str, Any]], mission: dict[str, Any], words: str
+) -> None:
     (problem,) = problems(robots, **mission)
     assert words in problem
 
 
-def test_a_shorter_run_keeps_the_shape_that_it_has_then() -> None:
+def test_shortened_run_drops_later_shapes() -> None:
     given = scenario(PAIR, slots_m=ROW, shapes=[{"at_s": 4, "slots_m": COLUMN}, {"at_s": 8, "slots_m": ROW}])
     shorter = with_duration(given, 6)
     assert [shape.at_s for shape in shorter.mission.shapes] == [4]

@@ -1,4 +1,4 @@
-"""Scenario text: every wrong field gets a sentence, all of them at once, and nothing but InputError ever comes out."""
+"""Parsing world files: all invalid fields are reported together, one sentence each, and only InputError is raised."""
 
 import math
 import string
@@ -53,12 +53,12 @@ def test_the_valid_text_is_valid() -> None:
 @pytest.mark.parametrize(
     ("typed", "meant"), [("010", 10), ("08", 8), ("0x10", 16), ("8.", 8), (".5e1", 5), ("+7", 7), ("010.5", 10.5)]
 )
-def test_a_number_is_what_a_person_takes_it_for(typed: str, meant: float) -> None:
+def test_numbers_parse_as_a_user_expects(typed: str, meant: float) -> None:
     assert parse(changed("range_m: 4.0", f"range_m: {typed}"), "x.yaml").radio.range_m == meant
 
 
 @pytest.mark.parametrize("text", ["", "# nothing\n", "---\n"])
-def test_an_empty_text_is_told_so(text: str) -> None:
+def test_empty_text_is_reported(text: str) -> None:
     (problem,) = problems(text)
     assert problem.startswith("x.yaml: the file is empty, must be a mapping with the keys file_version, name,")
 
@@ -71,7 +71,7 @@ def test_an_empty_text_is_told_so(text: str) -> None:
         ("  loss: 0.1", "  los: 0.1", "radio.los is not a known key; did you mean 'loss'? (line 6)"),
         ("duration_s: 10", "duration_s: 10\nzzz: 1", "zzz is not a known key (line 16)"),
         ("spacing_m: 0.8", "spacing_m: 0.8, 7: 1", "robots[1].spawn.7 is not a known key (line 12)"),
-        # missing ones: the line of the part that lacks it
+        # missing keys, with the line of the enclosing section
         ("duration_s: 10\n", "", "duration_s is missing"),
         ("  range_m: 4.0\n", "", "radio.range_m is missing (line 4)"),
         ("vehicle: multirotor, ", "", "robots[0].vehicle is missing (line 8)"),
@@ -118,7 +118,7 @@ def test_an_empty_text_is_told_so(text: str) -> None:
             "behaviour: rendezvous}\nsecurity: {seal: Group",
             "security.seal is 'Group', must be ",
         ),
-        # YAML itself
+        # YAML syntax
         (
             "  loss: 0.1",
             "\tloss: 0.1",
@@ -134,7 +134,7 @@ def test_an_empty_text_is_told_so(text: str) -> None:
         ("name: small", "name: " + "[" * 5000, "too deeply nested"),
         ("name: small", "name: \x00", "not YAML that this program reads: unacceptable character #x0000"),
         ("name: small", "name: 2026-13-45", "not YAML that this program reads: month must be in 1..12"),
-        # a relation: it has its line too
+        # a consistency problem also has a line number
         (
             "crash_s: 2",
             "crash_s: 5",
@@ -149,7 +149,7 @@ def test_bad_input_gets_one_sentence(old: str, new: str, sentence: str) -> None:
     assert all(problem.startswith("x.yaml: ") and "\n" not in problem for problem in found)
 
 
-def test_all_problems_of_a_file_are_told_in_the_order_of_its_lines() -> None:
+def test_all_problems_are_reported_in_line_order() -> None:
     text = VALID.replace("duration_s: 10", "duration_s: soon").replace("loss: 0.1", "loss: 2").replace("count", "cuont")
     assert problems(text) == (
         "x.yaml: radio.loss is 2, must be at most 1 (line 6)",
@@ -158,7 +158,7 @@ def test_all_problems_of_a_file_are_told_in_the_order_of_its_lines() -> None:
     )
 
 
-def test_problems_of_sense_are_told_together_as_well() -> None:
+def test_consistency_problems_are_reported_together() -> None:
     text = (
         VALID.replace("crash_s: 2", "crash_s: 5").replace("robot: rover_1", "robot: rovr_1").replace(", [5, 5]]", "]")
     )
@@ -169,7 +169,7 @@ def test_problems_of_sense_are_told_together_as_well() -> None:
     )
 
 
-def test_problems_of_form_hide_none_of_sense() -> None:
+def test_schema_problems_do_not_hide_consistency_problems() -> None:
     text = """\
 file_version: 1
 name: all
@@ -200,8 +200,8 @@ duration_s: 10
     ]
 
 
-def test_nothing_is_said_that_rests_on_a_field_that_could_not_be_read() -> None:
-    # without its range nothing is known of links; a misspelt field counts as given, so that no default stands in
+def test_checks_that_depend_on_an_invalid_field_are_skipped() -> None:
+    # links cannot be checked without the range; a misspelt field counts as given, so its default is not used
     text = changed("range_m: 4.0", "range_m: -1").replace("behaviour: rendezvous", "behavior: formation, base: scout")
     assert problems(text) == (
         "x.yaml: radio.range_m is -1, must be greater than 0 (line 5)",
@@ -220,19 +220,19 @@ def test_nothing_is_said_that_rests_on_a_field_that_could_not_be_read() -> None:
         ("count: 2\n    spawn: {polygon_m", "position: 2\n    span: {polygon_m", "robots[1].position"),
     ],
 )
-def test_who_has_no_place_since_its_key_is_misspelt_is_not_put_anywhere(old: str, new: str, sentence: str) -> None:
+def test_robot_with_a_misspelt_position_key_is_not_placed(old: str, new: str, sentence: str) -> None:
     found = problems(changed(old, new))
     assert found[0].startswith(f"x.yaml: {sentence} is not a known key; did you mean")
     assert all("is not a known key" in problem or "faults" in problem for problem in found)
 
 
-def test_of_another_version_only_that_is_said() -> None:
+def test_unsupported_file_version_is_the_only_reported_problem() -> None:
     text = changed("file_version: 1", "file_version: 2").replace("loss", "loses")
     assert problems(text) == ("x.yaml: file_version is 2, this program reads version 1 (line 1)",)
 
 
 @pytest.mark.parametrize("version", ["one", "true", "1.0", ""])
-def test_a_version_that_is_no_whole_number_is_refused(version: str) -> None:
+def test_non_integer_file_version_is_rejected(version: str) -> None:
     assert problems(changed("file_version: 1", f"file_version: {version}"))[0].startswith("x.yaml: file_version is ")
 
 
@@ -257,7 +257,7 @@ def test_a_dumped_scenario_reads_back_the_same() -> None:
     loss=st.floats(0, 1),
     words=st.one_of(st.text(st.characters(codec="utf-8"), max_size=30), st.sampled_from(["1e5", "on", "~", "1:30"])),
 )
-def test_dumping_keeps_numbers_to_the_bit_and_texts(x: float, loss: float, words: str) -> None:
+def test_dump_preserves_numbers_bit_for_bit_and_text_exactly(x: float, loss: float, words: str) -> None:
     scenario = parse(VALID, "x.yaml")
     scenario = msgspec.structs.replace(
         scenario,
@@ -267,11 +267,11 @@ def test_dumping_keeps_numbers_to_the_bit_and_texts(x: float, loss: float, words
     )
     again = parse(dump(scenario), "y.yaml")
     assert again == scenario
-    assert math.copysign(1, again.mission.goal_m[0]) == math.copysign(1, x)  # -0.0 == 0.0, but not to the bit
+    assert math.copysign(1, again.mission.goal_m[0]) == math.copysign(1, x)  # -0.0 == 0.0, but their bits differ
 
 
 def judged(text: str) -> None:
-    """Parse; anything that is raised must be an InputError with sentences that a terminal can show."""
+    """Parse the text; the only allowed exception is an InputError with printable one-line problems."""
     try:
         assert isinstance(parse(text, "x.yaml"), Scenario)
         return
@@ -291,7 +291,7 @@ def judged(text: str) -> None:
     st.integers(0, 12),
     st.text(st.sampled_from(string.printable + "é\u2028\x00\ufeff"), max_size=8),
 )
-def test_mutated_text_gives_a_scenario_or_sentences(start: int, length: int, inserted: str) -> None:
+def test_mutated_text_parses_or_raises_input_error(start: int, length: int, inserted: str) -> None:
     judged(VALID[:start] + inserted + VALID[start + length :])
 
 
@@ -318,7 +318,7 @@ def paths(value: object, here: tuple[object, ...] = ()) -> list[tuple[object, ..
 @pytest.mark.slow
 @settings(deadline=None, max_examples=300)
 @given(st.data())
-def test_any_value_in_any_place_gives_a_scenario_or_sentences(data: st.DataObject) -> None:
+def test_any_value_in_any_field_parses_or_raises_input_error(data: st.DataObject) -> None:
     content = yaml.safe_load(VALID)
     for _ in range(data.draw(st.integers(1, 3))):
         path = data.draw(st.sampled_from(paths(content)[1:]))

@@ -1,4 +1,4 @@
-"""Starts: apart, clear, connected, repeatable to the bit; and what changes with another number of robots."""
+"""Start positions: separated, clear of obstacles, connected and reproducible; scaling of robot count and duration."""
 
 from typing import Any
 
@@ -48,14 +48,14 @@ def drawn(world: Scenario, seed: int = 0) -> tuple[PlacedRobot, ...]:
     return place(world, np.random.default_rng(seed))
 
 
-def test_one_robot_stands_where_the_file_says_to_the_bit() -> None:
+def test_explicit_position_is_used_bit_for_bit() -> None:
     (robot,) = drawn(scenario([{"name": "a", "vehicle": "multirotor", "position_m": [0.1, 1 / 3, 0.7]}]))
     assert robot.position.tolist() == [0.1, 1 / 3, 0.7]
     assert robot.reference.tolist() == robot.position.tolist()
     assert robot.speed == VEHICLES["multirotor"].speed
 
 
-def test_a_rover_stands_on_the_ground_and_steers_a_point_ahead() -> None:
+def test_rover_starts_on_the_ground_with_its_setpoint_at_the_lookahead_point() -> None:
     half_turn = np.pi
     (robot,) = drawn(scenario([{"name": "a", "vehicle": "rover", "position_m": [1, 2], "heading_rad": half_turn}]))
     model = VEHICLES["rover"]
@@ -63,13 +63,13 @@ def test_a_rover_stands_on_the_ground_and_steers_a_point_ahead() -> None:
     np.testing.assert_allclose(robot.reference, [1 - model.lookahead, 2, model.height], atol=1e-15)
 
 
-def test_a_file_that_names_every_position_draws_nothing() -> None:
+def test_explicit_positions_consume_no_random_numbers() -> None:
     rng = np.random.default_rng(0)
     place(scenario([{"name": "a", "vehicle": "rover", "position_m": [1, 2]}]), rng)
     assert rng.random() == np.random.default_rng(0).random()
 
 
-def test_the_same_seed_gives_the_same_start_and_another_one_another() -> None:
+def test_placement_is_determined_by_the_seed() -> None:
     world = scenario([group("r", "rover", 5), group("d", "multirotor", 5)])
     first, again, other = drawn(world, 1), drawn(world, 1), drawn(world, 2)
     assert [robot.position.tobytes() for robot in first] == [robot.position.tobytes() for robot in again]
@@ -77,7 +77,7 @@ def test_the_same_seed_gives_the_same_start_and_another_one_another() -> None:
     assert [robot.name for robot in first] == [f"r_{i}" for i in range(1, 6)] + [f"d_{i}" for i in range(1, 6)]
 
 
-def test_robots_stand_in_the_order_of_the_file() -> None:
+def test_robots_keep_the_order_of_the_file() -> None:
     middle = {"name": "m", "vehicle": "rover", "position_m": [0, 0]}
     assert [robot.name for robot in drawn(scenario([group("a", "rover", 2), middle, group("b", "rover", 1)]))] == [
         "a_1",
@@ -131,7 +131,7 @@ def test_a_drawn_start_is_inside_apart_clear_and_connected(
     assert is_connected(links)
     assert (links == links.T).all()
     assert not links.diagonal().any()
-    # whoever reads the run folder's world places the same robots, and finds nothing wrong with them
+    # the world file in the run folder reproduces the same placement and passes the check
     placed = as_placed(world, robots)
     assert check(placed) == []
     again = drawn(parse(dump(placed), "world.yaml"), seed + 1)
@@ -146,8 +146,8 @@ def test_a_drawn_start_is_inside_apart_clear_and_connected(
         )
 
 
-def test_without_the_spacing_rule_robots_would_stand_too_near() -> None:
-    """The baseline: uniform draws of ten rovers in 3 m x 3 m come nearer than 0.72 m in each of these seeds."""
+def test_spacing_rule_separates_robots_where_uniform_sampling_does_not() -> None:
+    """Baseline: ten rovers drawn uniformly in 3 m x 3 m come closer than 0.72 m for each of these seeds."""
     least = separation(VEHICLES["rover"], VEHICLES["rover"])
     for seed in range(20):
         spots = np.random.default_rng(seed).uniform(-1.5, 1.5, (10, 2))
@@ -164,8 +164,8 @@ def test_without_the_spacing_rule_robots_would_stand_too_near() -> None:
 
 
 @pytest.mark.parametrize("vehicle", ["rover", "multirotor"])
-def test_a_link_needs_range_less_margin_and_both_reaches(vehicle: str) -> None:
-    longest = 5 - 0.1 - 2 * VEHICLES[vehicle].reach  # the two steered points lie to the same side
+def test_longest_link_is_the_range_minus_margin_and_both_tracking_error_bounds(vehicle: str) -> None:
+    longest = 5 - 0.1 - 2 * VEHICLES[vehicle].reach  # both lookahead points are offset in the same direction
     height = [1.0] if vehicle == "multirotor" else []
 
     def pair(distance: float) -> Scenario:
@@ -181,8 +181,8 @@ def test_a_link_needs_range_less_margin_and_both_reaches(vehicle: str) -> None:
     assert not start_links(far, drawn(far)).any()
 
 
-def test_rovers_back_to_back_are_linked_only_if_the_points_they_steer_are_near_enough() -> None:
-    # bodies 4.5 m apart, under the 4.54 m of a link; the points 0.10 m ahead of each are 4.7 m apart
+def test_rovers_back_to_back_are_linked_only_if_their_lookahead_points_are_in_range() -> None:
+    # the centres are 4.5 m apart, below the longest link of 4.54 m; the lookahead points (0.10 m) are 4.7 m apart
     back_to_back = scenario(
         [
             {"name": "a", "vehicle": "rover", "position_m": [0, 0], "heading_rad": np.pi},
@@ -219,12 +219,12 @@ def test_no_group_starts_on_a_dock() -> None:
     assert min(np.hypot(*robot.position[:2]) for robot in found) > 2.5
 
 
-def test_an_area_that_is_too_small_says_how_many_it_holds() -> None:
+def test_too_small_spawn_area_reports_its_capacity() -> None:
     with pytest.raises(InputError, match=r"group 'r' has count 30, but its spawn area holds only \d+, each clear"):
         drawn(scenario([group("r", "rover", 30, half=1.0)]))
 
 
-def test_areas_out_of_each_others_range_are_told() -> None:
+def test_spawn_areas_out_of_radio_range_are_reported() -> None:
     corner = [[-5, -5], [-4, -5], [-4, -4], [-5, -4]]
     far = {"group": "f", "vehicle": "rover", "count": 1, "spawn": {"polygon_m": corner, "spacing_m": 1}}
     with pytest.raises(InputError, match=r"none of 60 starts drawn is connected at radio\.range_m 2"):
@@ -247,7 +247,7 @@ def test_groups_scale_in_proportion(counts: list[int], total: int, expected: lis
     assert [robot.count for robot in with_robots(world, total).robots] == expected
 
 
-def test_robots_named_singly_stay() -> None:
+def test_individually_named_robots_are_not_scaled() -> None:
     single = {"name": "a", "vehicle": "rover", "position_m": [5, 5]}
     world = with_robots(scenario([single, group("r", "rover", 2)]), 6)
     assert [robot.count for robot in world.robots] == [None, 5]
@@ -262,7 +262,7 @@ def test_robots_named_singly_stay() -> None:
         (3, "--robots 3: faults[0].robot is 'r_3', there is no such robot; did you mean 'r_2'?"),
     ],
 )
-def test_a_number_of_robots_that_cannot_be_is_told(count: int, sentence: str) -> None:
+def test_impossible_robot_count_is_reported(count: int, sentence: str) -> None:
     single = {"name": "a", "vehicle": "rover", "position_m": [5, 5]}
     world = scenario([single, group("r", "rover", 3)], faults=[{"robot": "r_3", "crash_s": 1}])
     with pytest.raises(InputError) as caught:
@@ -270,14 +270,14 @@ def test_a_number_of_robots_that_cannot_be_is_told(count: int, sentence: str) ->
     assert caught.value.problems == (sentence,)
 
 
-def test_a_world_of_single_robots_has_as_many_as_it_names() -> None:
+def test_world_without_groups_cannot_be_scaled() -> None:
     world = scenario([{"name": "a", "vehicle": "rover", "position_m": [5, 5]}])
     assert with_robots(world, 1) is world
     with pytest.raises(InputError, match="--robots is 2, but this world names its 1 robots one by one"):
         with_robots(world, 2)
 
 
-def test_a_shorter_run_leaves_out_what_would_come_later_and_stays_valid() -> None:
+def test_shortened_run_drops_later_events_and_stays_valid() -> None:
     world = scenario(
         [group("r", "rover", 3)],
         radio={
@@ -297,6 +297,6 @@ def test_a_shorter_run_leaves_out_what_would_come_later_and_stays_valid() -> Non
 
 
 @pytest.mark.parametrize("duration", [0.0, -1.0, 0.04, float("nan"), float("inf"), 1e7])
-def test_a_duration_that_is_none_is_refused(duration: float) -> None:
+def test_invalid_duration_is_rejected(duration: float) -> None:
     with pytest.raises(InputError, match=r"--duration is .*, must be between 0.05 and 1000000 seconds"):
         with_duration(scenario([group("r", "rover", 3)]), duration)

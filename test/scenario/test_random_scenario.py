@@ -1,4 +1,4 @@
-"""Random scenarios reach the corners that docs/guarantees.md says they reach."""
+"""Random scenarios cover the parameter ranges that docs/guarantees.md states."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_swarms_are_of_one_kind_or_mixed() -> None:
     assert kinds == {frozenset({"rover"}), frozenset({"multirotor"}), frozenset({"rover", "multirotor"})}
 
 
-def test_radios_get_nearly_as_bad_as_they_may_and_never_worse() -> None:
+def test_loss_and_delay_approach_but_never_exceed_their_limits() -> None:
     hard = Hardship()
     for drawn, most in (([s.radio.loss for s in DRAWN], hard.loss), ([s.radio.delay_s for s in DRAWN], hard.delay)):
         assert 0.9 * most < max(drawn) <= most
@@ -31,7 +31,7 @@ def test_radios_get_nearly_as_bad_as_they_may_and_never_worse() -> None:
 
 
 @pytest.mark.parametrize("walls", ["pass", "block"])
-def test_what_is_drawn_is_valid(walls: Literal["pass", "block"]) -> None:
+def test_random_scenarios_are_valid(walls: Literal["pass", "block"]) -> None:
     hard = Hardship(walls=walls, obstacles=12)
     drawn = [random_scenario(np.random.default_rng(seed), hard) for seed in range(40)]
     assert [problem for scenario in [*drawn, *DRAWN[:50]] for problem in check(scenario)] == []

@@ -1,4 +1,4 @@
-"""Another vehicle in any world: large ones get the room they need, small ones change nothing else."""
+"""Replacing the vehicle of a world: the world is scaled up for a larger vehicle and unchanged for a smaller one."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from swarm_consensus.scenario.reading.refit import with_vehicle
 
 WORLDS = [path.stem for path in sorted(find_world("swap").parent.glob("*.yaml"))]
 LARGE = {"multirotor": "copter_450", "rover": "outdoor_rover"}
-# how long messages, elections, votes and vehicles take does not depend on how large the world is
+# durations of messages, elections, votes and vehicle dynamics do not depend on the size of the world
 STEADY = {
     *(
         "delay_s",
@@ -41,7 +41,7 @@ STEADY = {
 
 
 def fields(kind: inspect.Type) -> Iterator[tuple[type, str]]:
-    """Return all fields of a type, however deep."""
+    """Yield all fields of a type, recursively."""
     match kind:
         case inspect.StructType(cls=cls, fields=found):
             for field in found:
@@ -55,17 +55,18 @@ def fields(kind: inspect.Type) -> Iterator[tuple[type, str]]:
 
 
 @pytest.mark.parametrize("name", WORLDS)
-def test_every_world_takes_large_vehicles(name: str) -> None:
+def test_every_world_accepts_large_vehicles(name: str) -> None:
     scenario = load(find_world(name))
     for kind in {model_of(scenario, entry.vehicle).kind for entry in scenario.robots}:
         refit = with_vehicle(scenario, LARGE[kind])
-        # two copters keep 1.72 m instead of 0.54, an outdoor rover strays 0.65 instead of 0.18; `sortie` has copters
+        # separation of two copters: 1.72 m instead of 0.54; tracking error bound of an outdoor rover: 0.65 m instead of
+        # 0.18; `sortie` already has copters
         assert refit.size == (1.0 if name == "sortie" else 4.0)
         assert refit.scenario.duration_s >= scenario.duration_s
         assert check(refit.scenario) == []
 
 
-def test_each_time_of_a_scenario_is_known_to_grow_or_not_to() -> None:
+def test_every_time_field_is_classified_as_scaled_or_fixed() -> None:
     times = {
         name for _, name in fields(inspect.type_info(Scenario)) if name.endswith(("_s", "_s2")) and "_m_" not in name
     }
@@ -73,7 +74,7 @@ def test_each_time_of_a_scenario_is_known_to_grow_or_not_to() -> None:
     assert times - rates == TIMES | ENDS.keys() | STEADY
 
 
-def test_lengths_grow_and_what_belongs_to_robots_stays() -> None:
+def test_lengths_scale_and_robot_properties_do_not() -> None:
     scenario = load(find_world("formation"))
     larger = grown(scenario, 2.0, 3.0, upwards=True)
     assert larger.bounds_m == [[-24, -16], [24, 16]]
@@ -88,7 +89,7 @@ def test_lengths_grow_and_what_belongs_to_robots_stays() -> None:
 
 
 def test_a_short_outage_stays_short_and_a_long_one_grows() -> None:
-    # a robot is taken for dead after 5 s: to be away for less is another matter than to be away for more
+    # a robot is declared lost after 5 s, so scaling must not move an outage across that threshold
     assert [
         (each.from_s, each.until_s) for each in grown(load(find_world("outage")), 2, 2, upwards=True).radio.partitions
     ] == [(12, 15), (30, 33)]
@@ -98,7 +99,7 @@ def test_a_short_outage_stays_short_and_a_long_one_grows() -> None:
     ] == [(30, 48), (68, 86)]
 
 
-def test_a_vehicle_as_large_as_the_old_one_leaves_the_world_as_it_is() -> None:
+def test_vehicle_of_the_same_size_leaves_the_world_unchanged() -> None:
     scenario = load(find_world("swap"))
     refit = with_vehicle(scenario, "crazyflie")
     assert refit.size == 1.0
@@ -116,10 +117,10 @@ def test_a_vehicle_of_the_world_file_can_be_named() -> None:
     assert refit.scenario.vehicles == {"mine": mine}
 
 
-def test_a_robot_slower_than_it_could_be_stays_so() -> None:
+def test_reduced_speed_keeps_its_ratio_to_the_maximum() -> None:
     scenario = load(find_world("alone"))
     slow = msgspec.structs.replace(scenario, robots=[msgspec.structs.replace(scenario.robots[0], speed_m_s=0.3)])
-    assert with_vehicle(slow, "outdoor_rover").scenario.robots[0].speed_m_s == 0.5  # half of 1.0, as 0.3 of 0.6
+    assert with_vehicle(slow, "outdoor_rover").scenario.robots[0].speed_m_s == 0.5  # half of 1.0, as 0.3 is of 0.6
 
 
 @pytest.mark.parametrize(
@@ -129,33 +130,33 @@ def test_a_robot_slower_than_it_could_be_stays_so() -> None:
         ("alone", "copter_450", "--vehicle is copter_450, a multirotor, but all robots of 'alone' are rovers"),
     ],
 )
-def test_what_can_not_be_is_refused(world: str, vehicle: str, sentence: str) -> None:
+def test_unknown_or_inapplicable_vehicle_is_rejected(world: str, vehicle: str, sentence: str) -> None:
     with pytest.raises(InputError, match=sentence):
         with_vehicle(load(find_world(world)), vehicle)
 
 
-def test_real_ground_does_not_grow() -> None:
+def test_georeferenced_world_is_not_scaled() -> None:
     text = find_world("swap").read_text() + "\norigin: {latitude_deg: 52, longitude_deg: 4}\n"
     with pytest.raises(InputError, match="needs 4 times the room, but origin ties the world to real ground"):
         with_vehicle(parse(text, "swap"), "copter_450")
 
 
-def test_no_size_mends_what_room_does_not() -> None:
+def test_problem_that_scaling_cannot_fix_is_reported() -> None:
     text = find_world("swap").read_text() + "\nvehicles: {deaf: {kind: rover, silence_s: 4}}\n"
     with pytest.raises(InputError, match=r"--vehicle is deaf, but then control\.max_age_s is 1, must be at least 4"):
         with_vehicle(parse(text, "swap"), "deaf")
 
 
 @pytest.mark.parametrize("vehicle", ["crazyflie", "copter_450", "outdoor_rover"])
-def test_the_speed_of_a_way_to_rest_has_that_way(vehicle: str) -> None:
+def test_speed_of_rest_inverts_the_stopping_distance(vehicle: str) -> None:
     model = model_of(load(find_world("swap")), vehicle)
     assert model.stopping(speed_of_rest(model, 0.7)) == pytest.approx(0.7)
 
 
 def test_times_grow_with_distance_over_speed() -> None:
     alone = load(find_world("alone"))  # 35 s, at 0.6 m/s
-    assert with_vehicle(alone, "outdoor_rover").scenario.duration_s == 35 * 2.5  # 4 times the way at 1 m/s: 2.4
-    explore = load(find_world("explore"))  # of an area 16 times as large robots see strips as wide as before
+    assert with_vehicle(alone, "outdoor_rover").scenario.duration_s == 35 * 2.5  # 4 times the distance at 1 m/s: 2.4
+    explore = load(find_world("explore"))  # 16 times the area, with an unchanged sensing width
     assert with_vehicle(explore, "outdoor_rover").scenario.duration_s == 60 * 9.75
 
 

@@ -1,4 +1,4 @@
-"""Places to which no way leads are refused before a swarm tries; and what else a file may hold that a run would not."""
+"""The check rejects unreachable positions, and other settings that would only fail during a run."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ duration_s: 450
 """
 
 
-def test_points_of_a_patrol_that_nobody_can_visit_are_refused_where_visits_are_expected() -> None:
+def test_unreachable_patrol_points_are_rejected_if_visits_are_expected() -> None:
     expect = {"patrol_within_s": 30}
     wall, corner = check(scenario(mission=PATROL, expect=expect, obstacles=WALL))
     assert "mission.points_m[1] is [4, 0]" in wall
@@ -56,7 +56,7 @@ def test_a_dock_behind_walls_is_refused() -> None:
 
 
 def test_robots_that_may_start_on_either_side_of_a_wall_need_a_dock_and_points_on_both() -> None:
-    """Such a world would run, and its placed file be refused by robots' nodes and by the report."""
+    """Otherwise the world would run, but the robot nodes and the report would reject its placed world file."""
     robots = [group("r", polygon=[[0, -2], [4, -2], [4, 2], [0, 2]])]
     problems = check(scenario(**DOCK, obstacles=WALL, robots=robots))
     assert "docks[0] is behind walls: no way leads there from a part of the area in which robots[0] starts" in problems
@@ -65,7 +65,7 @@ def test_robots_that_may_start_on_either_side_of_a_wall_need_a_dock_and_points_o
     assert [problem.partition(" is")[0] for problem in problems] == [f"mission.points_m[{k}]" for k in range(3)]
 
 
-def test_more_robots_on_a_dock_than_it_has_places_are_refused() -> None:
+def test_more_robots_starting_on_a_dock_than_it_has_slots_are_rejected() -> None:
     for places, problems in ((1, ["docks[0] has 1 places, and 2 robots start there: a, b"]), (2, [])):
         dock = {"name": "east", "position_m": [2, 0], "reach_m": 1.6, "places": places}
         robots = [rover("a", 1.6, 0), rover("b", 2.4, 0)]
@@ -73,7 +73,7 @@ def test_more_robots_on_a_dock_than_it_has_places_are_refused() -> None:
 
 
 def test_a_goal_on_one_side_of_a_wall_through_a_spawn_area_is_refused() -> None:
-    """Such a world would run, and its own placed file would be refused when the report is written."""
+    """Otherwise the world would run, but its placed world file would be rejected when the report is written."""
     area = group("r", polygon=[[0, -2], [4, -2], [4, 2], [0, 2]])
     mission = {"behaviour": "rendezvous", "goal_m": [4, 0]}
     (problem,) = check(scenario(robots=[area], mission=mission, expect={"arrived_within_m": 1}, obstacles=WALL))
@@ -81,12 +81,12 @@ def test_a_goal_on_one_side_of_a_wall_through_a_spawn_area_is_refused() -> None:
 
 
 @pytest.mark.parametrize(("play", "fits"), [(0.05, True), (0.3, False)])
-def test_a_corner_between_obstacles_is_no_room_in_which_a_robot_could_start(play: float, fits: bool) -> None:
+def test_enclosure_counts_as_a_start_region_only_if_it_is_large_enough(play: float, fits: bool) -> None:
     area = group("r", polygon=[[0, -2], [4, -2], [4, 2], [0, 2]])
     here, there = (
         room(VEHICLES["rover"]) + play,
         room(VEHICLES["rover"]) + play + 0.2,
-    )  # from the middle of four walls to their two sides
+    )  # from the centre of the enclosure to the inner and outer faces of its four walls
     middle = [(-there, -there, there, -here), (-there, here, there, there), (-there, -here, -here, here)]
     walls = [
         box(2 + west, south, 2 + east, north) for west, south, east, north in [*middle, (here, -here, there, here)]
@@ -97,7 +97,7 @@ def test_a_corner_between_obstacles_is_no_room_in_which_a_robot_could_start(play
 
 
 @pytest.mark.parametrize(("within", "problems"), [(0.1, 1), (1.5, 0)])
-def test_rovers_that_gather_in_their_middle_take_up_room(within: float, problems: int) -> None:
+def test_rendezvous_without_a_goal_needs_enough_area(within: float, problems: int) -> None:
     mission = {"behaviour": "rendezvous"}
     found = check(scenario(robots=[group("r", 12)], mission=mission, expect={"arrived_within_m": within}))
     assert len(found) == problems
@@ -122,11 +122,11 @@ def test_a_formation_wider_than_the_fence_is_refused() -> None:
     ],
     ids=["fence", "apart", "altitude", "band"],
 )
-def test_exactly_a_bound_is_within_it(parts: dict[str, Any]) -> None:
+def test_value_exactly_at_a_bound_is_accepted(parts: dict[str, Any]) -> None:
     assert check(scenario(**parts)) == []
 
 
-def test_what_is_too_much_is_a_sentence() -> None:
+def test_extreme_values_are_reported() -> None:
     (name,) = check(scenario(robots=[group("g" * 63)]))
     assert name == "robots[0].group has 63 letters, must have at most 62"
     (points,) = check(scenario(mission={"behaviour": "patrol", "points_m": [[0, 0]] * 351}))
@@ -136,7 +136,7 @@ def test_what_is_too_much_is_a_sentence() -> None:
 
 
 def test_an_operators_requests_are_numbered_by_their_times() -> None:
-    """A later number that comes first would make a replay of the other one."""
+    """If a higher number came first, the other request would be rejected as a replay."""
     orders = [{"at_s": at, "operator": "ada", "order": "halt", "heard_by": ["a"]} for at in (9, 5)]
     trust = {"agreement": {}, "operators": [{"name": "ada", "role": "administrator"}], "commands": orders}
     stations = GroundStations(scenario(**trust))._stations
@@ -144,7 +144,7 @@ def test_an_operators_requests_are_numbered_by_their_times() -> None:
 
 
 @pytest.mark.slow
-def test_a_robot_reckons_with_the_speed_that_its_tick_rate_allows() -> None:
-    """At 5 Hz a rover makes 0.24 m/s: it asks for a dock while that takes it there, or the file is refused."""
+def test_robot_plans_charging_with_the_speed_that_its_tick_rate_allows() -> None:
+    """At 5 Hz a rover reaches 0.24 m/s: it must request a dock early enough, or the file must be rejected."""
     world = parse(LONG, "slow.yaml")
     assert judged_run(world, 0).held

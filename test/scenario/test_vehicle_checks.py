@@ -1,4 +1,4 @@
-"""Vehicles that can't be as described, or can't keep what a world promises, get a sentence that says what would do."""
+"""An invalid vehicle, or one that does not fit its world, is rejected with a message that suggests a repair."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def problems(text: str) -> tuple[str, ...]:
         ("kind: multirotor, silence_s: 3", "control.max_age_s is 1, must be at least 3: a mine keeps its last command"),
     ],
 )
-def test_a_vehicle_that_can_not_be_is_refused(fields: str, sentence: str) -> None:
+def test_invalid_vehicle_is_rejected(fields: str, sentence: str) -> None:
     found = problems(described(fields))
     assert any(problem.startswith(sentence) for problem in found), found
 
@@ -103,24 +103,24 @@ def test_a_vehicle_that_can_not_be_is_refused(fields: str, sentence: str) -> Non
         ({"radio": "{range_m: 2.5}"}, "radio.range_m is 2.5: a copter_450 and a copter_450 keep at least 1.72 m apart"),
     ],
 )
-def test_a_world_that_has_no_room_for_its_vehicles_is_refused(sections: dict[str, str], sentence: str) -> None:
+def test_world_too_small_for_its_vehicles_is_rejected(sections: dict[str, str], sentence: str) -> None:
     found = problems(world(**sections))
     assert any(problem.startswith(sentence) for problem in found), found
 
 
-def test_what_a_sentence_names_works() -> None:
+def test_suggested_values_are_accepted() -> None:
     near = world(radio="{range_m: 2.83}", bounds_m="[[-2.455, -1], [2.455, 1]]")
     assert parse(near.replace("[-5, 0", "[-0.9, 0").replace("[5, 0", "[0.825, 0"), "").radio.range_m == 2.83
 
 
-def test_degrees_are_taken_for_what_they_are() -> None:
+def test_heading_in_degrees_is_recognised_and_rejected() -> None:
     text = world().replace("position_m: [5, 0, 4]", "position_m: [5, 0, 4], heading_rad: 270")
     assert problems(text)[0].startswith(
         "robots[1].heading_rad is 270, must be within a turn, -6.2832 to 6.2832; are these degrees? They would be -1.57"
     )
 
 
-def test_what_follows_from_a_vehicle_is_told() -> None:
+def test_stopping_distance_and_clearances_are_reported() -> None:
     lines = [*consequences(parse(world(), ""))]
     # 0.53 * 3 + 9 / 5.8 = 3.14; 2 * (0.36 + 0.5) = 1.72; in 0.05 + 0.3 s it goes another 1.05
     assert lines[0] == "copter_450: told to stop at 3 m/s it rests after 3.14 m"
@@ -129,5 +129,5 @@ def test_what_follows_from_a_vehicle_is_told() -> None:
     assert lines[3].endswith("at most 58.90 m long")  # 60 - 0.1 - 2 * 0.5
 
 
-def test_of_vehicles_without_inertia_nothing_follows() -> None:
+def test_nothing_is_reported_for_vehicles_without_inertia() -> None:
     assert [*consequences(parse(world("multirotor"), ""))] == []
