@@ -1,4 +1,4 @@
-"""Vehicles with inertia: trail, stopping point, tracking error, odometry jumps and motion outside the swarm's control."""
+"""Vehicles with inertia: trail, stopping point, tracking error, odometry jumps and uncontrolled motion."""
 
 from __future__ import annotations
 

@@ -80,7 +80,7 @@ class Trusting(RollCall):
 
 
 def unaware(kind: type[RollCall], seed: int) -> int:
-    """Count pairs of robots that both leave their start while one does not know the other, over an adversarial radio."""
+    """Count pairs of robots that both leave their start while one does not know the other, on a worst-case radio."""
     rng = np.random.default_rng(seed)
     count = int(rng.integers(2, 7))
     calls, tables = [kind(config) for config in orders(count)], [Known() for _ in range(count)]

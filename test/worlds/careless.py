@@ -1,4 +1,4 @@
-"""Robots that obey operators of whom they have not heard for long, which they must not."""
+"""A mutant robot that obeys operators although its copy of their roles is stale."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from swarm_consensus.systems.operators.component import OperatorsComponent
 
 
 class Careless(FreshnessGate):
-    """A mutant: it takes its view of the roles for fresh."""
+    """A mutant that always treats its copy of the roles as fresh."""
 
     def age(self, now: int) -> int | None:
         return 0

@@ -1,4 +1,4 @@
-"""Places that the swarm settles by itself: walls are gone round on the way there, and people may order another one."""
+"""Goals that the swarm agrees on: robots plan around walls to reach them, and an operator's order overrides them."""
 
 from __future__ import annotations
 
@@ -50,15 +50,16 @@ commands: [{at_s: 3, operator: ada, order: goto, goal_m: [3, -3], heard_by: [a]}
     ],
     ids=["decided", "mixed"],
 )
-def test_a_robot_in_a_pocket_of_a_wall_finds_out_of_it_to_the_place_that_was_agreed_on(more: str) -> None:
+def test_robot_leaves_a_dead_end_to_reach_the_agreed_goal(more: str) -> None:
     verdict = judged_run(parse(WORLD + more, "agreed"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_a_place_that_people_order_counts_for_more_than_the_one_that_was_decided_before() -> None:
+def test_operator_order_overrides_the_agreed_goal() -> None:
     scenario = parse(WORLD.replace("duration_s: 30", "duration_s: 12") + DECIDED + ORDERED, "agreed")
     robots = place(scenario, np.random.default_rng(0))
     world = KinematicWorld(scenario, robots)
     run_in_memory(Simulation(scenario, robots, world, np.random.default_rng(1)))
-    assert np.linalg.norm(world.truth().position[0, :2] - [3, -3]) < 1.0  # the decided place is where it started
+    # the agreed goal is this robot's start position
+    assert np.linalg.norm(world.truth().position[0, :2] - [3, -3]) < 1.0

@@ -1,4 +1,4 @@
-"""A base that stays, in every behaviour: it does, no held link is lost, and the others do their task all the same."""
+"""In every behaviour, the base stays in place, no maintained link is lost, and the other robots complete their task."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ ROBOTS = """
   - {name: c, vehicle: rover, position_m: [-1, 0.5]}
   - {name: d, vehicle: multirotor, position_m: [-1, -1, 1]}
 """
-STRAYS = 0.15  # m: noise of its odometry makes a rover that stands turn and creep a little
+STRAYS = 0.15  # m; odometry noise makes a stationary rover turn and creep slightly
 PLUME = "choices: [{name: gas, kind: map, bump_m: 2, field: {peaks: [{at_m: [-1, 1], width_m: 2, weight: 5}]}}]"
 
 GOALS = "goals_m: {a: [-1, 2], b: [-1, -2], c: [3, 0], d: [5, 2, 1]}"  # d is three links away from the mast
@@ -50,25 +50,25 @@ IDS += ["seek", "own"]
 
 @dataclass
 class Stay:
-    """Measures how far a robot truly was from its start."""
+    """Measures a robot's greatest ground-truth distance from its start."""
 
     robot: int
     start: Array  # (3,) m
     farthest: float = 0.0  # m
 
     def observe(self, path: Array) -> None:
-        """Take the true positions after each physics step, (s, n, 3) m."""
+        """Process the true positions after each physics step, (s, n, 3) m."""
         self.farthest = max(self.farthest, float(length(path[:, self.robot] - self.start).max()))
 
     def record(self, record: TickRecord) -> None:
-        """Nothing: what robots say does not count."""
+        """Ignore the robots' own reports."""
 
 
 class Mast(Agent):
-    """Stands on no wheels, whatever it is told to do."""
+    """A robot that cannot move, whatever it commands."""
 
     def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
-        """Lose the command."""
+        """Replace the command with a stop."""
         return structs.replace(super().tick(tick_input, report=report), command=STOP)
 
 
@@ -81,7 +81,7 @@ def ran(
     robots: str = ROBOTS,
     base: Callable[..., Agent] = Agent,
 ) -> tuple[Verdict, Stay]:
-    """Run a mission, seed 0; return what came of it, and how well the first robot stayed."""
+    """Run a mission with seed 0; return the verdict and the first robot's displacement."""
     expect = f"expect: {{connected: true, links_kept: true, contacts: 0, {expected}}}"
     text = f"{WORLD}robots:{robots}mission: {{base: mast, {mission}}}\n{expect}\nduration_s: {seconds}\n{more}\n"
     scenario = parse(text, "mast")
@@ -100,7 +100,7 @@ def ran(
 
 
 def flee(situation: Situation) -> PreferredVelocity:
-    """Go east for ever: a law that knows nothing of bases."""
+    """Move east indefinitely: a behaviour that is unaware of bases."""
     velocity = np.zeros_like(situation.position)
     velocity[0] = situation.speed
     return PreferredVelocity(velocity, arrived=False)
@@ -132,15 +132,15 @@ def test_the_base_stays_and_the_others_do_their_task(mission: str, expected: str
 
 
 @pytest.mark.slow
-def test_a_mast_that_nothing_can_move_is_a_base() -> None:
+def test_immobile_mast_can_be_the_base() -> None:
     verdict, stay = ran(f"behaviour: go_to, {GOALS}", "arrived_within_m: 0.4", 30, base=Mast)
     assert stay.farthest < 1e-6
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_those_who_hear_of_the_goal_through_the_base_alone_come_past_it() -> None:
-    """The one that knows it is on the far side of the mast, out of reach of all others."""
+def test_robots_that_learn_the_goal_only_through_the_base_move_past_it() -> None:
+    """The informed robot is on the far side of the mast, out of radio range of all other robots."""
     apart = """
   - {name: mast, vehicle: rover, position_m: [0, 0]}
   - {name: a, vehicle: rover, position_m: [3.5, 0]}

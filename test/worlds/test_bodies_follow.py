@@ -1,6 +1,6 @@
-"""Whole runs with bodies that have inertia: assumption A1 of docs/guarantees.md holds, and so does what worlds expect.
+"""Runs with rigid-body physics satisfy assumption A1 of docs/guarantees.md and the expectations of their worlds.
 
-A1: bodies stay within `reach` of their references.
+A1: each vehicle stays within its tracking error bound (`reach`) of its setpoint.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ WORLDS = Path(__file__).parents[2] / "worlds"
 
 
 class Gap:
-    """Watches how far each body strays from its reference, as a share of its reach."""
+    """Records each vehicle's largest tracking error as a fraction of its bound."""
 
     def __init__(self, reach: Array) -> None:
         self.worst = np.zeros(len(reach))
@@ -38,7 +38,7 @@ class Gap:
         if self._reference is not None:
             strayed = length(record.truth.position - self._reference) / self._reach
             self.worst = np.maximum(self.worst, np.where(record.alive, strayed, 0.0))
-        # the status tells where the reference is at the end of the period: at the next record
+        # the status holds the setpoint for the end of the period, which is the time of the next record
         self._reference = np.array([np.full(3, np.nan) if s is None else s.reference for s in record.status])
         self._reference = np.nan_to_num(self._reference, nan=np.inf) if not np.isnan(self._reference).any() else None
 
@@ -56,9 +56,7 @@ class Gap:
         pytest.param("mujoco", "swap", 30.0, [], marks=MUJOCO.marks),
     ],
 )
-def test_bodies_stay_within_reach_of_their_references(
-    physics: Physics, name: str, seconds: float, missed: list[str]
-) -> None:
+def test_tracking_error_stays_within_its_bound(physics: Physics, name: str, seconds: float, missed: list[str]) -> None:
     scenario = with_duration(load(WORLDS / f"{name}.yaml"), seconds)
     place_rng, run_rng = np.random.default_rng(1).spawn(2)
     robots = place(scenario, place_rng)

@@ -1,4 +1,4 @@
-"""A chain of robots with a dock at one end: whose link keeps another one from it comes after it."""
+"""Yield requests in a chain with a dock at one end: a robot whose link blocks a docking neighbour follows it."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ def ran() -> Verdict:
 
 
 @pytest.mark.slow
-def test_who_holds_another_up_on_its_way_to_a_dock_comes_along() -> None:
+def test_robot_follows_a_neighbour_that_its_link_keeps_from_a_dock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_where_nobody_hears_that_it_runs_dry(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_battery_runs_out_if_yield_requests_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(YieldRequests, "note_request", lambda *_: None)
     assert "run_dry" in [each.name for each in ran().expectations if not each.held]

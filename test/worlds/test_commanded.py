@@ -1,4 +1,4 @@
-"""A commander's fence and disarming, judged by where bodies went; and mutants that drop, leave, or move."""
+"""A commander's geofence and disarm orders, evaluated on ground truth, and mutants that violate them."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ from swarm_consensus.systems.operators.device import StationReply
 TEXT = (Path(__file__).parents[2] / "worlds" / "commanded.yaml").read_text(encoding="utf-8")
 NOTCHED = shapely.Polygon([(0, -5), (8, -5), (8, 5), (4, 5), (4, 1), (0, 1)])
 DRONES, ROVERS = [3, 4, 5], [0, 1, 2]
-REST = 20 * 43, 20 * 55  # ticks between which all are disarmed
+REST = 20 * 43, 20 * 55  # ticks between which all robots are disarmed
 
 
 @dataclass
 class Witness:
-    """Sees where bodies are, what they were told to do, and what robots and stations say."""
+    """Records true positions, commands, robot statuses and replies to ground stations."""
 
     place: list[Array] = field(default_factory=list)  # by tick, (n, 3) m
     command: list[Array] = field(default_factory=list)  # by tick, (n, 4)
@@ -80,24 +80,24 @@ def honest() -> tuple[Verdict, Witness]:
 
 
 def out(places: Array) -> Array:
-    """How far centres are out of the notched fence, m."""
+    """Return the distance of each position outside the notched geofence, in m."""
     return np.asarray(shapely.distance(NOTCHED, shapely.points(places[..., :2])))
 
 
 def fence_of(witness: Witness, tick: int, robots: Sequence[int] = range(6)) -> list[str]:
-    """What robots say of the fence."""
+    """Return the geofence status that each robot reports."""
     found = [witness.status[tick][robot] for robot in robots]
     return [status.orders.fence for status in found if status is not None and status.orders is not None]
 
 
 @pytest.mark.slow
-def test_robots_go_into_the_fence_without_a_jump_and_stay_there(honest: tuple[Verdict, Witness]) -> None:
+def test_robots_enter_the_geofence_smoothly_and_stay_inside(honest: tuple[Verdict, Witness]) -> None:
     verdict, witness = honest
     assert verdict.held, failed(verdict)
     place = np.array(witness.place)
-    assert out(place[: 20 * 10]).max() > 2.0  # what the operator drew at 4 s moved nobody
+    assert out(place[: 20 * 10]).max() > 2.0  # the operator's geofence order at 4 s had no effect
     steps = np.linalg.norm(np.diff(place, axis=0), axis=-1) * 20.0
-    assert steps.max() <= 1.3 * 1.0 + 1e-6  # m/s, the fastest that a vehicle is told to move
+    assert steps.max() <= 1.3 * 1.0 + 1e-6  # m/s, the largest commanded speed
     late = place[20 * 26 : 20 * 45]
     assert out(late).max() == 0.0
     assert late[:, DRONES, 2].max() <= 1.6
@@ -106,7 +106,7 @@ def test_robots_go_into_the_fence_without_a_jump_and_stay_there(honest: tuple[Ve
     assert fence_of(witness, 20 * 30) == ["inside"] * 6
 
 
-def test_each_order_is_ruled_on_with_a_sentence(honest: tuple[Verdict, Witness]) -> None:
+def test_each_denied_order_has_a_reason(honest: tuple[Verdict, Witness]) -> None:
     final = {each.command: each.ruling for each in honest[1].told if each.ruling.index}
     assert {command: ruling.why for command, ruling in final.items() if not ruling.allowed} == {
         0: "bob is operator, 'fence' takes commander",
@@ -115,20 +115,20 @@ def test_each_order_is_ruled_on_with_a_sentence(honest: tuple[Verdict, Witness])
     }
 
 
-def test_disarmed_robots_are_down_and_told_nothing_but_to_stand(honest: tuple[Verdict, Witness]) -> None:
+def test_disarmed_robots_are_down_and_get_zero_commands(honest: tuple[Verdict, Witness]) -> None:
     _, witness = honest
     place, command = (np.array(each[slice(*REST)]) for each in (witness.place, witness.command))
     assert np.ptp(place, axis=0).max() < 0.02
     assert not command.any()
-    assert place[:, DRONES, 2].max() < 0.3 + 0.2 + 0.1  # lowest altitude, and how far a body may be from its reference
+    assert place[:, DRONES, 2].max() < 0.3 + 0.2 + 0.1  # minimum altitude plus the tracking error bound
     assert place[:, DRONES, 2].min() >= 0.3
     told = {(status.mode, status.orders.armed) for status in witness.status[REST[0]] if status and status.orders}
     assert told == {("disarmed by carol", "disarmed")}
-    assert np.linalg.norm(witness.place[-1] - witness.place[REST[1]], axis=1).min() > 1.0  # and armed they go on
+    assert np.linalg.norm(witness.place[-1] - witness.place[REST[1]], axis=1).min() > 1.0  # they move again once armed
 
 
 class Hasty(Arming):
-    """A mutant: a drone counts as down wherever it is."""
+    """A mutant that treats a drone as landed at any altitude."""
 
     def look(self, disarmed: str, reference: Array, odometry: Odometry | None, low: float) -> None:
         super().look(disarmed, reference, odometry, low=1e6)
@@ -141,12 +141,13 @@ def hasty(config: AgentConfig, **parts: object) -> Agent:
 
 
 @pytest.mark.slow
-def test_a_robot_that_is_disarmed_in_the_air_is_seen_there() -> None:
+def test_mutant_that_disarms_in_the_air_is_detected() -> None:
     _, witness = watched(changed(("duration_s: 90", "duration_s: 56")), hasty)
     assert np.array(witness.place[slice(*REST)])[:, DRONES, 2].max() > 0.6
 
 
-SLOTS = "[[-7, 0], [-6, 2], [-6, -2], [-5, 0], [0, 1], [0, -1]]"  # about the goal: the first four lie out of the fence
+# offsets from the goal; the first four lie outside the geofence
+SLOTS = "[[-7, 0], [-6, 2], [-6, -2], [-5, 0], [0, 1], [0, -1]]"
 GOTO = "  - {at_s: 24, operator: bob, order: goto, goal_m: [6, -2], heard_by: [rover_2]}"
 LURE = (
     "  - {at_s: 30, operator: carol, order: fence, polygon_m: [[0, -5], [12, -5], [12, 5]], heard_by: [drone_1]}",
@@ -156,7 +157,7 @@ SHORT = (("duration_s: 90", "duration_s: 45"), *((f"at_s: {each}", "at_s: 44") f
 
 
 def unwalled(config: AgentConfig, **parts: object) -> Agent:
-    """Make a mutant: it comes in, and then nothing keeps it there."""
+    """Make a mutant that enters the geofence but has no constraint to keep it inside."""
     agent = Agent(config, **parts)  # type: ignore[arg-type]
     agent._safety.keep = lambda *_: None  # type: ignore[method-assign]
     return agent
@@ -164,7 +165,7 @@ def unwalled(config: AgentConfig, **parts: object) -> Agent:
 
 @pytest.mark.slow
 @pytest.mark.source
-def test_a_behaviour_that_leads_out_of_the_fence_does_not_lead_a_robot_out_and_without_the_wall_it_would() -> None:
+def test_geofence_constraint_overrides_a_behaviour_that_leads_outside() -> None:
     scenario = changed(LURE, *SHORT)
     _, witness = watched(scenario)
     assert out(np.array(witness.place[20 * 24 : 20 * 43])).max() == 0.0
@@ -181,14 +182,14 @@ CUT = (
 
 
 @pytest.mark.slow
-def test_a_fence_holds_all_whoever_is_dismissed_and_whenever_they_learn_of_it() -> None:
+def test_geofence_applies_to_all_robots_despite_revocation_and_partition() -> None:
     _, witness = watched(changed(*CUT, ("duration_s: 90", "duration_s: 60")))
     assert "" not in fence_of(witness, 20 * 36, DRONES)
     assert "" not in fence_of(witness, 20 * 36, ROVERS)
 
 
 @pytest.mark.slow
-def test_a_robot_that_starts_again_while_all_are_disarmed_does_not_move() -> None:
+def test_robot_that_restarts_in_a_disarmed_swarm_does_not_move() -> None:
     faults = "faults: [{robot: rover_3, crash_s: 40, restart_s: 44}]\nduration_s: 60"
     _, witness = watched(changed(("duration_s: 90", faults)))
     place = np.array(witness.place)[20 * 44 : 20 * 55, 2]

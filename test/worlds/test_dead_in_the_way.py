@@ -1,4 +1,4 @@
-"""A robot dies in a door and closes it: the others take another door, farther on, if there is one."""
+"""A failed robot blocks a door, and the others use a more distant one."""
 
 from __future__ import annotations
 
@@ -44,6 +44,6 @@ def test_all_take_the_other_door(mission: tuple[str, str]) -> None:
 
 
 @pytest.mark.slow
-def test_where_the_dead_are_no_walls_all_wait_in_front_of_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_robots_get_stuck_if_the_planner_ignores_failed_robots(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PathsAroundFailed, "mind", lambda *_: None)
     assert not ran(*GATHER).held

@@ -1,4 +1,4 @@
-"""A robot dies on a dock's only place and stays there: the others charge at the other dock, and none runs dry."""
+"""A robot fails on a dock's only slot; the others charge at the second dock, and no battery runs out."""
 
 from __future__ import annotations
 
@@ -39,12 +39,12 @@ def ran(seed: int) -> Verdict:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
-def test_nobody_waits_for_a_dock_on_which_a_dead_robot_lies(seed: int) -> None:
+def test_no_robot_waits_for_a_dock_that_a_failed_robot_occupies(seed: int) -> None:
     verdict = ran(seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_where_the_dead_are_not_minded_one_waits_until_it_runs_dry(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_battery_runs_out_if_failed_robots_on_docks_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Occupancy, "blocked", lambda self, dock, neighbours, view: 0)
     assert "run_dry" in [each.name for each in ran(0).expectations if not each.held]

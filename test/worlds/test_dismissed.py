@@ -1,4 +1,4 @@
-"""A dismissed operator is not obeyed: judged by where the robots really went, and by a mutant that does obey him."""
+"""Robots do not obey an operator whose role is revoked. Evaluated on ground truth, and against a mutant that obeys."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
 
 DISMISSED = load(Path(__file__).parents[2] / "worlds" / "dismissed.yaml")
-ROVERS = [0, 1]  # cut off while bob's second order and his dismissal are settled
+ROVERS = [0, 1]  # partitioned while bob's second order and his revocation are committed
 
 
 @dataclass
 class Witness:
-    """Sees where robots are, and what stations are told."""
+    """Records true positions and replies to ground stations."""
 
     place: dict[int, Array] = field(default_factory=dict)  # by tick, (n, 2) m
     told: list[StationReply] = field(default_factory=list)
@@ -56,38 +56,38 @@ def honest() -> tuple[Verdict, Witness]:
 
 
 def away(witness: Witness, robots: list[int], second: float, goal: tuple[float, float]) -> float:
-    """The farthest of some robots from a goal, m."""
+    """Return the largest distance of the given robots from a goal, in m."""
     return float(np.linalg.norm(witness.place[round(second * 20)][robots] - goal, axis=1).max())
 
 
 @pytest.mark.slow
-def test_nobody_goes_where_the_dismissed_operator_sends_them(honest: tuple[Verdict, Witness]) -> None:
+def test_no_robot_follows_the_order_of_a_revoked_operator(honest: tuple[Verdict, Witness]) -> None:
     verdict, witness = honest
     assert verdict.held
-    # what he ordered in time all carried out, or those who heard of it in time
+    # orders given before the revocation are executed by every robot that received them in time
     assert away(witness, [0, 1, 2, 3, 4], 14.0, (-1.0, 0.0)) < 1.5
     assert away(witness, [2, 3, 4], 20.5, (-1.0, 2.5)) < away(witness, [2, 3, 4], 16.0, (-1.0, 2.5)) - 0.5
-    # with his role his orders lapse: all go back to the mission's goal, the rovers once they know of it, at 40 s
+    # his orders lapse with his role: all robots return to the mission's goal, the rovers when they learn of it at 40 s
     assert np.abs(witness.place[39 * 20][ROVERS] - witness.place[20 * 20][ROVERS]).max() < 0.2
     assert away(witness, [2, 3, 4], 39.0, (-4.0, 0.0)) < 1.5
     assert away(witness, [0, 1, 2, 3, 4], 49.0, (-4.0, 0.0)) < 1.5
     assert away(witness, [0, 1, 2, 3, 4], 74.0, (3.0, 0.0)) < 1.5
 
 
-def test_each_station_hears_what_was_ruled_and_why(honest: tuple[Verdict, Witness]) -> None:
+def test_each_station_receives_the_decision_and_its_reason(honest: tuple[Verdict, Witness]) -> None:
     told = honest[1].told
     final = {each.command: each.ruling for each in told if each.ruling.index}
     assert [final[command].allowed for command in sorted(final)] == [True, True, True, False, True]
     assert "bob (dismissed)" in final[4].why
     whys, known = [each.ruling.why for each in told if each.command == 3], "key bob (dismissed) has no role"
-    assert whys[-1] == known  # when it hears the others again
+    assert whys[-1] == known  # after the partition ends
     meanwhile = [why for why in whys if why != known]
-    assert meanwhile  # the rover that is cut off answers all the same, and says why it denies
+    assert meanwhile  # the partitioned rover still replies, with its reason for the denial
     assert all(why.startswith("roles are ") and why.endswith("the log does not answer") for why in meanwhile)
 
 
 @pytest.mark.slow
-def test_robots_that_do_not_ask_how_fresh_their_roles_are_obey_too_late() -> None:
+def test_mutant_without_the_freshness_check_obeys_after_the_revocation() -> None:
     verdict, witness = watched(careless)
     failed = {each.name for each in verdict.expectations if not each.held}
     assert "dismissed_obeyed_s" in failed

@@ -1,4 +1,4 @@
-"""A dead robot closes the hall between a robot and the dock that it has a permit for: it takes the one on its side."""
+"""A failed robot blocks the corridor to a leased dock, so the lease holder uses the dock on its own side."""
 
 from __future__ import annotations
 
@@ -37,12 +37,12 @@ def ran() -> Verdict:
 
 
 @pytest.mark.slow
-def test_it_charges_on_its_own_side() -> None:
+def test_robot_charges_at_the_reachable_dock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_where_that_is_not_seen_it_waits_for_the_other_dock_until_it_is_dry(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_battery_runs_out_if_the_blocked_route_is_not_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(PathsAroundFailed, "cut_off", lambda *_: False)
     assert [each.name for each in ran().expectations if not each.held] == ["run_dry"]

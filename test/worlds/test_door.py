@@ -1,4 +1,4 @@
-"""A door as wide as one robot: those who want through it don't hold each other up for ever."""
+"""Robots do not deadlock at a door that fits one robot at a time."""
 
 from __future__ import annotations
 
@@ -29,6 +29,6 @@ duration_s: 40
 
 @pytest.mark.slow
 @pytest.mark.parametrize("behaviour", ["rendezvous", "go_to"])
-def test_all_get_through_a_door_as_wide_as_one(behaviour: str) -> None:
+def test_all_robots_pass_a_door_that_fits_one(behaviour: str) -> None:
     verdict = judged_run(parse(WORLD.replace("BEHAVIOUR", behaviour), "door"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

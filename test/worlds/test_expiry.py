@@ -1,4 +1,4 @@
-"""A key that expires in a world: all robots rule alike by the log's time, and by nothing that he ordered they move."""
+"""An operator's key expires during a run: all robots decide alike, by log time, and his orders stop moving them."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ duration_s: 22
 
 
 @pytest.mark.slow
-def test_an_order_in_time_is_obeyed_and_one_after_the_expiry_is_denied_by_all_with_one_sentence() -> None:
+def test_order_before_key_expiry_is_obeyed_and_a_later_one_is_denied_by_all_robots() -> None:
     scenario = parse(WORLD.replace("from_s: 90, until_s: 91", "from_s: 21, until_s: 21.5"), "expiry.yaml")
     robots = place(scenario, np.random.default_rng(0))
     world = KinematicWorld(scenario, robots)
@@ -51,4 +51,4 @@ def test_an_order_in_time_is_obeyed_and_one_after_the_expiry_is_denied_by_all_wi
     for desk in desks:
         assert desk is not None
         assert [order.action for order in desk.status("armed", "").obeyed] == ["halt"]  # his goal lapsed with his key
-    assert world.truth().position[:, 0].max() < 1.0  # nobody set out for the second goal
+    assert world.truth().position[:, 0].max() < 1.0  # no robot moved towards the second goal

@@ -1,4 +1,4 @@
-"""A stranger answers in the name of the executor that a job is done: with sealed frames it is done all the same."""
+"""An attacker forges the executor's reply that a job is done. With authentication, the job is still executed."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MALLORY = Attacker(name="mallory", position_m=[-3, 0], does=["done"], range_m=20
 
 
 def attacked(seal: str) -> Scenario:
-    """A job every five seconds, whose executor misses half of what it is told, and a stranger who never does."""
+    """Return a scenario with a job every 5 s, 50 % packet loss for the executor, and none for the attacker."""
     agreement = JOBS.agreement
     assert agreement is not None
     job = replace(agreement.jobs[0], every_s=5)
@@ -35,13 +35,13 @@ def attacked(seal: str) -> Scenario:
 
 
 def done(scenario: Scenario) -> bool:
-    """Tell whether each occurrence took effect, in time and once."""
+    """Return whether each occurrence of the job took effect exactly once and in time."""
     return {each.name: each.held for each in judged_run(scenario, 0).expectations}["jobs_within_s"]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seal", ["identity", "group"])
-def test_who_forges_the_word_of_the_executor_keeps_no_job_from_being_done(seal: str) -> None:
+def test_forged_executor_reply_does_not_suppress_a_job(seal: str) -> None:
     assert done(attacked(seal))
 
 
@@ -52,5 +52,5 @@ def test_without_the_check_of_signatures_jobs_are_not_done(monkeypatch: pytest.M
 
 
 @pytest.mark.slow
-def test_without_seals_jobs_are_not_done() -> None:
+def test_without_authentication_jobs_are_not_done() -> None:
     assert not done(attacked("none"))

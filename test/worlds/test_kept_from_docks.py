@@ -1,4 +1,4 @@
-"""Robots whose links, or a wall beside the dock, keep them from it: none runs dry."""
+"""No battery runs out when links or a nearby wall keep a robot from its dock."""
 
 from __future__ import annotations
 
@@ -59,6 +59,6 @@ duration_s: 60
 
 @pytest.mark.slow
 @pytest.mark.parametrize("text", [OPPOSITE, BEHIND, DRONE], ids=["opposite docks", "behind a wall", "wall too high"])
-def test_nobody_runs_dry(text: str) -> None:
+def test_no_battery_runs_out(text: str) -> None:
     verdict = judged_run(parse(text, "dock"), 1)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

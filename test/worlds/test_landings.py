@@ -1,4 +1,4 @@
-"""Whole sorties through the MAVLink driver and a simulated autopilot, judged by the ground truth."""
+"""Complete sorties through the MAVLink driver and a simulated autopilot, evaluated on ground truth."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def world(pads, goals=None, faults=(), vehicle=None, **more):
 
 
 def fly(given, *orders, **more):
-    """Arm all drones after 1 s, and give further orders: time, order and maybe robots."""
+    """Arm all drones after 1 s, then give further orders, each as (time, order, *robots)."""
     names = [robot["name"] for robot in given["robots"]]
     return sorties.fly(given, [(at, order, to or names) for at, order, *to in ((1, "arm"), *orders)], **more)
 
@@ -59,7 +59,7 @@ def test_a_drone_above_a_parked_one_lands_beside_it():
     given = world([[0, 0], [6, 0]], [[0, 0], [0, 0, 7]])
     referee = sorties.fly(given, [(1, "arm", ["c_2"]), (25, "disarm", ["c_1", "c_2"])])
     assert referee.positions[25 * 20, 1, :2] == pytest.approx([0, 0], abs=0.3)
-    assert math.dist(*ends(referee)) >= CONTACT + 1.0  # and both tracking bounds
+    assert math.dist(*ends(referee)) >= CONTACT + 1.0  # plus both tracking error bounds
 
 
 def test_a_drone_whose_pad_is_taken_lands_beside_it():
@@ -94,7 +94,7 @@ def test_the_last_drone_lands_although_it_has_no_link(mutant, failures):
 
 
 @pytest.mark.parametrize("groups", [[["c_2"]], [["c_2"], ["c_1"]]])
-def test_a_drone_that_is_cut_off_above_another_gets_down(groups):
+def test_partitioned_drone_above_another_lands(groups):
     radio = {"range_m": 150, "partitions": [{"from_s": 25, "until_s": 200, "groups": groups}]}
     referee = fly(world(*STACK, radio=radio, control={"land_after_s": 10}), (85, "disarm"))
     ends(referee)
@@ -131,7 +131,7 @@ def test_a_failsafe_that_ends_after_the_touchdown_is_no_contact():
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_random_sorties_hold(seed):
+def test_random_sorties_keep_the_guarantees(seed):
     assert sorties.judge(seed)[0] <= {"excused"}
 
 

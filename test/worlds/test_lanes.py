@@ -1,4 +1,4 @@
-"""Robots that meet where only one fits all arrive."""
+"""All robots arrive when they meet in a passage that fits only one."""
 
 from __future__ import annotations
 
@@ -68,11 +68,11 @@ def _missed(world: str, seed: int) -> list[object]:
     return [each for each in verdict.expectations if not each.held]
 
 
-def test_two_that_meet_in_a_door_get_through() -> None:
+def test_two_robots_that_meet_in_a_door_both_pass() -> None:
     assert _missed(DOOR, 0) == []
 
 
-def test_without_the_right_of_way_they_stand_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_robots_deadlock_without_right_of_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delitem(systems.SHIPPED, "right_of_way")
     assert _missed(DOOR, 0)
 
@@ -86,15 +86,15 @@ def test_all_arrive_where_only_one_fits(world: str, seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", PLACES)
-def test_all_get_through_random_places(kind: str) -> None:
-    run = passed(kind, max(each for each in PLACES[kind] if each != 5), 0)  # so many take a minute
+def test_all_robots_pass_random_narrow_layouts(kind: str) -> None:
+    run = passed(kind, max(each for each in PLACES[kind] if each != 5), 0)  # five robots take a minute
     assert run.time is not None
     assert run.nearest > 0.36  # two rovers do not touch
 
 
 @pytest.mark.slow
-def test_who_goes_first_and_does_not_get_on_lets_others_try() -> None:
-    assert passed("bays", 2, 1005).time is not None  # two have nowhere to go there, and two wait for them
+def test_blocked_robot_with_right_of_way_lets_others_try() -> None:
+    assert passed("bays", 2, 1005).time is not None  # two robots have no room to yield, and two wait for them
 
 
 DOCK = """
@@ -121,5 +121,5 @@ duration_s: 180
 
 
 @pytest.mark.slow
-def test_who_is_on_its_way_to_a_dock_gets_through_a_door_and_the_others_go_on() -> None:
+def test_docking_robot_passes_a_door_and_the_others_continue() -> None:
     assert _missed(DOCK, 0) == []

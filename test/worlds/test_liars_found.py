@@ -1,4 +1,4 @@
-"""Captured robots and corrupting relays in whole worlds: found, named, and what happens where nothing is promised."""
+"""Byzantine robots and corrupting relays in complete runs: detection, attribution, and runs outside the fault bound."""
 
 from __future__ import annotations
 
@@ -40,11 +40,11 @@ def failed(verdict: Verdict) -> set[str]:
     return {each.name for each in verdict.expectations if not each.held}
 
 
-# captured
+# --- the world `captured`
 
 
 @pytest.mark.slow
-def test_in_captured_both_liars_are_named_and_the_run_folder_proves_it(tmp_path: Path) -> None:
+def test_both_byzantine_robots_are_identified_with_proof_in_the_run_folder(tmp_path: Path) -> None:
     options = Options(
         world=str(WORLDS / "captured.yaml"),
         transport="memory",
@@ -65,7 +65,7 @@ def test_in_captured_both_liars_are_named_and_the_run_folder_proves_it(tmp_path:
 
 
 def forced() -> Scenario:
-    """Three of seven are captured, all hear each other, nothing is lost: what liars like best."""
+    """Return the best case for the attackers: three of seven Byzantine, a complete graph and no packet loss."""
     world = with_duration(load(WORLDS / "captured.yaml"), 5.0)
     decision = change(world.decisions[0], captured=["rover_1", "rover_4", "rover_6"])
     assert any("3 of 7 members, which is too" in problem for problem in check(change(world, decisions=[decision])))
@@ -77,7 +77,7 @@ def forced() -> Scenario:
 
 
 @pytest.mark.slow
-def test_forced_to_run_with_three_liars_the_honest_decide_two_ways_and_the_report_shows_it() -> None:
+def test_three_byzantine_of_seven_split_the_decision_and_the_verdict_reports_it() -> None:
     verdict = judged_run(forced(), 1)
     assert "decided_alike" in failed(verdict)
     (found,) = [each for each in verdict.expectations if each.name == "decided_alike"]
@@ -87,11 +87,11 @@ def test_forced_to_run_with_three_liars_the_honest_decide_two_ways_and_the_repor
     assert "has decided" in found.detail
 
 
-# bundle
+# --- the world `bundle`
 
 
 def small() -> Scenario:
-    """A smaller bundle, that is through in some seconds; the crash comes halfway."""
+    """Return the world with a smaller bundle that transfers in a few seconds; the crash occurs halfway."""
     world = with_duration(load(WORLDS / "bundle.yaml"), 18.0)
     assert world.bundle
     faults = [change(world.faults[0], crash_s=2.0, restart_s=5.0)]
@@ -102,7 +102,7 @@ def small() -> Scenario:
 
 
 @pytest.mark.slow
-def test_what_lies_on_every_disk_is_the_map_byte_for_byte_and_the_relay_is_named() -> None:
+def test_every_disk_holds_the_exact_map_and_the_corrupting_relay_is_identified() -> None:
     world = small()
     place_rng, run_rng = np.random.default_rng(2).spawn(2)
     robots, disks = place(world, place_rng), Disks()
@@ -123,7 +123,7 @@ def test_what_lies_on_every_disk_is_the_map_byte_for_byte_and_the_relay_is_named
 
 
 class Believing(Transfer):
-    """Baseline: takes whatever chunk comes, and hands it on."""
+    """Baseline: accepts and relays every chunk without verifying it."""
 
     def __init__(self, *args: Any, **fields: Any) -> None:
         super().__init__(*args, **fields)
@@ -136,7 +136,7 @@ class Believing(Transfer):
 
 
 @pytest.mark.slow
-def test_robots_that_do_not_check_go_by_an_altered_map() -> None:
+def test_robots_without_chunk_verification_use_an_altered_map() -> None:
     def believing(config: AgentConfig, **parts: Any) -> Agent:
         bundle = config.orders_of(FilesComponent)
         trusting = Believing if bundle.transfer is Transfer and bundle.data is None else bundle.transfer

@@ -1,4 +1,4 @@
-"""Drones that began higher than an ordered fence lets them fly: they go on as fast, and don't press against its top."""
+"""Drones that start above the ceiling of an ordered geofence keep their speed and do not push against the ceiling."""
 
 from __future__ import annotations
 
@@ -30,6 +30,6 @@ duration_s: 70
 
 
 @pytest.mark.slow
-def test_a_patrol_below_a_low_ceiling_is_as_fast() -> None:
+def test_patrol_keeps_its_speed_below_a_low_ceiling() -> None:
     verdict = judged_run(parse(WORLD, "low"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

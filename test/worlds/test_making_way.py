@@ -1,4 +1,4 @@
-"""The last of nine that stand in a block has its place in the middle: those who are there already let it in."""
+"""The last of nine robots has its goal at the centre of a 3 x 3 block; the robots that have arrived let it in."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ def missed() -> list[str]:
 
 
 @pytest.mark.slow
-def test_the_last_one_gets_into_the_middle() -> None:
+def test_last_robot_reaches_the_centre() -> None:
     assert missed() == []
 
 
 @pytest.mark.slow
-def test_where_nobody_makes_way_it_stays_outside(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_last_robot_stays_outside_if_no_robot_makes_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(go_to, "making_way", lambda situation: np.zeros(len(situation.position)))
     assert missed() == ["arrived_within_m"]

@@ -1,4 +1,4 @@
-"""What the log and the files of a swarm come to on a bad radio, in whole worlds. About 8 s."""
+"""The replicated log and file distribution under packet loss, in complete runs. Takes about 8 s."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ duration_s: 12.5
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("late", "seed"), [(5.3, 1), (5.7, 2), (6.2, 3)])
-def test_whose_order_is_taken_back_at_once_moves_all_or_nobody(tmp_path: Path, late: float, seed: int) -> None:
+def test_order_that_races_with_a_revocation_moves_all_robots_or_none(tmp_path: Path, late: float, seed: int) -> None:
     (tmp_path / "race.yaml").write_text(RACE.format(late=late))
     verdict = judged_run(load(tmp_path / "race.yaml"), seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
@@ -60,7 +60,7 @@ def test_whose_order_is_taken_back_at_once_moves_all_or_nobody(tmp_path: Path, l
 
 
 @pytest.mark.slow
-def test_a_bundle_is_over_two_hops_while_a_quarter_is_lost(tmp_path: Path) -> None:
+def test_bundle_crosses_two_hops_at_25_percent_packet_loss(tmp_path: Path) -> None:
     (tmp_path / "row.yaml").write_text(ROW)
     verdict = judged_run(load(tmp_path / "row.yaml"), 4)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

@@ -1,4 +1,4 @@
-"""Orders for some: two robots are sent away, one of them is halted and goes on, and the others stay."""
+"""Orders addressed to a subset: two robots get a new goal, one of them is halted and resumed, and the others stay."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ duration_s: 30
 
 
 @pytest.mark.slow
-def test_who_is_named_obeys_and_nobody_else(tmp_path: Path) -> None:
+def test_only_the_addressed_robots_obey(tmp_path: Path) -> None:
     (tmp_path / "some.yaml").write_text(WORLD, encoding="utf-8")
     done = run(Options(world=tmp_path / "some.yaml", out=tmp_path / "run", transport="memory", physics="kinematic"))
-    assert done.verdict.held  # they have arrived where they were sent
+    assert done.verdict.held  # all robots have reached their goals
     events = [event.what for event in done.verdict.events]
     assert any(what.startswith("alice orders goto [3, 2], first obeyed by ") for what in events)
     assert "alice orders halt, first obeyed by rover_2" in events

@@ -1,4 +1,4 @@
-"""Swarms do not dawdle: how fast they truly get on, in open country and small worlds of their own."""
+"""Ground-truth speed of flocking and coverage in small worlds without obstacles."""
 
 from __future__ import annotations
 
@@ -36,7 +36,8 @@ def test_a_flock_travels_at_its_speed_and_stays_a_lattice(kind: str, cruise: str
     seen = tracks(parse(MEADOW.replace("KIND", kind).replace(" CRUISE", cruise), "meadow"), seed)
     places = np.array(seen.places)[:, :, :2]
     left = np.linalg.norm(places.mean(axis=1) - [2.0, 0.0], axis=1)
-    begin, end = 100, min(int((left < 4.0).argmax()) or len(left), len(left) - 1)  # at 20 ticks a second it has set out
+    # the flock is under way by tick 100 (5 s)
+    begin, end = 100, min(int((left < 4.0).argmax()) or len(left), len(left) - 1)
     assert (left[begin] - left[end]) / (end - begin) * 20 == pytest.approx(speed, rel=0.05)
     for flock in places[begin:end:20]:
         nearest = cKDTree(flock).query(flock, k=2)[0][:, 1]
@@ -62,11 +63,11 @@ duration_s: 35
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
-def test_all_set_out_for_their_part_of_an_area_at_once(seed: int) -> None:
+def test_all_robots_start_towards_their_coverage_cells_immediately(seed: int) -> None:
     scenario = parse(FIELD, "field")
     places = np.array(tracks(scenario, seed).places)
     away = np.linalg.norm(places - places[0], axis=2)
-    assert away[20].min(initial=9.0, where=away[-1] > 2.0) > 0.3  # m, after 2 s, of all who have far to go
+    assert away[20].min(initial=9.0, where=away[-1] > 2.0) > 0.3  # m after 2 s, for all robots with a distant target
     found = covered(scenario, places[-1], np.ones(16, dtype=bool))
     assert found is not None
     assert found.rms < 1.9  # m; squares of 280 / 16 m^2 have sqrt(17.5 / 6) = 1.71

@@ -1,4 +1,4 @@
-"""A radio that falls apart for longer than anybody waits: who is alone stands still, and nobody meets in the dark."""
+"""Network partitions that outlast all timeouts: a minority stops, and separated groups do not collide."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SWAPPED = {"a": [3.0, 0.0], "b": [3.0, 1.0], "c": [-3.0, 0.0], "d": [-3.0, 1.0],
 
 
 def swap(names: str, group: list[str], until: float = 100.0) -> Scenario:
-    """Two sides that trade places while neither hears the other."""
+    """Return a scenario in which two groups swap positions during a partition between them."""
     scenario = Scenario(
         file_version=1,
         name="split_swap",
@@ -41,7 +41,7 @@ def failed(verdict: Verdict) -> list[str]:
 
 
 class Bold(Liveness):
-    """Moves on with whoever is left."""
+    """A mutant that keeps moving without a quorum."""
 
     def quorate(self, tick: int) -> bool:
         return True
@@ -62,7 +62,7 @@ def bold(config: AgentConfig) -> Agent:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("names", "group"), [("abcd", ["a", "b"]), ("abcde", ["a", "b"]), ("abcde", ["c", "d", "e"])])
-def test_two_sides_in_the_dark_never_touch(names: str, group: list[str]) -> None:
+def test_partitioned_groups_never_collide(names: str, group: list[str]) -> None:
     assert failed(judged_run(swap(names, group), 0)) == []
 
 
@@ -72,8 +72,8 @@ def test_without_the_majority_rule_they_collide() -> None:
 
 
 @pytest.mark.slow
-def test_the_minority_says_why_it_stands_and_goes_on_after_the_split() -> None:
-    # both sides are whole again at 12 s; the minority waits five more, so that the others had time to hear of it
+def test_all_robots_resume_after_the_partition() -> None:
+    # the partition ends at 12 s; the minority waits 5 s more, so that its state can reach the others
     scenario = swap("abcde", ["a", "b"], until=12.0)
     verdict = judged_run(scenario, 0)
     assert failed(verdict) == []
@@ -83,6 +83,6 @@ def test_the_minority_says_why_it_stands_and_goes_on_after_the_split() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10))
-def test_no_random_run_with_a_long_split_ends_in_a_contact(seed: int) -> None:
+def test_no_random_run_with_a_long_partition_ends_in_a_contact(seed: int) -> None:
     scenario = random_scenario(np.random.default_rng(1000 + seed), SPLIT)
     assert failed(judged_run(scenario, seed)) == []

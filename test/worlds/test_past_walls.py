@@ -1,4 +1,4 @@
-"""Missions whose way leads past a wall: round it, over it, or round it although one of the robots could fly over."""
+"""Missions with a wall in the path: robots go around it or over it, also if only some of them can fly."""
 
 from __future__ import annotations
 
@@ -40,7 +40,9 @@ HIGH = {"GAP": "2", "HEIGHT": "3", "WALLS": "pass"}
     ],
     ids=["patrol", "coverage", "follow", "informed"],
 )
-def test_all_come_past(mission: str, expected: str, kind: str, seconds: int, wall: dict[str, str]) -> None:
+def test_all_robots_get_past_the_wall(
+    mission: str, expected: str, kind: str, seconds: int, wall: dict[str, str]
+) -> None:
     words = wall | {"MISSION": mission, "EXPECT": expected, "KIND": kind, "SECONDS": str(seconds)}
     text = WORLD
     for name, value in words.items():
@@ -79,7 +81,7 @@ duration_s: 40
 
 @pytest.mark.slow
 @pytest.mark.parametrize("more", [EXPLORE, LOSS, FORM], ids=["explore", "loss", "formation"])
-def test_drones_use_the_altitude_at_which_they_began(more: str) -> None:
+def test_drones_use_their_start_altitude(more: str) -> None:
     line = LINE.replace("altitude_m: 1.5", "altitude_m: 1.05") if more == LOSS else LINE
     verdict = judged_run(parse(line + more, "line"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

@@ -1,4 +1,4 @@
-"""Who is presumed dead and lives has stopped within the berth that others keep of it, however the radio falls apart."""
+"""In any partition, a live robot that is declared lost stops within the region that the others avoid."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 
-EPOCH = 1.0  # s, after which links change
+EPOCH = 1.0  # s, the interval at which links change
 
 
 def split(seed: int) -> Scenario:
-    """Multirotors that cross each other's ways as a minority is cut off, just when links are let go."""
+    """Return a scenario of multirotors on crossing paths; a minority is partitioned just as links are dropped."""
     rng = np.random.default_rng(seed)
     while True:
         count = int(rng.integers(5, 9))
@@ -45,7 +45,7 @@ def split(seed: int) -> Scenario:
 
 
 def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
-    """Return by how much, m, a robot was ever beyond where those who move take it to be; negative: never."""
+    """Return how far, in m, a lost robot ever left the region that moving robots assume; negative if it never did."""
     look, where, out = Neighbours.look, dict[int, Array](), [-np.inf]
 
     def watched(self: Neighbours, reference: Vector, tick: int, tail: Array | None = None) -> View:
@@ -62,6 +62,9 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [3, 10, 64])  # 2 of the first 100 got out while others went by links let go since
-def test_nobody_who_is_cut_off_gets_farther_than_others_keep_away(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+# regression: 2 of the first 100 seeds failed when the region was based on links that had since been dropped
+@pytest.mark.parametrize("seed", [3, 10, 64])
+def test_partitioned_robot_stays_within_the_region_that_others_avoid(
+    seed: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     assert farthest_out(split(seed), monkeypatch) <= 0.0

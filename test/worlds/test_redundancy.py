@@ -1,4 +1,4 @@
-"""With two witnesses any one robot may die while the swarm is stretched: whole robots, not the links alone."""
+"""With redundancy 2, a stretched swarm stays connected when any one robot fails. Tested on complete robots."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ AROUND = [2.0 * math.pi * k / (COUNT - 1) for k in range(COUNT - 1)]
 
 
 def spread(redundancy: int, victim: int) -> Scenario:
-    """Rovers that want to be 8 m apart, with a radio of 4 m; one dies when they are as far as links let them."""
+    """Return rovers with goals 8 m apart and a radio range of 4 m; one fails when the links are fully stretched."""
     places = [[0.0, 0.0], *([1.2 * math.cos(angle), 1.2 * math.sin(angle)] for angle in AROUND)]
     goals = [[0.5, 0.3], *([8.0 * math.cos(angle), 8.0 * math.sin(angle)] for angle in AROUND)]
     scenario = Scenario(
@@ -36,12 +36,12 @@ def spread(redundancy: int, victim: int) -> Scenario:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("victim", [0, 3])
-def test_the_links_that_the_living_hold_stay_one_network_when_one_dies(victim: int) -> None:
+def test_maintained_links_stay_connected_when_one_robot_fails(victim: int) -> None:
     verdict = judged_run(spread(2, victim), 0)
     assert verdict.held, [e for e in verdict.expectations if not e.held]
     assert verdict.metrics["lambda2_held_min"] > 0.1
 
 
 @pytest.mark.slow
-def test_with_one_witness_they_fall_apart() -> None:
+def test_with_redundancy_1_one_failure_disconnects_the_swarm() -> None:
     assert judged_run(spread(1, 0), 0).metrics["lambda2_held_min"] == 0.0

@@ -1,4 +1,4 @@
-"""Robots that come back after a crash while others lie dead on their way: nobody drives into them."""
+"""Robots that restart after a crash rejoin the swarm and avoid robots that failed in the meantime."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ def contacts(verdict: Verdict) -> int:
 
 
 @pytest.mark.slow
-def test_it_goes_round_the_dead() -> None:
+def test_restarted_robot_goes_around_a_failed_robot() -> None:
     verdict = ran(0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_told_of_the_living_only_it_drives_into_them(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_restarted_robot_collides_if_it_knows_only_the_live_robots(monkeypatch: pytest.MonkeyPatch) -> None:
     note = Neighbours._note_known
 
     def living_only(self: Any) -> None:
@@ -88,7 +88,7 @@ def test_a_multirotor_takes_off_from_where_it_fell(monkeypatch: pytest.MonkeyPat
     verdict = judged_run(parse(FALLEN, "fallen.yaml"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
     assert min(altitude) < 0.05
-    assert altitude[-1] > 0.3  # the band's floor; behaviours without a goal keep the altitude that they find
+    assert altitude[-1] > 0.3  # the minimum altitude; behaviours without a goal keep the current altitude
 
 
 LOW = """
@@ -144,19 +144,19 @@ duration_s: 15
 
 
 @pytest.mark.slow
-def test_it_leaves_a_wall_that_hides_it_from_all_others() -> None:
+def test_restarted_robot_leaves_a_wall_that_blocks_all_its_links() -> None:
     verdict = judged_run(parse(BESIDE, "beside.yaml"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
-def test_no_random_run_in_which_robots_die_breaks_a_promise(seed: int) -> None:
+def test_no_random_run_with_crashes_violates_a_guarantee(seed: int) -> None:
     verdict = deadly_run(seed)
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
-def test_no_random_run_in_which_robots_join_late_breaks_a_promise(seed: int) -> None:
+def test_no_random_run_with_late_joiners_violates_a_guarantee(seed: int) -> None:
     assert [each.name for each in late_run(seed).expectations if not each.held] == []

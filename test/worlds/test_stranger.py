@@ -1,4 +1,4 @@
-"""A stranger's radio: with sealed frames it changes nothing at all, without them it does harm."""
+"""An outside attacker's radio has no effect on authenticated frames, and does harm without authentication."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from swarm_consensus.scenario import Attacker, Scenario, Security
 from swarm_consensus.scenario.find import load
 
 STRANGER = load(Path(__file__).parents[2] / "worlds" / "stranger.yaml")
-# without loss nothing can come to a robot by the attacker's radio alone: a frame that it only passes on is true and new
+# no packet loss: otherwise the attacker could deliver a genuine frame that a robot had missed, and change the run
 FLAWLESS = replace(STRANGER, radio=replace(STRANGER.radio, loss=0.0), duration_s=14.0)
 
 
@@ -22,15 +22,15 @@ def digest(scenario: Scenario) -> str:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seal", ["identity", "group"])
-def test_with_seals_the_swarm_moves_to_the_bit_as_if_nobody_attacked(seal: str) -> None:
+def test_with_authentication_an_attack_leaves_the_trajectories_bit_identical(seal: str) -> None:
     sealed = replace(FLAWLESS, security=Security(seal=seal))  # type: ignore[arg-type]
     assert digest(sealed) == digest(replace(sealed, attackers=[]))
 
 
 @pytest.mark.slow
-def test_without_seals_the_same_attack_does_harm() -> None:
+def test_without_authentication_the_same_attack_does_harm() -> None:
     believing = replace(STRANGER, security=Security(seal="none"))
-    # what breaks first, a link or a rover, hangs on chance; of six seeds each broke one or both
+    # whether a link breaks or rovers collide depends on the seed; each of six seeds gave one or both
     verdicts = [judged_run(believing, seed) for seed in (0, 1)]
     broken = {each.name for verdict in verdicts for each in verdict.expectations if not each.held}
     assert broken & {"links_kept", "contacts"}
@@ -39,7 +39,7 @@ def test_without_seals_the_same_attack_does_harm() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["forge", "alter"])
-def test_each_kind_of_forgery_is_believed_without_seals(kind: str) -> None:
+def test_each_kind_of_forgery_is_accepted_without_authentication(kind: str) -> None:
     mallory = Attacker(name="mallory", position_m=[-3, 0], does=[kind], range_m=12.0)  # type: ignore[list-item]
     scenario = replace(FLAWLESS, attackers=[mallory], duration_s=6.0, security=Security(seal="none"))
     assert digest(scenario) != digest(replace(scenario, attackers=[]))

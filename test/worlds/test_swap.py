@@ -1,4 +1,4 @@
-"""Head-on swaps: everybody's goal is where somebody else stands, through one middle, and nobody negotiates."""
+"""Head-on swaps: all robots cross the same centre to the opposite side, without negotiation."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from swarm_consensus.scenario.checks import check
 
 
 def swap(count: int, radius: float, vehicle: str, duration: float) -> Scenario:
-    """Robots on a circle, each bound for the far side."""
+    """Return a scenario with robots on a circle, each with the antipodal point as its goal."""
     high = [1.2] if vehicle == "multirotor" else []
     angles = [2 * math.pi * k / count for k in range(count)]
     places = [[radius * math.cos(a), radius * math.sin(a)] for a in angles]
@@ -30,7 +30,7 @@ def swap(count: int, radius: float, vehicle: str, duration: float) -> Scenario:
     return scenario
 
 
-# 50 on a circle of 8 m stand 1 m apart
+# 50 robots on a circle of radius 8 m are 1 m apart
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("count", "radius", "vehicle", "duration"),
@@ -44,6 +44,6 @@ def swap(count: int, radius: float, vehicle: str, duration: float) -> Scenario:
         (50, 8.0, "multirotor", 28.0),
     ],
 )
-def test_everybody_arrives_on_the_far_side(count: int, radius: float, vehicle: str, duration: float) -> None:
+def test_all_robots_arrive_on_the_far_side(count: int, radius: float, vehicle: str, duration: float) -> None:
     verdict = judged_run(swap(count, radius, vehicle, duration), 0)
     assert verdict.held, [e for e in verdict.expectations if not e.held]

@@ -1,4 +1,4 @@
-"""Two robots whose line of sight touches the end of a wall on either side: standing still by turns they get off."""
+"""Time slicing frees two robots whose line of sight is caught between two wall ends."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from swarm_consensus.robot.arbiter import TickContext
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
-APART = 200  # tick until which each pulls at the link from its room
+APART = 200  # tick until which both robots stretch the link from their rooms
 WORLD = """
 file_version: 1
 name: doors
@@ -34,7 +34,7 @@ duration_s: 60
 
 
 class Torn(Agent):
-    """First pulls at its link: the northern one to the east, the southern one to the west."""
+    """Stretches its link at first: the northern robot moves east, the southern one west."""
 
     def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
         preferred = super()._preferred_velocity(context)
@@ -47,12 +47,12 @@ def ran() -> Verdict:
 
 
 @pytest.mark.slow
-def test_two_that_hold_each_other_between_two_walls_get_off() -> None:
+def test_time_slicing_resolves_a_line_of_sight_deadlock() -> None:
     verdict = ran()
     assert verdict.held, [each for each in verdict.expectations if not each.held]
 
 
 @pytest.mark.slow
-def test_where_nobody_stands_still_they_stay_there(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_robots_stay_deadlocked_without_time_slicing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(TimeSlicing, "learn", lambda *_: None)
     assert [each.name for each in ran().expectations if not each.held] == ["arrived_within_m"]

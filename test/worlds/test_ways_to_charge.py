@@ -1,4 +1,4 @@
-"""Robots that are held up, or have a long way, on their way to a dock: none runs dry."""
+"""No battery runs out when the route to the dock is long or a robot is delayed on it."""
 
 from __future__ import annotations
 
@@ -43,6 +43,6 @@ duration_s: 120
 
 @pytest.mark.slow
 @pytest.mark.parametrize("text", [CHAIN, WALL], ids=["held by its links", "round a wall"])
-def test_nobody_runs_dry(text: str) -> None:
+def test_no_battery_runs_out(text: str) -> None:
     verdict = judged_run(parse(text, "dock"), 1)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

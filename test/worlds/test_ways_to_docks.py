@@ -1,4 +1,4 @@
-"""Ways to a dock go by what is in the way now: round the corner of a fence that was ordered, or over a wall."""
+"""Paths to a dock respect the current obstacles: around the corner of an ordered geofence, or over a wall."""
 
 from __future__ import annotations
 
@@ -41,6 +41,6 @@ claims: {}
 
 @pytest.mark.slow
 @pytest.mark.parametrize("more", [FENCED, WALLED], ids=["fenced", "walled"])
-def test_a_robot_finds_the_way_to_its_dock_before_it_runs_dry(more: str) -> None:
+def test_robot_reaches_its_dock_before_the_battery_runs_out(more: str) -> None:
     verdict = judged_run(parse(WORLD + more, "docks"), 0)
     assert verdict.held, [each for each in verdict.expectations if not each.held]

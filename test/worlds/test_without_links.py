@@ -1,4 +1,4 @@
-"""A scenario may do without the network, but only by saying so."""
+"""Connectivity maintenance is off only if the scenario sets ``control.redundancy`` to 0."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 
-# two rovers whose goals are 8 m apart, and a radio of 4 m
+# two rovers with goals 8 m apart and a radio range of 4 m
 APART = Scenario(
     file_version=1,
     name="apart",
@@ -27,7 +27,7 @@ def free(scenario: Scenario) -> Scenario:
 
 
 @pytest.mark.slow
-def test_links_kept_hold_two_robots_within_range_whatever_their_goals_are() -> None:
+def test_maintained_link_keeps_two_robots_in_range_despite_their_goals() -> None:
     verdict = judged_run(APART, 0)
     assert {e.name: e.held for e in verdict.expectations} == {
         "connected": True,
@@ -39,7 +39,7 @@ def test_links_kept_hold_two_robots_within_range_whatever_their_goals_are() -> N
 
 
 @pytest.mark.slow
-def test_without_links_they_go_where_they_are_told_and_the_verdict_says_that_nothing_was_guaranteed() -> None:
+def test_without_links_robots_reach_their_goals_and_the_verdict_notes_the_missing_guarantee() -> None:
     verdict = judged_run(free(APART), 0)
     assert {e.name: e.held for e in verdict.expectations} == {
         "connected": False,
@@ -52,7 +52,7 @@ def test_without_links_they_go_where_they_are_told_and_the_verdict_says_that_not
 
 
 @pytest.mark.parametrize("redundancy", [1, 2])
-def test_a_start_that_is_not_connected_is_sound_only_without_links(redundancy: int) -> None:
+def test_disconnected_start_is_valid_only_without_links(redundancy: int) -> None:
     places = zip(APART.robots, (-4.0, 4.0), strict=True)
     robots = [msgspec.structs.replace(robot, position_m=[x, 0.0]) for robot, x in places]
     far = msgspec.structs.replace(APART, robots=robots)

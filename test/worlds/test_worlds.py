@@ -1,4 +1,4 @@
-"""Every world that ships is found and run, and does what it expects; the same seed gives the same bits."""
+"""Every shipped world runs and meets its expectations, and the same seed gives bit-identical trajectories."""
 
 from __future__ import annotations
 
@@ -13,14 +13,16 @@ from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
 
 WORLDS = sorted((Path(__file__).parents[2] / "worlds").glob("*.yaml"))
-WHOLE = "docks"  # with bodies, too, as `test_bodies_follow` does others; `make worlds` runs all so, with many seeds
+# runs in full with rigid-body physics, like those in `test_bodies_follow`; `make worlds` runs all worlds that way, with
+# many seeds
+WHOLE = "docks"
 START_S = 5.0
 PROMISES = {"links_kept", "contacts", "inside_fence", "one_log", "over_places", "overloaded", "run_dry"}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", WORLDS, ids=lambda path: path.stem)
-def test_a_world_does_what_it_expects(path: Path) -> None:
+def test_world_meets_its_expectations(path: Path) -> None:
     verdict = judged_run(load(path), 0)
     assert verdict.expectations
     assert verdict.held, [e for e in verdict.expectations if not e.held]
@@ -28,7 +30,7 @@ def test_a_world_does_what_it_expects(path: Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", [BULLET])
-def test_docks_do_what_they_should_with_bodies_that_have_inertia(physics: Physics) -> None:
+def test_docks_world_meets_its_expectations_with_rigid_body_physics(physics: Physics) -> None:
     verdict = judged_run(load(next(path for path in WORLDS if path.stem == WHOLE)), 0, physics)
     assert verdict.held, [e for e in verdict.expectations if not e.held]
 
@@ -36,7 +38,7 @@ def test_docks_do_what_they_should_with_bodies_that_have_inertia(physics: Physic
 @pytest.mark.slow
 @pytest.mark.parametrize("physics", [BULLET])
 @pytest.mark.parametrize("path", [path for path in WORLDS if path.stem != WHOLE], ids=lambda path: path.stem)
-def test_a_world_starts_safely_with_bodies_that_have_inertia(path: Path, physics: Physics) -> None:
+def test_world_starts_safely_with_rigid_body_physics(path: Path, physics: Physics) -> None:
     verdict = judged_run(with_duration(load(path), START_S), 0, physics)
     judged = [each for each in verdict.expectations if each.name in PROMISES]
     assert len(judged) >= 2
