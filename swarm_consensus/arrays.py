@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 
 Array: TypeAlias = NDArray[np.float64]
 Vector: TypeAlias = tuple[float, float, float]
-"""Three numbers, for what is compiled: the third is 0 in the plane."""
+"""A vector as a tuple, for compiled code; z is 0 in the plane."""
 _TRUTH = np.dtype(np.bool_)
 
 
@@ -20,7 +20,7 @@ def _inner_by_einsum(first: Array, second: Array) -> Array:
     return np.asarray(np.einsum("...d,...d->...", first, second))
 
 
-# numpy 2 has it as one call of half the time; ROS 2 Jazzy's Ubuntu still ships numpy 1.26
+# vecdot of numpy 2 takes half the time, but ROS 2 Jazzy's Ubuntu still ships numpy 1.26
 inner = getattr(np, "vecdot", _inner_by_einsum)
 
 

@@ -8,7 +8,7 @@ import sys
 from importlib.machinery import PathFinder
 from types import TracebackType
 
-OLDEST_RCLPY = "7.1.4"  # the first with the EventsExecutor; package.xml requires the same
+OLDEST_RCLPY = "7.1.4"  # the first version with the EventsExecutor; package.xml requires the same
 _PACKAGES = {  # import name: name for pip
     "numpy": "numpy",
     "scipy": "scipy",

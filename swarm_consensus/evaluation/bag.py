@@ -213,7 +213,8 @@ def marker(shape: DrawnShape, frame: str = WORLD, *, gone: bool = False) -> Any:
         lifetime=_TYPES["builtin_interfaces/msg/Duration"](sec=0, nanosec=0),
         frame_locked=frame != WORLD,
         points=[_Point(*point) for point in shape.points],
-        colors=[colour] * len(shape.points) if shape.kind == "triangles" else [],  # RViz draws black walls without
+        # RViz draws walls black without vertex colours
+        colors=[colour] * len(shape.points) if shape.kind == "triangles" else [],
         texture_resource="",
         texture=_TYPES["sensor_msgs/msg/CompressedImage"](_header(0, ""), "", np.zeros(0, np.uint8)),
         uv_coordinates=[],

@@ -1,4 +1,4 @@
-"""Whether the simulated autopilots start their motors only on an order."""
+"""Checks that the simulated autopilots start their motors only on an order."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 
-IN_TRANSIT_S = 1.0  # a `disarm` that is younger may not have reached the autopilot yet
+IN_TRANSIT_S = 1.0  # a more recent `disarm` may not have reached the autopilot yet
 
 
 class MotorJudge(Judge):
-    """Matches each start of an autopilot's motors with an order of its own.
+    """Matches each start of an autopilot's motors with a separate order.
 
-    An order is ``armed: true`` in the world file, or an `arm` that an operator has sent and the robot has accepted. It
-    is used up by one start, and withdrawn by a `disarm`.
+    An order is ``armed: true`` in the world file, or an `arm` that an operator has sent and the robot has accepted. One
+    start consumes it, and a `disarm` withdraws it.
     """
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
@@ -46,7 +46,7 @@ class MotorJudge(Judge):
             self._running[row] = autopilot.armed
 
     def _use_order(self, row: int, record: TickRecord) -> bool:
-        """Use up the order on which a robot starts its motors; return False if there is none."""
+        """Consume the order that allows a robot to start its motors; return False if there is none."""
         scenario, used = self._scenario, self._used[row]
         arrived = record.tick - IN_TRANSIT_S * scenario.control.rate_hz
         orders = [o for o in self._obeyed[row] if o.action == "arm" or (o.action == "disarm" and o.tick <= arrived)]

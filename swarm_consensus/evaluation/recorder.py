@@ -48,8 +48,8 @@ class Recorder:
         self._markers = markers
         self._names = tuple(names)
         self._rate = rate
-        self._records: list[TickRecord] = []  # without what is not written, and without odometry
-        self._odometry: list[Array] = []  # (n, 13) position, orientation, velocities: one array for many small ones
+        self._records: list[TickRecord] = []  # stripped of the odometry and of fields that are not written
+        self._odometry: list[Array] = []  # (n, 13) position, orientation, velocities; one array is cheaper than many
         self._digest = hashlib.sha256()
 
     def observe(self, path: Array) -> None:

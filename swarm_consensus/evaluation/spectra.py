@@ -10,7 +10,7 @@ from scipy.linalg.lapack import dpotrf, dpotrs
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends
 
-_MANY = 64  # robots from which tracking one eigenvalue takes half the time of computing all
+_MANY = 64  # number of robots from which tracking one eigenvalue takes half the time of computing all
 _BELOW = 0.1  # largest decrease between consecutive graphs that can be tracked
 _ROUNDS = 4  # inverse iterations; most eigenvalues are then exact to rounding
 _EXACT = 1e-10  # tolerance of an eigenvalue
@@ -19,24 +19,16 @@ _EXACT = 1e-10  # tolerance of an eigenvalue
 def spectra(
     graphs: int, graph: NDArray[np.intp], ends: Ends, among: NDArray[np.intp]
 ) -> tuple[Array, NDArray[np.int_]]:
-    r"""Return the algebraic connectivity and the number of connected parts of g graphs, (g,) each.
+    r"""Return the algebraic connectivity and the number of components of g unweighted graphs, (g,) each.
 
-    Unlike a graph with weights, one of plain links has no faint ones: where it is connected
+    A connected unweighted graph with n nodes and diameter d satisfies
 
     .. math:: \lambda_2 \ge \frac{4}{n \, d} > \frac{1}{n^2}
 
-    with its diameter d, so that rounding is never taken for a link.
+    so an eigenvalue below 1 / n^2 is zero up to rounding error.
 
-    Parameters
-    ----------
-    graphs
-        How many there are.
-    graph
-        To which of them each link belongs, (e,).
-    ends
-        Robots that each link joins, (2, e).
-    among
-        Nodes of all graphs: n robots.
+    `graphs` is g, and `among` lists the n robots that are the nodes of every graph. For each of e links, `graph`, (e,),
+    is the index of its graph, and `ends`, (2, e), are its robots.
 
     References
     ----------
@@ -53,7 +45,7 @@ def spectra(
     sides[graph, first * nodes + second] = sides[graph, second * nodes + first] = -1.0
     sides[:, :: nodes + 1] = -laplacian.sum(axis=2)
     lambda2, parts = _second(laplacian) if nodes >= _MANY else np.zeros(graphs), np.ones(graphs, dtype=np.int_)
-    left = np.flatnonzero(lambda2 < 1.0 / nodes**2)  # few robots, or a network that fell apart
+    left = np.flatnonzero(lambda2 < 1.0 / nodes**2)  # all graphs if there are few robots, else the disconnected ones
     values = np.linalg.eigvalsh(laplacian[left])
     parts[left] = (values < 1.0 / nodes**2).sum(axis=1)
     lambda2[left] = np.where(parts[left] == 1, values[:, 1], 0.0)

@@ -26,7 +26,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
 
 
 def weakness(scenario: Scenario) -> str:
-    """Return what the scenario's frame authentication does not prove; '' for the strongest mode."""
+    """Return the weakness of the scenario's frame authentication; '' for the strongest mode."""
     security = scenario.security
     if security is None:
         return ""

@@ -1,1 +1,1 @@
-"""One robot: its tick, what it knows of the others, when it stops, and how its vehicle follows."""
+"""The control loop of one robot: neighbour table, stop conditions, life cycle and tracking controller."""

@@ -1,6 +1,6 @@
 """The orders in force for one robot.
 
-The tick reads them without asking who wrote them: the operators' system, or the robot's local services.
+The operators' system and the robot's local services both write them. The tick reads them regardless of their source.
 """
 
 from __future__ import annotations
@@ -28,15 +28,15 @@ class ActiveOrders:
         self.task = task
         self.area: Area | None = None  # None: no geofence was ordered
         self.halted: Hold | None = None  # by an operator
-        self.halt_yields = False  # a `disarm` is newer than that halt, and is carried out
-        self.uncertain = False  # it has restarted, and does not know the orders yet
+        self.halt_yields = False  # a `disarm` is newer than that halt, and takes precedence
+        self.uncertain = False  # the robot has restarted, and does not know the orders yet
         self.released = -1  # tick of the last order that lifted a halt
         self.disarmed: Hold | None = None
         self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says
         self.descent: Descent = Descent.NONE  # by `land` or `home`
         self.rearmed = False  # an `arm` is newer than that order
         # written by the life cycle, for systems:
-        self.descends = False  # the robot comes down, or stays down, whatever its behaviour says
+        self.descends = False  # the robot descends or stays down, overriding its behaviour
         self.motors: Motors = "disarmed"
         self._is_new = False
 

@@ -205,7 +205,7 @@ class Agent:
         self.order("resume")
 
     def order(self, order: LocalOrder) -> None:
-        """Take an unsigned local order. Where there are operators, the caller passes on only `halt`."""
+        """Apply an unsigned local order. In a world with operators, the caller passes on only `halt`."""
         self._sortie.orders.give(order, self._now)
 
     @property

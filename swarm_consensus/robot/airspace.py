@@ -1,6 +1,6 @@
 """Preferred velocities that use the third dimension: giving way to a drone, and passing at different altitudes.
 
-Neither is a guarantee. The safety filter comes after them.
+Both are best effort. The safety filter runs afterwards.
 """
 
 from __future__ import annotations
@@ -14,36 +14,31 @@ from swarm_consensus.motion.safety.cylinder import Gap
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.neighbours import Neighbours
 
-_NOISE: Final = 0.05  # m, by which estimates of robots that stand may seem too close
-_AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can come down on another robot
-_CLIMB: Final = 0.6  # share of the speed limit
-_AHEAD_S: Final = 5.0  # for which conflicts are predicted
-_SPARE: Final = 0.4  # m, beyond the vertical distance that the filter demands
+_NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
+_AIRBORNE: Final = 0.5  # m above its resting height, from which a drone can descend onto another robot
+_CLIMB: Final = 0.6  # climb speed, as a fraction of the speed limit
+_AHEAD_S: Final = 5.0  # prediction horizon for conflicts
+_SPARE: Final = 0.4  # m, margin on the vertical distance that the safety filter requires
 
 
 def _easterly(east: float, north: float) -> float:
-    """Return a velocity's component that decides which drone passes above; along no axis, since many courses are."""
+    """Return the velocity component that decides which drone passes above.
+
+    Its direction is 23 degrees north of east, because many courses follow a coordinate axis.
+    """
     return 0.92 * east + 0.39 * north
 
 
 class Airspace:
-    """The manoeuvres of one robot.
-
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    """
-
     def __init__(self, config: AgentConfig) -> None:
         self._config = config
         self._flies: bool = config.vehicle.dims == 3
         self._speed: float = config.roster[config.index].speed
         self._headroom: float = config.vehicle.headroom
-        self._turn = 2.4 * config.index  # rad, the way out from exactly below a drone: another one for each robot
+        self._turn = 2.4 * config.index  # rad, escape direction from exactly below a drone; differs between robots
 
     def give_way(self, neighbours: Neighbours, band: tuple[float, float]) -> tuple[int, Vector] | None:
-        """Return the robot whose space this one has to leave most urgently, and the velocity for that, m/s; or None."""
+        """Return the robot to which this one must give way most urgently, and the escape velocity, m/s; or None."""
         found: tuple[int, Vector] | None = None
         deepest = 0.0
         for robot in neighbours.uncertain:
@@ -66,25 +61,25 @@ class Airspace:
         return apart - _NOISE if self._flies else 0.0
 
     def _way_out(self, neighbours: Neighbours, robot: int, gap: Gap, ceiling: float) -> Vector:
-        """Move away horizontally, and climb as well if the space is so wide that the way over it is the shorter one."""
+        """Return the escape velocity, m/s: horizontal, and upwards too if the cylinder's top is the nearer exit."""
         x, y = (gap.nx, gap.ny) if gap.across > _NOISE else (math.cos(self._turn), math.sin(self._turn))
         apart, z = neighbours.contact[robot], gap.own.z
         rise = gap.top + gap.height + apart + neighbours.places.rho[robot] - z
-        beside = gap.across > neighbours.least(robot)  # a climb below a drone would meet it
+        beside = gap.across > neighbours.least(robot)  # climbing directly below a drone would approach it
         climbs = self._flies and z < ceiling - self._headroom and beside and rise < gap.radius + apart - gap.across
         if climbs or (self._flies and gap.up > 0.0 < gap.side):
             return shortened(0.5 * self._speed * x, 0.5 * self._speed * y, self._speed, self._speed)
         return self._speed * x, self._speed * y, 0.0
 
     def overfly(self, neighbours: Neighbours, preferred: Vector, band: tuple[float, float]) -> Vector:
-        """Change a preferred velocity, m/s, so that the drone passes above or below those that it is about to meet.
+        """Adjust a preferred velocity, m/s, so that the drone passes above or below those on a conflicting course.
 
-        This pays where positions are less certain horizontally than vertically. As in aviation the course decides
-        which drone climbs, so that no message is needed.
+        This helps where position errors are larger horizontally than vertically. As in aviation, the course decides
+        which drone climbs, so no message is needed.
         """
         z, climb = neighbours.here.z, _CLIMB * self._speed
         own = 1.0 if _easterly(preferred[0], preferred[1]) > 0.0 else -1.0
-        side, lack = 0.0, -math.inf  # of the robot to which the vertical distance falls short most; m
+        side, lack = 0.0, -math.inf  # direction (1 up, -1 down) and size, m, of the largest vertical shortfall
         for robot in neighbours.uncertain:
             if neighbours.wide[robot] <= neighbours.high[robot] or not self._meets(neighbours, robot, preferred):
                 continue
@@ -107,7 +102,7 @@ class Airspace:
         return shortened(preferred[0], preferred[1], side * up, self._speed)
 
     def _meets(self, neighbours: Neighbours, robot: int, preferred: Vector) -> bool:
-        """Tell whether the horizontal distance to a robot is about to become too small, at the present velocities."""
+        """Return whether the current velocities would soon violate the horizontal separation from a robot."""
         here, places = neighbours.here, neighbours.places
         x, y = places.x[robot] - here.x, places.y[robot] - here.y
         u, v, _ = neighbours.velocity(robot)

@@ -164,7 +164,7 @@ class BehaviourArbiter:
         """Return this tick as behaviours and systems see it."""
         goal, count = self._present_goal(context.reference), len(self._config.roster)
         seen = LazySituation(context, self._planner, self._dims, goal, self._pace(), count, self._task.base)
-        return cast(Situation, seen)  # it has all attributes of one
+        return cast(Situation, seen)  # a `LazySituation` has all attributes of a `Situation`
 
     def _pace(self) -> float:
         """Return the speed limit, m/s, lowered to this robot's estimate of an agreed speed."""

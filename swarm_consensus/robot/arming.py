@@ -1,7 +1,8 @@
-"""How a vehicle without a driver carries out `disarm`.
+"""Executes `disarm` on a vehicle without a driver.
 
-A rover stops where it is; a multirotor sinks to the lowest altitude of the band. It counts as disarmed only when it is
-at rest there. From then on it is told zero velocity, not even to keep its place. Nothing here lets a robot drop.
+A rover stops where it is, and a multirotor descends to the bottom of the altitude band. The vehicle counts as disarmed
+once it is at rest there. From then on it is commanded zero velocity and does not track its setpoint. This module never
+stops the motors, so a multirotor does not fall.
 """
 
 from __future__ import annotations
@@ -13,18 +14,12 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry
 from swarm_consensus.robot.states import Motors
 
-DOWN = 0.02  # m, above the lowest altitude of a reference: it nears it ever more slowly
-REST = 0.1  # m/s, slower than this a body is at rest
+DOWN = 0.02  # m, tolerance on the setpoint's lowest altitude, which it approaches asymptotically
+REST = 0.1  # m/s, speed below which a body is at rest
 
 
 class Arming:
-    """The progress of a `disarm`.
-
-    Parameters
-    ----------
-    config
-        Its orders.
-    """
+    """The progress of a `disarm`."""
 
     def __init__(self, config: AgentConfig) -> None:
         self._vehicle = config.vehicle
@@ -33,18 +28,10 @@ class Arming:
         self._down = False
 
     def look(self, disarmed: str, reference: Array, odometry: Odometry | None, low: float) -> None:
-        """Take one tick.
+        """Advance by one tick.
 
-        Parameters
-        ----------
-        disarmed
-            Why the robot must not move, or ''.
-        reference
-            Shape (3,), m.
-        odometry
-            None: not known, and then a robot does not move anyway.
-        low
-            Lowest altitude of the body's centre, m; only for a robot that flies.
+        `disarmed` is the status text of the `disarm` in force, or '' if the robot is armed. `reference` is the
+        setpoint, (3,) m. `low` is the bottom of the altitude band, m, and is ignored for a rover.
         """
         if not disarmed:
             self.reason_to_hold = self._carried_off(reference, odometry)
@@ -61,17 +48,18 @@ class Arming:
 
     @property
     def sinks(self) -> bool:
-        """Whether the robot is to come down, to be disarmed then."""
+        """Whether the robot is still descending to be disarmed."""
         return self.stage == "disarming" and not self._down
 
     def _carried_off(self, reference: Array, odometry: Odometry | None) -> str | None:
-        """Say that somebody moved the robot while it could not hold its place: it must not drive back through walls.
+        """Return a status text if the robot was moved while disarmed, else None.
 
-        In the plane: a multirotor may have been set down on the ground below.
+        Such a robot must stay stopped, because the straight line back to its setpoint may cross a wall. Only the
+        horizontal distance counts, since a multirotor may have been put on the ground below.
         """
         if self.stage != "disarmed" or odometry is None:
             return None
         away = float(np.linalg.norm((odometry.position - reference)[:2]))
-        if away <= self._vehicle.reach:  # a rover that never moved has its reference in its middle
+        if away <= self._vehicle.reach:  # the bound includes a rover's look-ahead: its first setpoint is at its centre
             return None
         return f"carried off by {away:.2f} m while it was disarmed: start it anew"

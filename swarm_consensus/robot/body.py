@@ -21,7 +21,7 @@ from swarm_consensus.robot.tracking_monitor import TrackingMonitor
 from swarm_consensus.robot.vehicle import LIFT
 
 _STILL: Final = np.zeros(3)
-_KEPT: Final = 0.5  # share of the tracking error bound beyond which a column moves with the body
+_KEPT: Final = 0.5  # fraction of the tracking error bound; a body farther from its column moves the column
 
 
 class Body:

@@ -1,4 +1,4 @@
-"""What robots report about their position errors at run time, beyond the bounds of the world file.
+"""Position error bounds that robots report at run time, in addition to those in the world file.
 
 A robot adds a note to its frames only while it has something to report. Neighbours relay the reports together with the
 positions, and the newest report counts.
@@ -26,7 +26,7 @@ class ErrorBound(msgspec.Struct, array_like=True, frozen=True, gc=False):
     tick: Count
     horizontal: _Metres = 0.0  # m, to be added to its localisation_m
     vertical: _Metres = 0.0
-    misplaced: bool = False  # its odometry contradicts its start: it may be at either place
+    misplaced: bool = False  # its odometry contradicts its start position, so it may be at either
 
     @property
     def content(self) -> tuple[float, float, bool]:
@@ -39,22 +39,14 @@ _decoder: Final = msgspec.msgpack.Decoder(list[ErrorBound])
 
 
 class ErrorBounds:
-    """The newest report of each robot that has ever made one.
-
-    Parameters
-    ----------
-    own
-        This robot's index.
-    count
-        Number of robots.
-    """
+    """The newest report of each robot that has made one. `own` is this robot's index among `count` robots."""
 
     def __init__(self, own: int, count: int) -> None:
         self._own, self._count = own, count
         self.reports: dict[int, ErrorBound] = {}
 
     def put(self, report: ErrorBound) -> bool:
-        """Keep a report unless a newer one is known; return whether that changes anything."""
+        """Store a report unless a newer one is known; return whether the robot's bounds changed."""
         known = self.reports.get(report.robot)
         if known is None and report.content == NOTHING:
             return False
@@ -64,13 +56,13 @@ class ErrorBounds:
         return known is None or known.content != report.content
 
     def hear(self, sender: int, tick: int, notes: Sequence[Raw]) -> bool:
-        """Take in the notes of a frame, which may be none; return whether that changes anything."""
+        """Read the reports in a frame's notes, if any; return whether any robot's bounds changed."""
         try:
             reports = [report for words in notes for report in _decoder.decode(words)]
         except UNREADABLE:
             return False
         changed = False
-        for report in (*reports, ErrorBound(sender, tick)):  # a sender that is silent on itself has nothing to report
+        for report in (*reports, ErrorBound(sender, tick)):  # a frame without the sender's own report clears its bounds
             if report.robot < self._count and report.robot != self._own and report.tick <= tick:
                 changed |= self.put(report)
         return changed

@@ -1,13 +1,15 @@
 r"""The last known positions of the other robots, and how far each may have moved since.
 
-A setpoint moves at most at its speed limit. A robot whose newest state is of tick s is therefore within
+The setpoint of robot j moves at most at its speed limit V_j. Let T be the tick period and s the tick of j's newest
+state. Throughout tick k, j is then within the uncertainty radius
 
 .. math:: \rho = V_j \, T \, \max(1, k + 1 - s)
 
-of that position throughout tick k. A clock error of e seconds adds V_j e, which the margin must cover.
+of that position. This robot's command timeout is added to the time, and a stop that j has announced makes rho 0. A
+clock error of e seconds adds V_j e, which `control.margin_m` must cover.
 
-Each attribute is one column, by robot index: a tick reads all robots, and so touches little memory. The robot's own row
-is far away, where it constrains nothing.
+Each attribute is an array by robot index, because a tick reads all robots and contiguous memory is faster. The robot's
+own entry holds a distant position, so that it produces no constraint.
 """
 
 from __future__ import annotations
@@ -42,7 +44,8 @@ class KnownPlaces:
         self.ticks: vec[i64] = vec[i64]([NEVER] * count)  # tick of each state
         self.ticks[own] = FOR_EVER  # no relayed state of this robot is newer
         self.stays: vec[i64] = vec[i64]([0] * count)  # tick until which each has announced a stop
-        self.walks: vec[i64] = vec[i64]([FOR_EVER] * count)  # most ticks for which each has moved after its state
+        # upper bound on the ticks for which each moved after its state; finite if it is lost
+        self.walks: vec[i64] = vec[i64]([FOR_EVER] * count)
         self._steps: vec[float] = vec[float]([peer.speed * config.period for peer in peers])  # m, longest step per tick
         self._steps[own] = 0.0
         self.x: vec[float] = vec[float]([_FAR] * count)  # m, setpoints

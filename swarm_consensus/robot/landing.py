@@ -1,11 +1,12 @@
 """The return and the landing of one robot.
 
-A drone flies to a free spot and sinks to the lowest altitude of the band. From there its reference goes on to the
-ground through the safety filter while the vehicle hovers. The robot's segment is then the whole column, which the
-separation constraint keeps clear like any other segment. Only then does the autopilot land. A drone without a driver
-follows its reference to the ground, and a rover is done at its spot.
+A drone flies to a free spot and descends to the bottom of the altitude band. Its setpoint then continues to the ground,
+through the safety filter, while the vehicle hovers. The robot's segment now spans the whole column below the vehicle,
+and the separation constraint keeps it clear like any other segment. Only then does the autopilot land. A drone without
+a driver follows its setpoint to the ground, and a rover stops at its spot.
 
-Hovering until the battery is empty is not safe either, so a drone that makes no progress gives up step by step.
+Hovering until the battery is empty is not safe either. A drone that makes no progress therefore drops these precautions
+one by one, after the timeouts below.
 """
 
 from __future__ import annotations
@@ -24,41 +25,29 @@ from swarm_consensus.robot.life_cycle import Facts
 from swarm_consensus.robot.states import Descent, LifeState
 from swarm_consensus.robot.tick_context import TickContext
 
-# Seconds without progress after which a drone
-RETURN_PATIENCE_S: Final = 20  # gives up its way home and lands nearby; half as long with a low battery
-SIDESTEP_S: Final = 5  # leaves a robot or an obstacle below it although it is cut off
-LANDING_PATIENCE_S: Final = 15  # lands without a reserved column, if nothing is known to be below it
-LAST_RESORT_S: Final = 60  # lands whatever is below it
-NEAR: Final = 0.3  # m, from a spot or an altitude
-_UPRIGHT: Final = 0.1  # m, horizontally from the tail to the reference of a segment that counts as a column
+# Seconds without progress after which a drone does the following:
+RETURN_PATIENCE_S: Final = 20  # abandon the return and land nearby; half as long with a low battery
+SIDESTEP_S: Final = 5  # move away from a robot or an obstacle below, even while cut off from the swarm
+LANDING_PATIENCE_S: Final = 15  # land without a reserved column, if nothing is known to be below
+LAST_RESORT_S: Final = 60  # land regardless of what is below
+NEAR: Final = 0.3  # m, arrival tolerance at a spot or an altitude
+_UPRIGHT: Final = 0.1  # m, largest horizontal distance from tail to setpoint in a column
 
 
 class LandingPhase(IntEnum):
-    """How far a landing has come."""
+    """The phases of a landing, in order."""
 
     APPROACH = 0
     SINK = 1
-    RESERVE = 2  # the reference is below the hovering vehicle
+    RESERVE = 2  # the setpoint descends below the hovering vehicle
     DOWN = 3  # the column is reserved; without a driver, the robot is on the ground
 
 
 class Landing:
-    """One landing.
+    """The state machine of one landing, preceded by a return if `descent` is HOME.
 
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    geofence
-        The fence in force.
-    site
-        Chooses the spot.
-    descent
-        Whether the robot returns first.
-    place
-        Where it prefers to land, and the altitude of its approach, m.
-    ground, top
-        Altitudes of its centre on the ground, and of the column's upper end, m.
+    `place` is the preferred spot with the altitude of the approach, m; `site` chooses the actual spot. `ground` is the
+    altitude of the body's centre on the ground, and `top` that of the column's upper end, m.
     """
 
     def __init__(
@@ -76,13 +65,13 @@ class Landing:
         self._resting = 0  # ticks on the ground
         self.descent = descent
         self.phase = LandingPhase.APPROACH
-        self.returns = descent is Descent.HOME  # it has neither arrived at home nor given that up
-        self.insists = False  # it moves although it is cut off
-        self.gives_up = False  # the autopilot is to land without a reserved column
+        self.returns = descent is Descent.HOME  # still heading for the take-off point
+        self.insists = False  # the robot may move although it is cut off from the swarm
+        self.gives_up = False  # the autopilot must land without a reserved column
         site.aim(place[0], place[1])
 
     def advance(self, context: TickContext, facts: Facts, cut_off: bool) -> None:
-        """Take one tick."""
+        """Advance by one tick."""
         here, in_control = context.neighbours.here, facts.vehicle is None or facts.vehicle is LifeState.IN_SWARM
         waits = self.returns and facts.forced is Descent.NONE and (cut_off or not in_control)
         if context.tick % self._config.rate == 0 and not (waits or (facts.halted and facts.forced is not Descent.HERE)):
@@ -95,7 +84,7 @@ class Landing:
         self.insists = self.insists and cut_off and self.phase is LandingPhase.APPROACH
 
     def _review(self, context: TickContext, facts: Facts) -> None:
-        """Keep the spot free, and give up what makes no progress."""
+        """Update the landing spot, and apply the timeouts for a lack of progress."""
         site, here = self._site, context.neighbours.here
         site.review(context.neighbours, context.reference, self.phase is not LandingPhase.APPROACH)
         if self.returns:
@@ -127,13 +116,13 @@ class Landing:
         return self.phase
 
     def passes_floor(self, has_driver: bool) -> bool:
-        """Tell whether the reference may sink below the altitude band."""
+        """Return whether the setpoint may descend below the altitude band."""
         return self.phase >= (LandingPhase.RESERVE if has_driver else LandingPhase.SINK)
 
     def goal(self, has_driver: bool) -> Array:
-        """Return where the reference is to go, (3,) m."""
+        """Return the setpoint's target, (3,) m."""
         x, y = self._site.spot
-        if self.passes_floor(has_driver):  # beyond the ground, since a goal is approached ever more slowly
+        if self.passes_floor(has_driver):  # aim below the ground, since the approach is asymptotic
             return np.array([x, y, self._ground - 2.0 * NOISE - self._config.vehicle.localisation[1]])
         altitude = self._altitude if self.phase is LandingPhase.APPROACH else self._top
         return np.array([x, y, self._geofence.level(altitude)])

@@ -1,4 +1,4 @@
-"""Where a robot lands, and whether it makes progress on its way there."""
+"""Selects a free landing spot, and measures the robot's progress towards it."""
 
 from __future__ import annotations
 
@@ -14,26 +14,14 @@ from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import Neighbours
 
-NOISE: Final = 0.05  # m, by which estimates of robots that stand may seem too close
-_PROGRESS: Final = 0.2  # m
-_RINGS: Final = 12  # of candidate spots about the preferred one, half a separation apart
-_CHANGES: Final = 5  # of the spot that count as progress
-_CORNERS: Final = 50  # of a path whose length is measured
+NOISE: Final = 0.05  # m, tolerance for noise in the positions of stationary robots
+_PROGRESS: Final = 0.2  # m, minimum approach that counts as progress
+_RINGS: Final = 12  # rings of candidate spots around the preferred one, half a separation apart
+_CHANGES: Final = 5  # a change of spot counts as progress at most this many times
+_CORNERS: Final = 50  # maximum number of corners when a path is measured
 
 
 class LandingSite:
-    """Chooses one robot's landing spot.
-
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    geofence
-        The fence in force.
-    planner
-        The robot's paths.
-    """
-
     def __init__(self, config: AgentConfig, geofence: Geofence, planner: PathPlanner) -> None:
         self._config, self._geofence, self._planner = config, geofence, planner
         me = config.roster[config.index]
@@ -45,21 +33,15 @@ class LandingSite:
         self.stalled = 0  # s without progress
 
     def aim(self, x: float, y: float) -> None:
-        """Begin a landing at or near a place, m."""
+        """Begin a landing with a preferred spot, m."""
         self._preferred = self.spot = (x, y)
         self._best, self._changes, self.stalled = math.inf, 0, 0
 
     def review(self, neighbours: Neighbours, here: Array, settled: bool) -> None:
-        """Keep the spot free, and measure progress; to be called once a second.
+        """Choose another spot if this one is occupied, and measure progress. Call this once per second.
 
-        Parameters
-        ----------
-        neighbours
-            The robot's table.
-        here
-            The robot's reference, (3,) m.
-        settled
-            Whether it has begun to sink, so that it gives up its spot only if that is taken.
+        `here` is the setpoint, (3,) m. `settled` is true once the descent has begun. The robot then keeps its spot even
+        if the preferred one becomes free.
         """
         kept = (self.spot,) if settled else (self._preferred, self.spot)
         near = math.dist(here[:2], self._preferred) < 6.0 * self._step
@@ -76,7 +58,7 @@ class LandingSite:
             self.stalled += 1
 
     def way_to(self, here: Array, place: tuple[float, float]) -> float:
-        """Return the length of the path round the obstacles to a place, m."""
+        """Return the length of the path around the obstacles to a point, m."""
         dims = self._config.vehicle.dims
         position, goal, length = here[:dims], np.array([*place, here[2]])[:dims], 0.0
         for _ in range(_CORNERS):
@@ -96,7 +78,7 @@ class LandingSite:
         return None
 
     def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
-        """Tell whether a place, m, is clear of the obstacles and inside the world's fence, or the ordered one."""
+        """Return whether a point, m, is clear of obstacles and inside the world's geofence, or the `ordered` one."""
         point, least = shapely.Point(place), self._clearance - NOISE
         corners = self._geofence.corners if ordered else self._config.fence
         if len(self._walls.query(point, predicate="dwithin", distance=least)):
@@ -107,7 +89,10 @@ class LandingSite:
         return bool(fence.contains(point) and fence.exterior.distance(point) >= least)
 
     def _is_in_the_way(self, neighbours: Neighbours, robot: int, near: bool) -> bool:
-        """Tell whether a robot can take a spot: a lower one in the air may have flown on by the time this one comes."""
+        """Return whether another robot can block a spot.
+
+        A drone in normal flight counts only once this robot is `near` the spot, since it may have flown on by then.
+        """
         places, peer = neighbours.places, self._config.roster[robot]
         lowest = min(places.z[robot], places.w[robot])
         if (
@@ -123,7 +108,7 @@ class LandingSite:
     def _is_free(self, neighbours: Neighbours, others: list[int], place: tuple[float, float], spare: float) -> bool:
         places = neighbours.places
         for robot in others:
-            # an area that has grown beyond the whole search cannot be avoided: its centre is the best guess
+            # an uncertainty larger than the search area cannot be avoided, so avoid only the estimated position
             least = (
                 neighbours.apart[robot] if neighbours.apart[robot] < _RINGS * self._step else neighbours.least(robot)
             )
@@ -132,7 +117,7 @@ class LandingSite:
         return self.is_open(place, ordered=True)
 
     def _nearest_free(self, neighbours: Neighbours, others: list[int], here: Array) -> tuple[float, float] | None:
-        """Return the free spot nearest to the preferred one; of equal ones, that nearest to the robot."""
+        """Return the free spot nearest to the preferred one; ties go to the spot nearest to the robot."""
         spare = 0.3 + max([min(neighbours.places.rho[robot], self._step + 1.0) for robot in others], default=0.0)
         x, y = self._preferred
         for ring in range(1, _RINGS + 1):

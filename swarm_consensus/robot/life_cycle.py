@@ -5,12 +5,12 @@
     booting -> preflight -> ready -> armed -> taking_off -> in_swarm -> returning -> landing -> landed -> armed ...
                                                   any state in the air <-> pilot, failsafe
 
-It keeps three rules:
+It enforces three rules:
 
-- The motors start only on an `arm` that is newer than the robot's start and than its last landing. ``armed: true`` in
+- The motors start only on an `arm` that is newer than both the robot's start and its last landing. ``armed: true`` in
   the world file counts as one such order.
-- `land`, `home` and `disarm` are carried out in every state, except that a pilot keeps control until giving it back.
-- The autopilot gets the order to land only when the robot releases the vehicle to it, and that is never taken back.
+- `land`, `home` and `disarm` are executed in every state, except while a pilot has control.
+- The autopilot is ordered to land only once the robot *releases* the vehicle to it. The robot never revokes that order.
 """
 
 from __future__ import annotations
@@ -20,45 +20,36 @@ from typing import Final
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.states import Descent, Hold, LifeState, Motors, Reason
 
-ARM_VALID_S: Final = 120.0  # an `arm` that could not be carried out for so long lapses, so that nobody is surprised
-ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # of a driver's states
-# Faults that somebody repairs at the drone. They cancel an `arm`, or the repair would start the motors.
+ARM_VALID_S: Final = 120.0  # an unexecuted `arm` expires, so that the motors never start unexpectedly
+ON_GROUND: Final = frozenset({LifeState.BOOTING, LifeState.PREFLIGHT, LifeState.READY})  # as a driver reports them
+# Faults that a person repairs at the drone. They cancel a pending `arm`, or else the repair would start the motors.
 _BY_HAND: Final = frozenset({Reason.MISPLACED, Reason.NO_CLEARANCE, Reason.LOW_BATTERY})
 _NEEDS_ORDER: Final = Hold(Reason.DISARMED, "on the ground, disarmed: waits for an order to arm")
 
 
 class Facts:
-    """What the life cycle knows in one tick."""
+    """The inputs of the life cycle in one tick."""
 
     def __init__(self) -> None:
-        self.vehicle: LifeState | None = None  # as its driver reports; None: it has none, and follows every command
+        # the driver's report; None: no driver, and the vehicle follows every command
+        self.vehicle: LifeState | None = None
         self.located = False  # the robot has had a position
-        self.unfit: Hold | None = None  # a start check that fails
-        self.blocked: Hold | None = None  # why it may not take off now
+        self.unfit: Hold | None = None  # a failed start check
+        self.blocked: Hold | None = None  # why the robot may not take off now
         self.halted = False
-        self.forced: Descent = Descent.NONE  # by the battery, or by being cut off
-        self.low = False  # without a driver: it is below the altitude band
-        self.climbed = False  # it has reached the altitude of its start
-        self.arrived = False  # it is above its landing spot
-        self.released = False  # the rest of the descent is the autopilot's; without a driver: it is on the ground
-        self.resting: Motors = "disarmed"  # without a driver: how far a `disarm` has come
+        self.forced: Descent = Descent.NONE  # required by a low battery or by lost contact
+        self.low = False  # without a driver: the robot is below the altitude band
+        self.climbed = False  # the robot has reached its start altitude
+        self.arrived = False  # the robot is above its landing spot
+        self.released = False  # the autopilot may complete the landing; without a driver: the robot is on the ground
+        self.resting: Motors = "disarmed"  # without a driver: progress of a `disarm`
 
 
 class LifeCycle:
-    """The state of one robot.
+    """The life-cycle state of one robot.
 
-    Parameters
-    ----------
-    active_orders
-        The orders in force.
-    rate
-        Ticks per second.
-    flies
-        Whether the robot is a drone.
-    rejoins
-        Whether it has restarted, so that it may be in the air.
-    flown
-        Whether it has flown before that restart.
+    `rate` is in ticks per second, and `flies` is true for a drone. `rejoins` is true after a restart, when the drone
+    may be in the air. `flown` is true if it has flown before that restart.
     """
 
     def __init__(
@@ -66,16 +57,16 @@ class LifeCycle:
     ) -> None:
         self._active_orders, self._flies, self._rejoins, self._flown = active_orders, flies, rejoins, flown
         self._valid = round(ARM_VALID_S * rate)
-        self._spent: int | None = None  # tick before which an `arm` does not count
-        self._parked = False  # without a driver: it has landed
-        self.climbs = False  # it has taken off, and has not reached the altitude of its start yet
+        self._spent: int | None = None  # an `arm` from before this tick is ignored
+        self._parked = False  # without a driver: the robot has landed
+        self.climbs = False  # the robot has taken off, and has not reached its start altitude yet
         self._arrived = False
         self.active = False  # the driver has reported running motors, and no landing since
         self.released = False
         self.state: LifeState = LifeState.BOOTING
         self.motors: Motors = "disarmed"
-        self.descent: Descent = Descent.NONE  # that the robot carries out
-        self.hold: Hold | None = None  # why it stays on the ground
+        self.descent: Descent = Descent.NONE  # the descent being executed
+        self.hold: Hold | None = None  # why the robot stays on the ground
 
     def step(self, tick: int, facts: Facts) -> None:
         """Advance by one tick."""
@@ -131,7 +122,8 @@ class LifeCycle:
         self.active, descends = True, self.descent is not Descent.NONE
         if vehicle is LifeState.PILOT:
             self.released = self.climbs = False
-        elif vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):  # its column is reserved: the way back is down
+        # still in its reserved column, so it can abort by landing
+        elif vehicle in (LifeState.ARMED, LifeState.TAKING_OFF):
             self.released = self.released or descends or facts.halted or facts.unfit is not None
         else:
             self.released = self.released or vehicle is LifeState.LANDING or (descends and facts.released)
@@ -150,7 +142,7 @@ class LifeCycle:
         return LifeState.RETURNING if self.descent is Descent.HOME and not self._arrived else LifeState.LANDING
 
     def _without_driver(self, tick: int, facts: Facts) -> None:
-        """Step a vehicle that has no take-off or landing of its own: `disarm` and `land` bring it to rest."""
+        """Advance a vehicle without a driver, which `disarm` and `land` only bring to rest."""
         if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and facts.released:
             self._parked = self.released = True
         if self._parked:

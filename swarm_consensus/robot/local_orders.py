@@ -1,4 +1,4 @@
-"""Orders that reach one robot through its node's services, and what the robot must remember across a restart."""
+"""Local orders, which a robot receives through its node's services, and their persistence across restarts."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
 
 LocalOrder: TypeAlias = Literal["halt", "resume", "land", "home", "arm", "disarm"]
 FILE: Final = "local.json"
-UNCHECKED: Final = "unchecked"  # a file that has content from a robot's start until it has passed its start checks
+UNCHECKED: Final = "unchecked"  # a marker file, non-empty until the robot has passed its start checks
 _DISARMED: Final = Hold(Reason.DISARMED, "disarmed")
 
 
 class LocalRecord(msgspec.Struct, omit_defaults=True):
-    """The content of `FILE`. Only the halt outlasts a start without ``rejoin``."""
+    """The content of `FILE`. A start without ``rejoin`` discards everything except the halt."""
 
     halted_at: int | None = None  # tick
     armed: bool | None = None  # None: as the world file says
@@ -30,8 +30,8 @@ class LocalRecord(msgspec.Struct, omit_defaults=True):
 
 
 def may_rejoin(disk: Disk, asked: bool) -> bool:
-    """Tell whether a node that starts may skip the start checks: only if it is asked to and has passed them before."""
-    with suppress(StorageError):  # preflight reports a disk that fails
+    """Return whether a starting node may skip the start checks: it has `asked` to, and has passed them before."""
+    with suppress(StorageError):  # preflight reports disk failures
         if asked:
             return not disk.load(UNCHECKED)
         disk.save(UNCHECKED, b"the start checks have not passed\n")
@@ -39,17 +39,7 @@ def may_rejoin(disk: Disk, asked: bool) -> bool:
 
 
 class LocalOrders:
-    """Applies local orders to a robot's mandate, and keeps them on its disk.
-
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    active_orders
-        Where the orders take effect.
-    disk
-        The robot's disk.
-    """
+    """Applies local orders to a robot's `ActiveOrders`, and stores them on its disk."""
 
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders, self._disk = active_orders, disk
@@ -71,7 +61,7 @@ class LocalOrders:
         return self._record.flown
 
     def give(self, order: LocalOrder, tick: int) -> None:
-        """Take an order."""
+        """Apply and store an order."""
         active_orders, record = self._active_orders, self._record
         if order in ("arm", "disarm"):
             record.armed, active_orders.arming_at = order == "arm", tick
@@ -92,11 +82,11 @@ class LocalOrders:
         self._save()
 
     def halts(self, tick: int) -> bool:
-        """Tell whether a halt is in force. A later order of an operator lifts it; a later `disarm` goes before it."""
+        """Return whether a local halt is in force. A later operator's order lifts it; a later `disarm` overrides it."""
         active_orders, since = self._active_orders, self._record.halted_at
         if since is None:
             return False
-        if since > tick:  # from before a restart, by a clock that has been set back since
+        if since > tick:  # stored before a restart, and the clock has since been set back
             since = self._record.halted_at = tick
         if active_orders.released > since:
             self._record.halted_at = None
@@ -122,8 +112,8 @@ class LocalOrders:
         try:
             return LocalRecord() if data is None else msgspec.json.decode(data, type=LocalRecord)
         except UNREADABLE:
-            return LocalRecord(halted_at=2**53, flown=True)  # it may have held a halt
+            return LocalRecord(halted_at=2**53, flown=True)  # a corrupt file may have contained a halt
 
     def _save(self) -> None:
-        with suppress(StorageError):  # the order is obeyed all the same; preflight reports a disk that fails
+        with suppress(StorageError):  # the order is obeyed anyway; preflight reports disk failures
             self._disk.save(FILE, msgspec.json.encode(self._record))

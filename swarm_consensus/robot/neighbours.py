@@ -41,7 +41,7 @@ _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed,
 
 
 class Neighbours:
-    """The table. `boot` is the tick at which the robot was switched on."""
+    """`boot` is the tick at which the robot was switched on."""
 
     def __init__(self, config: AgentConfig, boot: int) -> None:
         count = len(config.roster)

@@ -1,4 +1,4 @@
-"""What a system's component can reach on its robot."""
+"""The parts of a robot that a system's component can access."""
 
 from __future__ import annotations
 

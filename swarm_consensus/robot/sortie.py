@@ -1,4 +1,10 @@
-"""Connects a robot's life cycle with its place in the world: clearance for take-off, the climb, return and landing."""
+"""Drives a robot's life cycle from its position and its neighbours: take-off clearance, climb, return and landing.
+
+A *sortie* is one flight from take-off to landing. A drone's *column* is the vertical line between the ground and the
+altitude band, in which its autopilot takes off or lands. The drone broadcasts the column as its segment
+(`motion.safety.trail`), so the separation constraint keeps other robots out of it. A robot is *cut off* while it lacks
+the state updates that it needs to move (`supervisor`).
+"""
 
 from __future__ import annotations
 
@@ -25,7 +31,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.robot.vehicle_monitor import VehicleMonitor
 
-_CLIMB_S: Final = 10.0  # after which a climb that others block ends
+_CLIMB_S: Final = 10.0  # maximum duration of the climb to the start altitude, which other robots may block
 _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
 _AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
@@ -34,18 +40,9 @@ _UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point unt
 
 
 class SortieControl:
-    """One robot's sorties.
+    """Feeds one robot's `LifeCycle` in each tick, and provides the goal of its climb or landing.
 
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    active_orders, geofence
-        The orders and the fence in force.
-    planner
-        Its paths.
-    disk
-        Where it keeps local orders.
+    `disk` stores the robot's local orders across restarts.
     """
 
     def __init__(
@@ -61,28 +58,28 @@ class SortieControl:
         self._facts, self._arming = Facts(), Arming(config)
         self._site = LandingSite(config, geofence, planner)
         self._endurance = Endurance(config.battery_reserve or 0.0, me.speed)
-        self._cruise: float = config.task.altitude if me.home is None else me.home[2]  # m, altitude of its start
-        self.top: float = takeoff_altitude(model, config.altitude[0], self._cruise or math.inf)  # m, of its column
-        self.ground: float = model.height  # m, of its centre when it rests at its take-off point
+        self._cruise: float = config.task.altitude if me.home is None else me.home[2]  # m, start altitude
+        self.top: float = takeoff_altitude(model, config.altitude[0], self._cruise or math.inf)  # m, top of the column
+        self.ground: float = model.height  # m, altitude of the body's centre at rest on the take-off point
         self._pad = None if me.home is None or config.start is not None else (me.home[0], me.home[1])  # m
         self._landing: Landing | None = None
-        self._cut_off = self._climbing = 0  # ticks for which that has lasted
-        self._parked: int | None = None  # last tick at which others were told that it is on the ground
+        self._cut_off = self._climbing = 0  # ticks for which the robot has been cut off, and has been climbing
+        self._parked: int | None = None  # last tick at which the robot reported that it is on the ground
         self._no_clearance: Hold | None = None
         self.halted: Hold | None = None
-        self.stops = False  # the vehicle is told zero velocity rather than to keep its place
-        self.insists = False  # it moves although it is cut off
+        self.stops = False  # command zero velocity instead of tracking the setpoint
+        self.insists = False  # the robot may move although it is cut off, because it must land
         self.uncontrolled = False  # the vehicle has moved without the safety filter, and has not rejoined since
-        self.cause: Hold | None = None  # of the descent
+        self.cause: Hold | None = None  # reason for the current return or landing
 
     @property
     def reserves(self) -> bool:
-        """Whether the vehicle hovers while the reference reserves the column below it."""
+        """Whether the vehicle hovers while the setpoint descends to reserve the column below it."""
         return self.vehicle.state is LifeState.IN_SWARM and self.passes_floor
 
     @property
     def passes_floor(self) -> bool:
-        """Whether the reference may sink below the altitude band."""
+        """Whether the setpoint may descend below the altitude band."""
         return self._landing is not None and self._landing.passes_floor(self.vehicle.state is not None)
 
     @property
@@ -91,7 +88,7 @@ class SortieControl:
 
     @property
     def column(self) -> LifeState | None:
-        """READY, TAKING_OFF or LANDING while the robot's segment is the column of the autopilot; else None."""
+        """READY, TAKING_OFF or LANDING while the robot occupies its column under the autopilot's control; else None."""
         vehicle = self.vehicle.state
         if vehicle is None or vehicle is LifeState.IN_SWARM or not self._config.vehicle.trails:
             return None
@@ -108,27 +105,20 @@ class SortieControl:
 
     @property
     def unpowered(self) -> bool:
-        """Whether the vehicle is not even told to keep its place, so that people may carry it."""
+        """Whether a vehicle without a driver is disarmed. It does not hold its position, so a person may carry it."""
         return self.vehicle.state is None and self.life.motors == "disarmed"
 
     def boot(self, tick: int) -> None:
-        """Take a tick in which the robot has never had a position."""
+        """Advance the life cycle before the robot has its first position."""
         self._facts.vehicle = self.vehicle.state
         self._step(tick)
 
     def observe(self, context: TickContext, unfit: Hold | None, cut_off: Hold | None, unheard: Hold | None) -> None:
-        """Advance the life cycle.
+        """Advance the life cycle by one tick.
 
-        Parameters
-        ----------
-        context
-            The tick.
-        unfit
-            A start check that fails.
-        cut_off
-            Why what it knows of the others does not allow it to move.
-        unheard
-            That the others have not all acknowledged it.
+        Each of the last three arguments is a reason to stop, or None. `unfit`: a start check fails. `cut_off`: the
+        robot lacks recent states of a majority or of a linked neighbour. `unheard`: another robot has not acknowledged
+        this one yet.
         """
         facts, active_orders, tick, vehicle = self._facts, self._active_orders, context.tick, self.vehicle.state
         self.stops = self.orders.halts(tick)
@@ -173,7 +163,7 @@ class SortieControl:
             self.uncontrolled = False
 
     def _watch_direct(self, context: TickContext, started: bool) -> None:
-        """Gather the facts of a vehicle without a driver."""
+        """Update the life cycle's inputs for a vehicle without a driver."""
         facts, disarmed, low = self._facts, self._active_orders.disarmed, self._geofence.band[0]
         if started and (disarmed is not None or self._arming.stage != "armed"):
             self._arming.look("" if disarmed is None else disarmed.text, context.reference, context.odometry, low)
@@ -182,7 +172,7 @@ class SortieControl:
             facts.released = not self._flies or context.neighbours.here.z < self.ground + NEAR
 
     def _watch_ground(self, context: TickContext, unsafe: Hold | None) -> None:
-        """Find out whether the drone may take off from where it stands."""
+        """Check whether the drone may take off from its position."""
         facts, reserve, charge = self._facts, self._config.battery_reserve, context.charge
         if self.life.active and self.vehicle.state is LifeState.BOOTING:  # the driver has restarted in flight
             self._watch_flight(context)
@@ -214,7 +204,7 @@ class SortieControl:
         return None
 
     def _watch_flight(self, context: TickContext) -> None:
-        """Find out whether the battery or the radio ends the flight."""
+        """Check whether a low battery, lost contact or a wrong start position forces a return or a landing."""
         facts, config, charge, tick = self._facts, self._config, context.charge, context.tick
         if tick % self._rate == 0 and charge is not None and config.battery_reserve is not None:
             way = 0.0 if self._pad is None else self._site.way_to(context.reference, self._pad)
@@ -228,7 +218,8 @@ class SortieControl:
     def _land(self, context: TickContext, cut_off: bool) -> None:
         """Begin, advance or end the landing."""
         life, facts, landing, vehicle = self.life, self._facts, self._landing, self.vehicle.state
-        if vehicle is None and life.descent is Descent.HERE:  # it comes to rest in the band: `BehaviourArbiter`
+        # without a driver, `BehaviourArbiter` lowers the robot to the bottom of the altitude band
+        if vehicle is None and life.descent is Descent.HERE:
             self._landing, self.cause = None, None
             self.insists = self._flies and self._cut_off >= LANDING_PATIENCE_S * self._rate
         elif life.descent is Descent.NONE or (self._flies and life.state in _NOT_LANDING):
@@ -270,14 +261,14 @@ class SortieControl:
         if self.halted is not None or life.released:
             return self.halted or _RELEASED
         if self._parked is not None:
-            # others that lose contact with a drone on the ground count on its staying there
+            # robots that lose contact with a drone on the ground assume that it stays there
             if not neighbours.liveness.has_majority(self._parked + self._config.max_age):
                 return _UNCONFIRMED
             self._parked = None
         return None
 
     def goal(self, context: TickContext) -> Array:
-        """Return where the climb or the landing leads, (3,) m."""
+        """Return the target of the climb or the landing, (3,) m."""
         if self._landing is not None:
             return self._landing.goal(self.vehicle.state is not None)
         x, y, _ = context.here.numbers

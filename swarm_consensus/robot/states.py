@@ -1,4 +1,4 @@
-"""The states of a robot's life cycle, the reasons for which it holds, and what a vehicle driver reports."""
+"""A robot's life-cycle states, its reasons to stop, and the report of a vehicle driver."""
 
 from __future__ import annotations
 
@@ -55,10 +55,10 @@ class Reason(str, Enum):
 
 
 class Hold(msgspec.Struct, frozen=True, gc=False):
-    """A reason with its details."""
+    """A reason why a robot does not follow its mission, with its status text."""
 
     reason: Reason
-    text: str  # for people
+    text: str  # human-readable
     detail: str = ""  # name of the robot or the operator concerned
 
 
@@ -66,7 +66,7 @@ NOT_ARMED = Hold(Reason.DISARMED, "not armed so far")
 
 
 class Descent(IntEnum):
-    """Where a robot is to land; of two demands the higher one counts."""
+    """Where a robot must land. If two apply, the higher value takes precedence."""
 
     NONE = 0
     HOME = 1  # at its take-off point
@@ -95,5 +95,5 @@ class VehicleState(msgspec.Struct, frozen=True, gc=False):
 
     state: LifeState
     fix: Fix = Fix.GOOD
-    horizontal: float = 0.0  # m, present bound on the position error; 0: none is known
+    horizontal: float = 0.0  # m, current bound on the position error; 0: unknown
     vertical: float = 0.0  # m

@@ -1,4 +1,4 @@
-"""The conditions under which a robot's knowledge of the others does not allow it to move."""
+"""Stop conditions: a robot must not move while its data on the other robots is missing or stale."""
 
 from __future__ import annotations
 

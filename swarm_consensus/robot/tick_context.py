@@ -1,4 +1,4 @@
-"""What a robot knows in one tick, when it decides where to go."""
+"""The state from which a robot computes its velocity in one tick."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a robot knows of its vehicle from the driver: who controls it, and how large its position error may be."""
+"""Derives from the driver's reports whether the vehicle follows commands, and the bound on its position error."""
 
 from __future__ import annotations
 
@@ -12,34 +12,24 @@ from swarm_consensus.robot.state import TickInput
 from swarm_consensus.robot.states import Fix, Hold, LifeState, Reason
 
 _GROUND: Final = 0.3  # m above its resting height, below which a vehicle that does not follow commands is on the ground
-_BLIND_S: Final = 2.0  # without odometry, after which the driver's last report is not believed
+_BLIND_S: Final = 2.0  # time without odometry after which the driver's last report is distrusted
 _GRAIN: Final = 0.1  # m, to which a growing bound is rounded up
 
 
 class VehicleMonitor:
-    """Follows the driver's reports.
-
-    Parameters
-    ----------
-    config
-        The robot's configuration.
-    life
-        Its life cycle.
-    """
-
     def __init__(self, config: AgentConfig, life: LifeCycle) -> None:
         self._config, self._life = config, life
         self._flies: bool = config.vehicle.dims == 3
-        self.state: LifeState | None = None  # None: no driver has reported, or the robot is no drone
+        self.state: LifeState | None = None  # None: no driver has reported, or the robot is not a drone
         self.hold: Hold | None = None  # why the vehicle does not follow commands
-        self.is_lost = False  # it has no position
-        self.horizontal = self.vertical = 0.0  # m, of position error beyond its localisation_m
-        self._drift = 0.0  # m, that it may have drifted since it lost its position
+        self.is_lost = False  # the vehicle has no position fix
+        self.horizontal = self.vertical = 0.0  # m, position error beyond its localisation_m
+        self._drift = 0.0  # m, bound on the drift since the fix was lost
         self._located = 0  # tick of the last odometry
         self._has_obeyed = False
 
     def observe(self, tick_input: TickInput, pose: VehiclePose | None) -> None:
-        """Take one tick's input."""
+        """Update from one tick's input."""
         report, away = tick_input.vehicle, tick_input.away
         if pose is not None:
             self._located = tick_input.tick

@@ -72,7 +72,7 @@ def _unreadable(path: Path) -> str:
 
 
 def _names(folder: Path) -> list[str]:
-    """Return what lies in a folder, or nothing if it may not be looked into."""
+    """Return the entries of a folder; none if it is unreadable."""
     try:
         return [entry.name for entry in folder.iterdir()]
     except OSError:

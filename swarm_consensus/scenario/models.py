@@ -49,7 +49,7 @@ def models_of(scenario: Scenario) -> list[VehicleModel]:
 
 
 def pace_of(scenario: Scenario, entry: Robot) -> float:
-    """Return the speed limit of a robot, or of those of a group, m/s."""
+    """Return the speed limit of a robot or a group, m/s."""
     model = model_of(scenario, entry.vehicle)
     return pace(model, min(entry.speed_m_s or model.speed, model.speed), scenario.control.rate_hz)
 
@@ -66,8 +66,8 @@ def fastest(scenario: Scenario) -> dict[str, float]:
 def ahead_at(model: VehicleModel, speed: float, control: Control) -> float:
     """Return the free distance, m, that a robot needs ahead to move at a speed in m/s.
 
-    It commits to a velocity for one tick plus its command timeout, and then has to stop. A lower gain makes it slow
-    down sooner.
+    The robot may keep a velocity for one tick plus its command timeout, and then needs its stopping distance. If 1 /
+    `control.gain_1_s` is longer than that time, the safety filter slows the robot down earlier.
     """
     return max(1.0 / control.rate_hz + model.silence, 1.0 / control.gain_1_s) * speed + model.stopping(speed)
 

@@ -1,4 +1,4 @@
-"""The names of a scenario's robots, and the robots that a name or group in the file stands for."""
+"""Resolves the names of robots and groups in a scenario."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 
 
 def names_of(entry: Robot) -> list[str]:
-    """Return the names of the robots that one entry of ``robots`` makes: its own, or group_1, group_2, ..."""
+    """Return the robot names of one entry of ``robots``: its name, or group_1, group_2, ..."""
     if entry.group is not None:
         return [f"{entry.group}_{number}" for number in range(1, (entry.count or 0) + 1)]
     return [] if entry.name is None else [entry.name]
@@ -20,21 +20,16 @@ def robot_names(scenario: Scenario) -> list[str]:
 
 
 def group_of(name: str) -> str:
-    """Return the group that a robot's name puts it in: 'rover' for 'rover_3', '' for a name without a number.
+    """Return a robot's group: 'rover' for 'rover_3', '' for a name without a number.
 
-    The name alone decides, so that a placed scenario, which spells every robot out, means the same as the original.
-
-    Examples
-    --------
-    >>> group_of("left_rover_3"), group_of("rover_west")
-    ('left_rover', '')
+    Only the name counts, so that groups still work in a placed scenario, which lists every robot individually.
     """
     group, _, number = name.rpartition("_")
     return group if number.isdecimal() else ""
 
 
 def members(label: str, names: Sequence[str]) -> list[str]:
-    """Return the robots that a label stands for: the robot of that name and the group of that name, or none."""
+    """Return the robots that a label matches, by their name or their group's; empty if there are none."""
     return [name for name in names if label in (name, group_of(name))]
 
 

@@ -97,7 +97,7 @@ def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str
 
 
 def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[str]:
-    """Report odometry errors that exceed what the other robots allow for."""
+    """Report odometry errors that exceed the margin in the vehicle's tracking error bound."""
     sensors, speed = entry.sensors, entry.speed_m_s or model.speed
     if sensors.delay_s >= DEADMAN_S:
         yield f"{path}.sensors.delay_s is {sensors.delay_s:g}, must be below {DEADMAN_S:g}: older odometry is not used"

@@ -155,7 +155,7 @@ def _named(entries: list[Any]) -> str:
 
 def _literal_problem(name: str, value: Any, known: tuple[Any, ...]) -> str:
     words = [str(each) for each in known]
-    quoted = isinstance(value, str) and value in words  # a number that was meant
+    quoted = isinstance(value, str) and value in words  # a valid number, but in quotes
     hint = ", without quotes" if quoted else nearest(str(value).lower(), words)
     return f"{name} is {spell(value)}, must be {' or '.join(map(str, sorted(known)))}{hint}"
 

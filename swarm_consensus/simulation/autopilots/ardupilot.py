@@ -1,4 +1,4 @@
-"""A stand-in for ArduCopter, with the timings and flags that version 4.7.0-dev (b1571a08d7) showed in SITL."""
+"""A simulated ArduCopter, with the timings and flags that version 4.7.0-dev (b1571a08d7) showed in SITL."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ class SimulatedArduPilot(Firmware):
 
     @property
     def sends_position(self) -> bool:
-        """Whether it sends LOCAL_POSITION_NED."""
+        """Whether the autopilot sends LOCAL_POSITION_NED."""
         return self.estimator.valid or self.estimator.outage < _COASTS_S
 
     def select(self, mode: str) -> int:
@@ -114,7 +114,7 @@ class SimulatedArduPilot(Firmware):
         return ACCEPTED
 
     def take_setpoint(self, setpoint: Fly | Stay | Track) -> None:
-        """Take a setpoint in GUIDED; it ends a take-off."""
+        """Handle a setpoint in GUIDED, which ends a take-off."""
         if self.mode == "GUIDED" and not isinstance(setpoint, Track):
             self._setpoint, self._setpoint_at, self._climb, self._hold = setpoint, self.now, None, None
 

@@ -63,7 +63,7 @@ class MavlinkEndpoint:
 
     def reset(self) -> None:
         """Return to the default message rates, as after a boot."""
-        rates = {**self._firmware.traits.rates, _TIMESYNC: 1.0}  # the driver's link asks for the time by itself
+        rates = {**self._firmware.traits.rates, _TIMESYNC: 1.0}  # replaces the TIMESYNC requests of the driver's link
         self._intervals = {number: 1.0 / rate for number, rate in rates.items()}
         self._due = dict.fromkeys(sorted(self._intervals), -math.inf)
 
@@ -81,12 +81,12 @@ class MavlinkEndpoint:
                 message = self._makers[number]()
                 if message is not None:
                     messages.append(message)
-                    if number == _ORIGIN and self._is_px4:  # it is sent once
+                    if number == _ORIGIN and self._is_px4:  # PX4 sends its origin only once
                         due[number] = math.inf
         return messages
 
     def take(self, request: Request) -> None:
-        """Carry out a request; the answer comes with the next `send`."""
+        """Execute a request; the next `send` returns the reply."""
         firmware = self._firmware
         if isinstance(request, FlightOrder):
             result = self._command(request.number, (*request.values, *(0.0,) * (7 - len(request.values))))
@@ -124,7 +124,7 @@ class MavlinkEndpoint:
             if message is None:
                 return DENIED
             self._firmware.outbox.append(message)
-        elif self._is_px4 and number == _HEARTBEAT:  # its rate is fixed
+        elif self._is_px4 and number == _HEARTBEAT:  # PX4's heartbeat rate is fixed
             return FAILED
         else:
             least = _STATUS_S if number == _CURRENT_MODE else 0.0

@@ -31,17 +31,17 @@ class Estimator:
     """The position estimate of one autopilot, in the world frame. Horizontal vectors are complex: east + north * 1j."""
 
     def __init__(self, drift: SensorDrift, traits: EstimatorTraits, period: float) -> None:
-        self.offset = 0j  # m, of a glitch of the receiver; set by faults
+        self.offset = 0j  # m, GNSS glitch offset; set by faults
         self.jammed = False  # the receiver has no signal; set by faults
         self.position = ZERO  # m
-        self.error = ZERO  # m, the part of the estimate's error that did not come in resets
+        self.error = ZERO  # m, estimation error, excluding resets
         self.velocity_error = 0j  # m/s
         self.jump = 0j  # m, of a reset in the last update
         self.outage = 0.0  # s, since the receiver last had a signal
         self.has_fix = False
-        self.valid = False  # it has a horizontal position
-        self.glitch = False  # as it reports
-        self.test_ratio = 0.0  # of the receiver's position; above 1 it is rejected
+        self.valid = False  # the horizontal position is valid
+        self.glitch = False  # the glitch flag that the autopilot reports
+        self.test_ratio = 0.0  # innovation test ratio of the GNSS position; above 1 it is rejected
         self._drift, self._traits, self._period = drift, traits, period
         self._body = ZERO
         self._absorbed = self._jumped = 0j  # m, the errors that faults have caused, gradually and in resets
@@ -57,16 +57,16 @@ class Estimator:
 
     @property
     def direction(self) -> complex:
-        """The unit vector along which dead reckoning errs."""
+        """The direction of the dead-reckoning error, as a unit vector."""
         return self._drift.direction
 
     def restart(self, ready_at: float) -> None:
-        """Have no position until a time, s."""
+        """Invalidate the position until the time `ready_at`, s."""
         self._ready_at, self.valid = ready_at, False
         self._signal_at = self._flagged_at = -math.inf
 
     def update(self, now: float, position: Vector | None, flying: bool) -> None:
-        """Advance to a time, s, at which the body is at a position, m; None: where it was last."""
+        """Advance to a time, s, with the body's position, m; None keeps the previous position."""
         traits = self._traits
         self._body = x, y, z = position or self._body
         self.jump = 0j

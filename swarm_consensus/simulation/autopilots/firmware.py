@@ -1,4 +1,4 @@
-"""What the simulated ArduPilot and PX4 have in common: arming, the land detector, the battery and the pilot."""
+"""Base class of the simulated ArduPilot and PX4: arming, land detection, battery and manual takeover."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ UNINITIALISED, BOOTING, STANDBY, ACTIVE, CRITICAL = 0, 1, 3, 4, 5  # MAV_STATE
 ON_GROUND, IN_AIR, TAKING_OFF, LANDING = 1, 2, 3, 4  # MAV_LANDED_STATE
 ACCEPTED, REJECTED, DENIED, UNSUPPORTED, FAILED = range(5)  # MAV_RESULT
 _CLEAR = 0.1  # m, above which a take-off has left the ground
-CALM_DRIFT = 0.3  # m/s, without a position and without wind: both programs touched down 4 to 8 m away
-PILOT_DESCENT = 0.5  # m/s, of a pilot who lands
+CALM_DRIFT = 0.3  # m/s, drift without a position and without wind: both autopilots touched down 4 to 8 m away
+PILOT_DESCENT = 0.5  # m/s, of a manual landing
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class AutopilotTruth:
     """The true state of a simulated autopilot, whatever its driver believes."""
 
     armed: bool  # the motors run
-    airborne: bool  # by its land detector
+    airborne: bool  # according to the land detector
     mode: str  # as the driver names it: "GUIDED", "OFFBOARD", "LAND", ...
     failsafe: str  # the cause of an active failsafe: "battery", "position" or "offboard"; "": none
 
@@ -47,15 +47,15 @@ class FirmwareTraits:
     protocol: Autopilot
     version: int  # flight_sw_version
     parameters: Mapping[str, float]  # defaults; integers are INT32 parameters
-    rates: Mapping[int, float]  # Hz by message number, of what is streamed without a request
+    rates: Mapping[int, float]  # default stream rates, Hz, by message number
     estimator: EstimatorTraits
     boot_mode: str
-    pilot_mode: str  # in which a pilot takes over
+    pilot_mode: str  # mode of a manual takeover
     arming_delay: float  # s, from arming until a take-off can start
-    spool_up: float  # s, from the start of a take-off until it reports that it has left the ground
-    lift_off: float  # s, from the start of a take-off until it does
-    land_detection: float  # s, from touchdown until it reports that it is on the ground
-    critical_charge: float  # at which the battery failsafe triggers
+    spool_up: float  # s, from the start of a take-off until the autopilot reports that it is airborne
+    lift_off: float  # s, from the start of a take-off until the body leaves the ground
+    land_detection: float  # s, from touchdown until the autopilot reports it
+    critical_charge: float  # state of charge at which the battery failsafe triggers
     battery_delay: float  # s, for which the charge must have been that low
 
 
@@ -74,18 +74,18 @@ class Firmware(ABC):
         self.parameters = dict(self.traits.parameters)
         self.estimator = Estimator(SensorDrift(sortie, rng), self.traits.estimator, period)
         self.guidance = Guidance(model, self.estimator, period)
-        self.outbox: list[MavlinkMessage] = []  # what it sends once: texts and events
+        self.outbox: list[MavlinkMessage] = []  # pending one-off messages, such as texts and events
         self.now = 0.0  # s
         self.booted = math.inf  # s
         self.frame: LocalFrame | None = None
-        self.home: Vector | None = None  # m, the estimate when it armed
+        self.home: Vector | None = None  # m, position estimate at arming
         self.mode = self.intended_mode = self.traits.boot_mode
         self.armed = self.airborne = False
         self.failsafe = ""
         self.charge = 1.0
         self.battery_critical = False
         self.heading = 0.0  # rad, counter-clockwise from east
-        self.sticks: Vector = ZERO  # m/s in the world frame, what the pilot commands in `pilot_mode`
+        self.sticks: Vector = ZERO  # m/s, world frame: the pilot's command in `pilot_mode`
         self.pilot_lands = False
         self._zero, self._period = zero, period
         self._ground = resting_height(model) + TOUCHING
@@ -97,12 +97,11 @@ class Firmware(ABC):
 
     @property
     def truth(self) -> AutopilotTruth:
-        """Its true state."""
         return AutopilotTruth(self.armed, self.airborne, self.mode, self.failsafe)
 
     @property
     def near_ground(self) -> bool:
-        """Whether it is parked, taking off, landing, or still on the ground after a landing."""
+        """Whether the vehicle is parked, taking off, landing, or still on the ground after a landing."""
         lands = self.landed_state != IN_AIR or self.mode == "LAND" or self.pilot_lands
         return not self._left_ground or lands or self._set_down
 
@@ -115,7 +114,7 @@ class Firmware(ABC):
         self.mode = self.intended_mode = self.traits.boot_mode
 
     def sense(self, now: float, position: Vector | None, velocity: Vector, heading: float, altitude: float) -> None:
-        """Take the measured position, m, velocity, m/s, and heading, rad, and the true altitude, m, at a time, s."""
+        """Update at a time, s, from the measured position, m, velocity, m/s, heading, rad, and true altitude, m."""
         self.now, self.heading = now, heading
         self._touches = altitude <= self._ground
         self._set_down = self._touches and self.near_ground
@@ -238,11 +237,11 @@ class Firmware(ABC):
 
     @abstractmethod
     def take_off(self, values: Sequence[float]) -> int:
-        """Carry out MAV_CMD_NAV_TAKEOFF; return the MAV_RESULT."""
+        """Execute MAV_CMD_NAV_TAKEOFF; return the MAV_RESULT."""
 
     @abstractmethod
     def take_setpoint(self, setpoint: Fly | Stay | Track) -> None:
-        """Take a SET_POSITION_TARGET_LOCAL_NED."""
+        """Handle SET_POSITION_TARGET_LOCAL_NED."""
 
     @abstractmethod
     def estimator_status(self) -> MavlinkMessage:
@@ -256,11 +255,11 @@ class Firmware(ABC):
     @property
     @abstractmethod
     def sends_position(self) -> bool:
-        """Whether it sends LOCAL_POSITION_NED, once it has an origin."""
+        """Whether the autopilot sends LOCAL_POSITION_NED, once it has an origin."""
 
     @abstractmethod
     def _refusal(self) -> str:
-        """Return why it does not arm, or ''."""
+        """Return why arming is refused, or ''."""
 
     @abstractmethod
     def _refuse(self, refusal: str) -> int:
@@ -276,4 +275,4 @@ class Firmware(ABC):
 
     @abstractmethod
     def _idle(self, seconds: float, flown: bool) -> None:
-        """Disarm if it has stood on the ground for too long with the motors on, before or after a flight."""
+        """Disarm after idling on the ground for too long, before or after a flight."""

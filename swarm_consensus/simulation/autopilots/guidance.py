@@ -1,4 +1,4 @@
-"""An autopilot's position loop: from setpoints and the estimate to the velocity that the simulated body is given."""
+"""An autopilot's position loop: computes the simulated body's velocity command from setpoints and the estimate."""
 
 from __future__ import annotations
 
@@ -12,15 +12,18 @@ GAIN = 1.0  # 1/s: PSC_NE_POS_P of ArduCopter is 1, MPC_XY_P of PX4 0.95
 
 
 class Guidance:
-    """Steers by the estimate, so that an error of the estimate moves the true body; all in the world frame."""
+    """Controls the estimated position, so an estimation error displaces the true body.
+
+    Vectors are in the world frame.
+    """
 
     def __init__(self, model: VehicleModel, estimator: Estimator, period: float) -> None:
         self.velocity = ZERO  # m/s, of the body
         self._model, self._estimator, self._period = model, estimator, period
-        self._compensated = ZERO  # m, the part of the estimate's error by which the body has been moved
+        self._compensated = ZERO  # m, the part of the estimation error that has already displaced the body
 
     def release(self) -> None:
-        """Take the present error of the estimate as the one with which the setpoint was chosen."""
+        """Treat the current estimation error as compensated, so that only later changes of it displace the body."""
         self._compensated = self._estimator.error
 
     def stopping_point(self) -> Vector:

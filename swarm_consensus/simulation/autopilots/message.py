@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 
 class MavlinkMessage(SimpleNamespace):
-    """Has its name in ``mavpackettype`` and its fields as attributes, like a message of pymavlink."""
+    """Mimics a pymavlink message: the name is in ``mavpackettype``, and the fields are attributes."""
 
     mavpackettype: str
 

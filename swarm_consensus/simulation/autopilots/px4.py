@@ -74,7 +74,7 @@ class SimulatedPx4(Firmware):
 
     _setpoint: Fly | Stay | Track | None = None
     _setpoint_at = -math.inf
-    _armable_mode = "HOLD"  # the last intended one in which it can arm; it returns to it when it disarms
+    _armable_mode = "HOLD"  # the last intended mode that allows arming; restored on disarming
     _battery_since = math.inf  # s, start of the battery failsafe
     _battery_overridden = False
     _reported = ""  # the pre-arm check that failed when it last reported them
@@ -120,7 +120,7 @@ class SimulatedPx4(Firmware):
         return UNSUPPORTED
 
     def take_setpoint(self, setpoint: Fly | Stay | Track) -> None:
-        """Take a setpoint, in any mode."""
+        """Store a setpoint, in any mode."""
         self._setpoint, self._setpoint_at = setpoint, self.now
 
     def disarm(self) -> None:

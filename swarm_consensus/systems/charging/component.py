@@ -36,7 +36,7 @@ class ChargingComponent(SystemComponent):
         self._place: Array | None = None  # (2,) m, where the robot is
 
     def complete(self) -> None:
-        """Connect the planner to whichever of the two grants the leases."""
+        """Connect the planner to the source of leases: the log or the docks."""
         robot, log = self._robot, self._robot.components.find(LogComponent)
         rights: Rights | None = self.claims if log is None or self.claims is not None else log.facts.permits
         assert rights is not None

@@ -31,7 +31,7 @@ class Plot:
 
 
 class Traitor:
-    """Two replicas with one key that propose different values; each honest robot hears only one of them.
+    """Two replicas with one key that propose different values; each honest robot receives from only one of them.
 
     Neither twin sees the other's value, so both sides get a vote for their value from every compromised robot. A crash
     erases its state. After S. Bano et al., "Twins: BFT systems made robust", OPODIS 2021; see

@@ -25,7 +25,7 @@ VOTE = 185  # bytes of one vote on the mesh, with overhead
 
 
 def named(labels: Sequence[str], names: Sequence[str]) -> list[str]:
-    """Return the robots that some names and groups stand for, in roster order."""
+    """Return the robots that match the given robot and group names, in roster order."""
     found = {name for label in labels for name in members(label, names)}
     return [name for name in names if name in found]
 
@@ -36,7 +36,7 @@ def members_of(decision: DecisionSpec, names: Sequence[str]) -> list[str]:
 
 
 def liars_of(decision: DecisionSpec, names: Sequence[str]) -> int:
-    """Return the number of Byzantine faults to tolerate: the world file's, or else the most that the members can."""
+    """Return the number of Byzantine faults to tolerate: the world file's, or else the maximum for the members."""
     borne = max_byzantine_faults(len(members_of(decision, names)))
     return borne if decision.liars is None else decision.liars
 

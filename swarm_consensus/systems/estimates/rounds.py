@@ -1,7 +1,7 @@
 """A common interface for one robot's round of each algorithm in `consensus`.
 
-One round takes one tick. The neighbours are the robots heard on the radio that motion control uses. The weights need
-only each sender's degree, which comes with its value.
+One round takes one tick. The neighbours are the robots whose frames were received recently. The weights need only each
+sender's degree, which comes with its value.
 """
 
 from __future__ import annotations
@@ -49,8 +49,8 @@ class NeighbourValues:
     def metropolis(self) -> Array:
         """Return the Metropolis weights 1 / (1 + max(d_i, d_j)), (k,), which are symmetric and sum to at most 1.
 
-        A link has weight 0 if either end announced degree 0. A robot that hears more neighbours than it announced uses
-        the larger number, so the weights are asymmetric for that round.
+        A link has weight 0 if either end announced degree 0. A robot that receives more values than its announced
+        degree uses the larger number, so the weights are asymmetric for that round.
         """
         own = max(self.own_degree, len(self.mask) - 1)
         both = (self.degree > 0) & (self.own_degree > 0)

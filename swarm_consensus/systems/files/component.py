@@ -19,7 +19,10 @@ from swarm_consensus.systems.shared_log.component import LogComponent
 
 
 class FilesComponent(SystemComponent):
-    """Needs the replicated log, which activates a file. Operators' roles, if any, decide who may sign it."""
+    """Distributes a bundle (a signed file), and activates it through the replicated log, which must exist.
+
+    If the world has operators, only commanders and administrators may sign the bundle.
+    """
 
     priority = Priority.REST
 

@@ -1,6 +1,6 @@
 """Distribution and activation of a mission bundle on one robot.
 
-Chunks travel between neighbours in frames, within their own byte budget (`network.spreading`). The replicated log
+Chunks travel between neighbours in frames, within their own byte budget (`network.gossip`). The replicated log
 determines the entry from which the bundle is active on all robots (`agreement.activation`).
 """
 

@@ -45,8 +45,8 @@ class RestraintJudge:
     ) -> Iterator[Expectation]:
         """Evaluate the scenario's expectations.
 
-        `allowed` maps each allowed command to its log index, `settled_at` gives the commit time of an index, s, and
-        `denied` maps an order to the reason for its denial.
+        `allowed` maps the index of each allowed command in the scenario to its log index. `settled_at` gives the commit
+        time of a log index, s. `denied` maps an order's name to the reason for its denial.
         """
         expect, commands = self._scenario.expect, self._scenario.commands
         orders = sorted(((index, commands[place]) for place, index in allowed.items()), key=lambda each: each[0])
@@ -93,7 +93,7 @@ class RestraintJudge:
         return np.isin(self._names, names)
 
     def _out(self, ticks: NDArray[np.intp], fence: CommandSpec) -> NDArray[np.bool_]:
-        """Return where a robot's body extends beyond the geofence or its altitude band, (t, n)."""
+        """Return a mask, (t, n), of when each robot's body is outside the geofence or its altitude band."""
         place = np.array([self._place[tick] for tick in ticks.tolist()])
         polygon = shapely.Polygon(fence.polygon_m)
         shapely.prepare(polygon)
@@ -105,7 +105,7 @@ class RestraintJudge:
         return np.asarray(out)
 
     def _moves(self, ticks: NDArray[np.intp], _: CommandSpec) -> NDArray[np.bool_]:
-        """Return where a robot has not reached its resting position yet, (t, n)."""
+        """Return a mask, (t, n), of the ticks at which each robot is away from its final position."""
         place = np.array([self._place[tick] for tick in ticks.tolist()])
         alive = np.array([self._alive[tick] for tick in ticks.tolist()])
         last = len(alive) - 1 - alive[::-1].argmax(axis=0)  # last powered tick: a fall after it is ignored

@@ -1,8 +1,10 @@
-"""Right of way on one robot: in a lane too narrow for two, the robot that ranks lower makes way.
+"""Right of way on one robot: in a lane too narrow for two, the robot with the lower priority yields.
 
-No robot waits for a reply. Each derives the order from the intents that it last received. This changes only the
-preferred velocity, so no guarantee depends on it. A robot is *at home* if it is at its goal, or left it only to make
-way.
+Robots broadcast *intents* (`intents`), and each derives the priority order from those that it last received, without
+waiting for a reply. A yielding robot waits in a *refuge*, a passing place beside the lane. A robot is *at home* if it
+is at its goal, or has left it only to yield.
+
+This changes only the preferred velocity, so no guarantee depends on it.
 """
 
 from __future__ import annotations
@@ -33,15 +35,15 @@ from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_l
 from swarm_consensus.systems.right_of_way.order import LATE, platoon_since, queues, rivals
 from swarm_consensus.systems.right_of_way.refuges import refuge, way_of
 
-ROOM = 0.15  # m beyond the minimum separation, for outdated states
+ROOM = 0.15  # m, margin on the minimum separation for stale states
 LOOK = 2.5  # m before a lane at which its traffic is considered
-BEYOND = 4.0  # m behind a lane up to which a path is announced
-LEAST = 8.0  # m of a path that are announced at least
+BEYOND = 4.0  # m, announced path length beyond a lane's exit
+LEAST = 8.0  # m, minimum announced path length
 EVERY = 0.2  # s between decisions
-STUCK = 5.0  # s without progress after which a robot is stuck, and only the age of the trips counts
+STUCK = 5.0  # s without progress after which a robot is stuck; the oldest trip then has priority
 TURN = 30.0  # s for which a stuck robot goes first; then it ranks last
 PARKED = 4 * STUCK  # s, as STUCK, for a robot that waits in a refuge
-FREED = 4.0  # m for which a robot that was stuck in a lane goes first; with less, two would back out alternately
+FREED = 4.0  # m of progress for which a stuck robot keeps priority; with less, two would back out alternately
 TURNS = 2  # reversals in a lane after which a robot leaves it before trying again
 THERE = 0.3  # m, within which a point is reached
 MOVED = 1.0  # m; a goal that moves farther starts a new trip
@@ -71,9 +73,10 @@ class RightOfWay(SystemComponent):
         self._idle = 0  # ticks since then in which it was not waiting for others
         self._turn = 0  # tick at which it gave up its rank, having made no progress although others made way
         self._stuck = False  # no progress for long; it goes first until it is well past that point
-        self._round: tuple[int | None, frozenset[Place]] = None, NOBODY  # what its path avoided at the last progress
+        # the lane and robots that the path avoided at the last progress
+        self._round: tuple[int | None, frozenset[Place]] = None, NOBODY
         self._entered: tuple[int | None, int] = None, 0  # the lane that it is in, and since when
-        # its next lane, and the arrival tick that it or its platoon announced
+        # the next lane, and the arrival tick that the robot or its platoon announced
         self._expected: tuple[int | None, int] = None, 0
         self._closed: int | None = None  # a lane that it avoids
         self._past = NOBODY  # positions of robots at home in lanes, which it avoids
@@ -83,7 +86,7 @@ class RightOfWay(SystemComponent):
         self._left = 0  # how often it left home to make way
         self._waits = -1  # tick since which it makes way; -1 if it does not
         self._heights: dict[int, Height] = {}  # of the robots that are not lost
-        self._queues = False  # it waits until robots nearer to the lane have entered
+        self._queues = False  # the robot waits until those nearer to the lane have entered
         self._level: float | None = None  # m, altitude at which it passes others
         self._mine: Intent | None = None
         self._words: tuple[Raw, ...] = ()
@@ -102,7 +105,7 @@ class RightOfWay(SystemComponent):
         self._mine, self._words = None, ()
         situation = None if lanes is None else self._robot.situation(context)
         errand = self._robot.components.aim()
-        self._urgent = errand is not None  # another system steers it, so it goes first and the others make way
+        self._urgent = errand is not None  # a robot that another system steers, e.g. to a dock, has priority
         goal = errand if errand is not None or situation is None else situation.goal
         if lanes is not None and situation is not None and goal is not None:
             up = context.neighbours.positions(situation.others.tolist())[:, 2] if len(situation.others) else ()
@@ -202,7 +205,7 @@ class RightOfWay(SystemComponent):
         return any(way.distance(shapely.Point(place)) < self._need for place in places)
 
     def _passes_over(self, situation: Situation, first: Sequence[Other]) -> float | None:
-        """Return the altitude at which it passes the robots that go first, m; None if there is none or no need."""
+        """Return an altitude, m, at which to pass the robots that have priority; None if impossible or unnecessary."""
         if not first or len(situation.position) == 2:
             return None
         low, high = self._robot.geofence.band
@@ -213,7 +216,7 @@ class RightOfWay(SystemComponent):
         return lanes.round(self._closed, self._past)
 
     def _at_home(self, lanes: Lanes, others: Sequence[Other], here: Array, goal: Array) -> frozenset[Place]:
-        """Return the positions of robots at home in lanes that it avoids; none if the detour is too long."""
+        """Return the positions of robots at home in lanes that the path should avoid; none if the detour is long."""
         homes = [other.says.lane for other in others if other.says.home and other.says.inside and other.says.lane]
         parked = frozenset(home for home in homes if math.dist(meant(home), goal) > self._need)
         if not parked:
@@ -221,7 +224,8 @@ class RightOfWay(SystemComponent):
         direct = shapely.LineString(lanes.round(self._closed).way(here, goal))
         if all(direct.distance(shapely.Point(meant(home))) > self._need for home in parked):
             return NOBODY
-        # The limit grows, or two robots at home on the wrong sides of each other would make way alternately for ever.
+        # The allowed detour grows each time the robot leaves home. Otherwise two robots that each block the other's
+        # goal would yield alternately for ever.
         limit = FARTHER * direct.length + LEAST * (1 + self._left)
         within = lanes.at(goal) if self._left > 1 else None
         beside = frozenset([home for home in parked if within is not None and lanes.at(meant(home)) == within])
@@ -344,7 +348,7 @@ class RightOfWay(SystemComponent):
         return self._back_out(replace(mine, rank=min(mine.rank, *[other.says.rank for other in first])), here, place)
 
     def _back_out(self, mine: Intent, here: Array, place: Array) -> Intent:
-        """Announce that it leaves the lane, and rank it behind all others in there."""
+        """Return the intent to back out of the lane, and give this robot the lowest priority in that lane."""
         self._entered = self._entered[0], LAST
         return replace(mine, waits=self._waits, entry=told(here), exit=told(place), aim=told(place))
 

@@ -63,7 +63,7 @@ def meant(place: Place) -> Array:
 
 
 class Other(NamedTuple):
-    """What this robot knows of another."""
+    """Another robot's position and latest intent."""
 
     robot: int  # robot index
     at: Array  # (2,) m

@@ -1,7 +1,7 @@
-"""Which robots share a log: all of them, unless a system divides them.
+"""Defines which robots share a log: all of them, unless a system such as squads divides them.
 
-Readers and evaluators of logs ask here, so that they need not know that system. It offers `layouts` in its module
-`layout`.
+Log readers and evaluators use this interface, so that they do not depend on that system. The system provides a function
+`layouts` in its module `layout`.
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ class Relay(SystemComponent):
         return self.mesh.take(room)
 
     def reserved_bytes(self) -> int:
-        """Ask for the space of one fragment while any is waiting."""
+        """Reserve frame space for one fragment while any is queued."""
         return PARCEL if self.mesh.waits else 0
 
 

@@ -10,7 +10,7 @@ from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
 HORIZONTAL_95 = 1.62  # radius that holds 95 % of the positions, over the RMS horizontal error of a receiver
 VERTICAL_95 = 1.96  # the same for a standard deviation in one dimension
-SETTLE_S = 5.0  # for which a bound must be too wide before it shrinks
+SETTLE_S = 5.0  # time for which a bound must be too wide before it shrinks
 WIDEST = 1000.0  # m
 
 
@@ -19,11 +19,11 @@ class Bound:
 
     def __init__(self) -> None:
         self.value = 0.0  # m
-        self._since = -math.inf  # when the value was last needed
-        self._needed = 0.0  # the greatest need since then
+        self._since = -math.inf  # time at which the value was last set
+        self._needed = 0.0  # m, largest required bound since then
 
     def update(self, needed: float, now: float) -> None:
-        """Take the present need, m, at a time, s."""
+        """Update from the currently required bound, m, at a time, s."""
         needed = math.ceil(min(needed, WIDEST) * 10.0 - 1e-6) / 10.0
         self._needed = max(self._needed, needed)
         if needed >= self.value or now - self._since >= SETTLE_S:
@@ -31,14 +31,10 @@ class Bound:
 
 
 class Accuracy:
-    """Judges the position of one vehicle.
+    """Estimates the fix and the position error bounds of one vehicle.
 
-    Parameters
-    ----------
-    outdoors
-        Whether the world has a geodetic origin. Without one, a GNSS receiver is ignored.
-    level
-        Whether altitude counts from the ground. The receiver's vertical error then cancels out.
+    `outdoors` is true if the world has a geodetic origin; otherwise GNSS is ignored. `level` is true if altitude is
+    measured from the ground, so that the receiver's vertical error cancels out.
     """
 
     def __init__(self, outdoors: bool, level: bool) -> None:

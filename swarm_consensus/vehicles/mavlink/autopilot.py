@@ -17,15 +17,15 @@ class Autopilot:
     number: int  # MAV_AUTOPILOT
     versions: tuple[tuple[int, int], tuple[int, int]]  # oldest and newest supported major and minor version
     modes: Mapping[tuple[int, int], str]  # by main and sub mode, as MAV_CMD_DO_SET_MODE takes them
-    sub_modes: bool  # a heartbeat packs both into one number
-    ours: str  # the mode in which it follows setpoints
-    landing: tuple[str, ...]  # modes in which it lands where it is, the plain one first
-    returning: tuple[str, ...]  # modes in which it flies home
-    holding: str  # the mode in which a failsafe stops it
-    streamed: bool  # it needs a steady stream of setpoints with positions, also to arm and to take off
+    sub_modes: bool  # a heartbeat packs main and sub mode into one number
+    ours: str  # the mode in which the vehicle follows setpoints: GUIDED or OFFBOARD
+    landing: tuple[str, ...]  # modes that land in place, the standard one first
+    returning: tuple[str, ...]  # return-to-launch modes
+    holding: str  # the position-hold mode that a failsafe selects
+    streamed: bool  # needs a continuous stream of position setpoints, also to arm and to take off
     bytewise: bool  # integer parameters are sent as their 32 bits
     projection: Projection
-    estimator: int  # number of the message with its estimator's status
+    estimator: int  # ID of the estimator status message
     rules: tuple[Rule, ...]
 
     @property
@@ -39,7 +39,7 @@ class Autopilot:
         return self.modes.get(key, f"mode {custom}")
 
     def choice(self, mode: str) -> tuple[int, int]:
-        """Return the main and sub mode that have a name."""
+        """Return the main and sub mode numbers of a named mode."""
         return next(key for key, name in self.modes.items() if name == mode)
 
     def unsupported(self, version: tuple[int, int, int] | None) -> str:

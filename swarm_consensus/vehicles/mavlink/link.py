@@ -54,7 +54,7 @@ class Link:
         self._chosen = system > 0
         self._transport = transport
         self._beat = self._clock = -math.inf  # when each was last sent
-        self._asked: deque[int] = deque(maxlen=20)  # when we asked for the autopilot's time, ns
+        self._asked: deque[int] = deque(maxlen=20)  # ns, times of the recent TIMESYNC requests
         self._mav: Any = dialect().MAVLink(None, srcSystem=system or 1, srcComponent=COMPANION)
         self._mav.robust_parsing = True
 

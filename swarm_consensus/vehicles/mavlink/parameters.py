@@ -15,7 +15,7 @@ from swarm_consensus.robot.vehicle import VehicleModel
 LATENCY = 0.1  # s, from the robot's last command to the start of the autopilot's timeout
 SHORTEST = 0.2  # s: with a shorter timeout the autopilot brakes for every lost command
 REACTION = 0.15  # s, from a new setpoint to a new tilt; measured: 0.17 to 0.3 s
-SHARE = 0.8  # of the stopping distance, at full deceleration
+SHARE = 0.8  # fraction of the stopping distance that braking at full deceleration may use
 TOLERANCE = 1e-4  # relative: parameters have 32 bits
 
 
@@ -57,17 +57,17 @@ class Stated:
 class Rule:
     """The allowed values of one parameter."""
 
-    names: Mapping[str, float]  # from the newest firmware to the oldest, each with its unit in SI
+    names: Mapping[str, float]  # from the newest firmware to the oldest, each with its conversion factor to SI
     why: str  # the consequence of a wrong value
     among: tuple[float, ...] = ()  # allowed values, the recommended one first
     most: Callable[[Stated], float] | None = None  # in SI
     least: Callable[[Stated, float], float] | None = None  # in SI, given the other parameter
     other: str = ""  # any name of the parameter on which the least value depends
-    limit: float = 0.0  # in SI: the autopilot cannot do less (with `most`) or more (with `least`)
-    instead: str = ""  # the repair where no value is enough
+    limit: float = 0.0  # in SI: the lowest (with `most`) or highest (with `least`) value that the autopilot accepts
+    instead: str = ""  # advice if no accepted value satisfies the rule
     optional: bool = False  # not every firmware has it
     when: tuple[str, ...] = ()  # the rule applies only if one of these parameters is positive
-    manual: bool = False  # it is a protection that the user has chosen, so the driver never changes it
+    manual: bool = False  # a safety setting that is the user's choice, so the driver never changes it
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,12 +41,12 @@ from swarm_consensus.vehicles.mavlink.trajectory import Trajectory
 from swarm_consensus.vehicles.mavlink.tuning import Tuning
 from swarm_consensus.vehicles.motor_orders import FRESH_S, MotorOrders
 
-ANSWER_S = 3.0  # motors that start, or a refusal that arrives, within this time answer our request to arm
+ANSWER_S = 3.0  # a motor start or a refusal within this time is the response to the driver's arming request
 SPOOL_S = 5.0  # ArduPilot reports a take-off that it has accepted only when its motors are up to speed
-GAP_S = 0.07  # PX4 gets a further setpoint if the last one is older
+GAP_S = 0.07  # maximum interval between setpoints for PX4
 NEAR = 0.2  # m, below the take-off altitude, where the take-off ends
 CLIMB_LEAD = 1.0  # m, by which PX4's take-off setpoint is above the vehicle; it climbs at about 1 m/s then
-LOWEST = 0.3  # m, least height of a take-off
+LOWEST = 0.3  # m, minimum take-off height
 LANDED = {1: "on the ground", 2: "in the air", 3: "takes off", 4: "lands"}
 _STILL: Vector = (0.0, 0.0, 0.0)
 _FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
@@ -54,7 +54,7 @@ _FIXES = {Fix.GLITCH: "GNSS glitch", Fix.LOST: "position lost"}
 
 @dataclass(frozen=True, slots=True)
 class FlightTask:
-    """The configuration of a pilot."""
+    """The configuration of a `Pilot`."""
 
     model: VehicleModel
     speed: float  # m/s, the robot's limit
@@ -90,16 +90,16 @@ class Pilot:
         self._accuracy = Accuracy(task.origin is not None, task.level)
         self._where = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
-        self._asked = -math.inf  # when it last asked to arm
-        self._had_mode = False  # while arming: the autopilot has been in our mode
-        self._rising = self._flown = self._landing = False  # our take-off is under way; it was airborne; we land it
+        self._asked = -math.inf  # time of the last arming request
+        self._had_mode = False  # while arming: the autopilot has been in GUIDED or OFFBOARD
+        self._rising = self._flown = self._landing = False  # taking off; has been airborne; the driver is landing it
         self._spot: Vector | None = None  # m, where the take-off began
         self._trajectory: Trajectory | None = None
         self._command = (_STILL, 0.0)  # the last velocity, north, east, down, and yaw rate
         self._sent = -math.inf  # when the last setpoint went out
 
     def take_message(self, message: Any, now: float) -> None:
-        """Take a message that arrived from the autopilot at a time, s."""
+        """Process a message that arrived from the autopilot at a time, s."""
         heard = self.heard
         armed, restarts = heard.armed, heard.restarts
         heard.update(message, now)
@@ -116,7 +116,7 @@ class Pilot:
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
 
     def told(self, order: str, now: float) -> None:
-        """Take the order of the robot's node: ``armed``, ``disarming``, ``disarmed``, or '' for none."""
+        """Receive the order of the robot's node: ``armed``, ``disarming``, ``disarmed``, or '' for none."""
         self._orders.hear(order, now)
 
     def steer(self, command: VelocityCommand, now: float, age: float = 0.0) -> list[Request]:
@@ -210,7 +210,7 @@ class Pilot:
         return self._guided_state(fix, autopilot)
 
     def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
-        """Return the state of a vehicle that has left the ground and follows our setpoints."""
+        """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
         heard, tuning = self.heard, self._tuning
         if fix is not Fix.GOOD:
             return LifeState.FAILSAFE, f"stopped: {_FIXES[fix]}"
@@ -247,7 +247,7 @@ class Pilot:
             )
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911
-        """Return the requests of a state."""
+        """Return the requests to send in a state."""
         heard = self.heard
         if not (heard.ours and heard.airborne):
             self._trajectory = None
@@ -273,7 +273,7 @@ class Pilot:
         return self._stop(now, autopilot) if heard.landed == IN_AIR else []
 
     def _arm(self, now: float, autopilot: Autopilot) -> list[Request]:
-        """Select our mode, then arm."""
+        """Select GUIDED or OFFBOARD, then arm."""
         requests: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed else []  # PX4 arms only with setpoints
         if self.heard.ours:
             self._had_mode = True

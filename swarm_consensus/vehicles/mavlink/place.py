@@ -40,12 +40,12 @@ class WorldTransform:
     def __init__(self, origin: GeoPlace | None, height: float, level: bool) -> None:
         self.missing = "waiting for the estimator"  # why the transform is not known, or ''
         self._origin, self._height, self._level = origin, height, level
-        self._ground: float | None = None  # m down in the estimator's frame, of the body's centre when it stood last
+        self._ground: float | None = None  # m, down coordinate of the body's centre when it was last on the ground
         self._since: float | None = None  # when the estimator first had a position but no global origin
         self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
     def look(self, telemetry: Telemetry, now: float, standing: bool) -> None:
-        """Update the transform at a time, s; `standing` says that the vehicle is on the ground before a flight."""
+        """Update the transform at a time, s. `standing` is true while the vehicle is on the ground before a flight."""
         if telemetry.motion is not None and standing:
             self._ground = telemetry.motion.position[2]
         elif self._ground is None and telemetry.home is not None:  # the driver has started in the air

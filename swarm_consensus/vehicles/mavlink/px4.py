@@ -34,7 +34,7 @@ def _timeout(stated: Stated) -> float:
 
 
 def _with_reserve(stated: Stated) -> float:
-    """Return the speed at which a vehicle catches up with its reference, m/s; the limit also applies in OFFBOARD."""
+    """Return the speed at which a vehicle catches up with its setpoint, m/s; the limit also applies in OFFBOARD."""
     return RESERVE * stated.speed
 
 

@@ -7,8 +7,8 @@ import math
 from swarm_consensus.arrays import Vector
 
 JUMP = 0.3  # m; smaller steps are ordinary corrections by the estimator
-ACCELERATION = 10.0  # m/s^2, greatest that a vehicle is assumed to have between two samples
-LONGEST_S = 0.5  # across a longer gap between samples, motion cannot be told from a reset
+ACCELERATION = 10.0  # m/s^2, assumed maximum between two samples
+LONGEST_S = 0.5  # maximum gap between samples; across a longer one, a reset is indistinguishable from motion
 
 
 class Resets:
@@ -22,7 +22,7 @@ class Resets:
         self._last: tuple[float, Vector, Vector] | None = None
 
     def update(self, time: float, position: Vector, velocity: Vector) -> None:
-        """Take the next sample: its time on the autopilot's clock, s, position, m, and velocity, m/s."""
+        """Process a sample: its time on the autopilot's clock, s, position, m, and velocity, m/s."""
         last, self._last = self._last, (time, position, velocity)
         if last is None or not 0.0 <= time - last[0] <= LONGEST_S:
             return
@@ -37,5 +37,5 @@ class Resets:
         self.offset = (x, y, z)
 
     def clear(self) -> None:
-        """Accept the estimate as it is."""
+        """Discard the accumulated offset, so that the autopilot's estimate is used unchanged."""
         self.offset, self._last = (0.0, 0.0, 0.0), None

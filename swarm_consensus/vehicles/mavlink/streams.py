@@ -7,7 +7,7 @@ import math
 from swarm_consensus.vehicles.mavlink.requests import REQUEST_MESSAGE, RUN_CHECKS, SET_INTERVAL, FlightOrder, Request
 from swarm_consensus.vehicles.mavlink.telemetry import Telemetry
 
-AGAIN_S = 1.0  # between two requests for the same thing
+AGAIN_S = 1.0  # retry interval of a request
 REFRESH_S = 10.0  # rates are set again, because a ground station on the same link may change them
 POLL_S = 0.2  # between two requests for a heartbeat of PX4, whose own rate is fixed at 1 Hz
 HEARTBEAT, ORIGIN, VERSION, CURRENT_MODE = 0, 49, 148, 436
@@ -22,7 +22,7 @@ class Throttle:
         self._last: dict[str, float] = {}
 
     def due(self, what: str, now: float, every: float = AGAIN_S) -> bool:
-        """Tell whether a request may be sent at a time, s, and if so count it as sent."""
+        """Return whether a request may be sent at a time, s, and if so count it as sent."""
         if now - self._last.get(what, -math.inf) < every:
             return False
         self._last[what] = now
@@ -42,7 +42,8 @@ def telemetry_requests(heard: Telemetry, throttle: Throttle, now: float) -> list
     if throttle.due("messages", now):  # PX4 sends its origin only once by itself
         wanted = [number for number, known in ((VERSION, heard.version), (ORIGIN, heard.origin)) if known is None]
         requests += [FlightOrder(REQUEST_MESSAGE, (float(number),)) for number in wanted]
-    late = not heard.airborne or "CURRENT_MODE" not in heard.names  # only a heartbeat shows arming, or the mode
+    # poll the heartbeat on the ground, where only it shows arming, or if CURRENT_MODE is missing
+    late = not heard.airborne or "CURRENT_MODE" not in heard.names
     if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
     if autopilot.streamed and now - heard.refusal[1] < AGAIN_S and throttle.due("checks", now, REFRESH_S):

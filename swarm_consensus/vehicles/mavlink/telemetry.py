@@ -46,10 +46,10 @@ ARMED = 128  # MAV_MODE_FLAG
 CRITICAL = 5  # MAV_STATE
 ON_GROUND, IN_AIR, TAKING_OFF = 1, 2, 3  # MAV_LANDED_STATE
 FIX_3D = 3  # GPS_FIX_TYPE
-SILENT_S = 1.0  # without any message
-OLD_S = 0.3  # age of an attitude that still goes with a position
-STALE_S = 1.0  # age of a position or a fix that no longer counts
-CAUSE_S = 1.5  # an alarm explains a change of mode within this time
+SILENT_S = 1.0  # time without any message after which contact is lost
+OLD_S = 0.3  # maximum age of the attitude that is paired with a position
+STALE_S = 1.0  # maximum age of a position or a GNSS fix
+CAUSE_S = 1.5  # an alarm within this time of a mode change counts as its cause
 ALARMS = ("failsafe", "fence", "battery")
 REFUSALS = ("prearm", "arm:", "arming denied", "preflight fail", "mode change to guided failed")
 UNEXPLAINED = "a pre-arm check fails; a ground station shows which"
@@ -96,7 +96,7 @@ class Telemetry:
         self.charge = math.nan  # fraction of the battery's capacity
         self.voltage = math.nan  # V
         self.current = math.nan  # A
-        self.refusal = ("", -math.inf)  # why it does not arm, and when it said so
+        self.refusal = ("", -math.inf)  # why arming was refused, and when
         self.accepted: dict[int, float] = {}  # when each command was last accepted
         self.restarts = 0
         self._critical = False
@@ -104,11 +104,11 @@ class Telemetry:
         self._forget()
 
     def _forget(self) -> None:
-        """Drop what does not survive a reboot of the autopilot."""
+        """Reset the state that an autopilot reboot invalidates."""
         self.version: tuple[int, int, int] | None = None
         self.motion: MotionReport | None = None
         self.origin: GeoPlace | None = None  # of the estimator
-        self.home: float | None = None  # m down in the estimator's frame, of the place where it was armed
+        self.home: float | None = None  # m, down coordinate of the arming position in the estimator's frame
         self.gnss: GnssReport | None = None  # the last one
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
         self.resets = Resets()
@@ -116,8 +116,8 @@ class Telemetry:
         self._latest_origin: GeoPlace | None = None
         self._flags: int | None = None  # of the estimator
         self._attitude: tuple[Quaternion, Vector, float] | None = None
-        self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # when each was reported last
-        self._checks: list[str] = []  # that fail, by PX4's last report
+        self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # time of the last report of each
+        self._checks: list[str] = []  # failed pre-arm checks in PX4's last report
         self._uptimes: dict[str, float] = {}
         self._clock = Measured()
 
@@ -134,7 +134,7 @@ class Telemetry:
 
     @property
     def airborne(self) -> bool:
-        """Whether it has left the ground."""
+        """Whether the vehicle has left the ground."""
         return self.armed and self.landed > ON_GROUND
 
     @property
@@ -156,11 +156,11 @@ class Telemetry:
         return north - offset[0], east - offset[1], down - offset[2]
 
     def silent(self, now: float) -> bool:
-        """Tell whether contact is lost."""
+        """Return whether contact with the autopilot is lost."""
         return now - self.heard > SILENT_S
 
     def unsure(self) -> str:
-        """Return what the estimator lacks, or ''."""
+        """Return which estimates are invalid, as text, or ''."""
         flags = self._flags
         if flags is None:
             return "no status"
@@ -170,7 +170,7 @@ class Telemetry:
         return f"no {', no '.join(missing)}" if missing else ""
 
     def update(self, message: Any, now: float) -> None:
-        """Take a message that arrived at a time, s."""
+        """Process a message that arrived at a time, s."""
         name = message.get_type()
         self.heard = now
         self.names.add(name)
@@ -196,7 +196,7 @@ class Telemetry:
         self._set_mode(autopilot.mode(message.custom_mode), now)
         alarmed = abs(self._alarmed - self._changed) < CAUSE_S
         if self.mode in autopilot.automatic and (alarmed or (critical and self.mode in autopilot.landing)):
-            self.failsafe = True  # until the mode changes: ArduPilot stays in it when the cause has gone
+            self.failsafe = True  # latched until the mode changes: ArduPilot keeps the mode after the cause ends
 
     def _on_current_mode(self, message: Any, now: float) -> None:
         if self.autopilot is PX4:
@@ -233,7 +233,7 @@ class Telemetry:
                 self.resets.update(boot, position, velocity)
 
     def _on_time(self, message: Any, now: float) -> None:
-        if message.tc1 > 0:  # otherwise it asks for our time
+        if message.tc1 > 0:  # otherwise the message is a request, not a reply
             self._notice_reboot("timesync", message.tc1 * 1e-9)
             self._clock.answered(message.tc1 * 1e-9, message.ts1 * 1e-9, now)
 
@@ -251,7 +251,7 @@ class Telemetry:
 
     def _on_origin(self, message: Any, _: float) -> None:
         self._latest_origin = GeoPlace(message.latitude * 1e-7, message.longitude * 1e-7, message.altitude * 1e-3)
-        if self.origin is None or not self.airborne:  # in flight, `resets` takes up a change of the origin
+        if self.origin is None or not self.airborne:  # in flight, `resets` absorbs a change of the origin
             self.origin = self._latest_origin
 
     def _on_home(self, message: Any, _: float) -> None:
@@ -259,7 +259,8 @@ class Telemetry:
 
     def _on_ekf_status(self, message: Any, now: float) -> None:
         self._flags = message.flags
-        if message.flags & 1 << 15 or message.pos_horiz_variance > 1.0:  # a test ratio, a second ahead of the flag
+        # pos_horiz_variance is a test ratio, and shows a glitch a second earlier than the flag
+        if message.flags & 1 << 15 or message.pos_horiz_variance > 1.0:
             self._glitched = now
 
     def _on_estimator_status(self, message: Any, now: float) -> None:

@@ -6,8 +6,8 @@ from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.parameters import ParameterFault, ParameterValue, Stated, check, names_of, untold
 from swarm_consensus.vehicles.mavlink.requests import ParameterRead, Request, Write, decode
 
-ROUND_S = 0.25  # between two batches of requests
-HANDFUL = 8  # requests in a batch; an autopilot queues at least so many
+ROUND_S = 0.25  # interval between two batches of requests
+HANDFUL = 8  # requests per batch; every supported autopilot can queue this many
 PATIENCE = 6  # attempts to read an optional parameter, or to set a value
 
 
@@ -38,7 +38,7 @@ class Tuning:
         return self.read and not (self._configure and any(map(self._settable, self.faults)))
 
     def take_parameter(self, name: str, value: float, kind: int) -> None:
-        """Take the fields of a PARAM_VALUE."""
+        """Process the fields of a PARAM_VALUE."""
         if name in self._asked:
             self._found[name] = ParameterValue(decode(value, kind) if self._autopilot.bytewise else value, kind)
             self.faults = tuple(check(self._autopilot.rules, self._found, self._stated))
@@ -59,7 +59,7 @@ class Tuning:
         return f"parameter {self.faults[0]}{more}{'; configure:=true sets it' if settable else ''}"
 
     def tick(self, now: float, write: bool) -> list[Request]:
-        """Return the requests that are due at a time, s; `write` says that setting parameters is safe."""
+        """Return the requests that are due at a time, s. `write` is true if parameters may be set now."""
         if now < self._due:
             return []
         self._due = now + ROUND_S

@@ -39,9 +39,11 @@ def sigma_length(distance: float) -> float:
 
 
 def bump(share: Array, full: float = ALIGNED) -> Array:
-    r"""Return the bump function of z = `share` >= 0, eq. (10): 1 up to h = `full` in [0, 1), falling to 0 at z = 1.
+    r"""Return the bump function rho_h(z) of eq. (10), for z = `share` >= 0 and h = `full` in [0, 1).
 
-    .. math:: \rho_h(z) = 1, \quad \tfrac12 (1 + \cos(\pi (z - h) / (1 - h))), \quad 0
+    It is 1 for z < h, 0 for z > 1, and between them
+
+    .. math:: \rho_h(z) = \tfrac12 (1 + \cos(\pi (z - h) / (1 - h)))
     """
     return np.asarray(0.5 + 0.5 * np.cos(np.pi * np.minimum(np.maximum((share - full) / (1.0 - full), 0.0), 1.0)))
 
@@ -87,12 +89,13 @@ def pair_weights(distance2: Array, spacing: float) -> tuple[Array, Array]:
 
 
 def navigation_acceleration(behind: Array, velocity: Array, speed: float, gain: float) -> Array:
-    r"""Return the navigational feedback to a stationary gamma agent, (..., d) m/s^2: eq. (24) with a bounded pull.
+    r"""Return the navigational feedback of eq. (24) with a bounded pull, (..., d) m/s^2.
 
     .. math:: u = c_2 (V \sigma_1(q_\gamma - q_i) - p_i)
 
-    `behind` is q_gamma - q_i, m, and `velocity` is p_i, m/s, both of shape (..., d). `gain` is c_2, 1/s. Attraction and
-    damping balance at `speed`, V = c_1 / c_2 in m/s, which is the flock's speed far from the goal.
+    The goal q_gamma (the paper's gamma agent) is stationary. `behind` is q_gamma - q_i, m, and `velocity` is p_i, m/s,
+    both of shape (..., d). `gain` is c_2, 1/s. Attraction and damping balance at `speed`, V = c_1 / c_2 in m/s, which
+    is the flock's speed far from the goal.
     """
     near = np.sqrt(1.0 + inner(behind, behind))[..., None]
     return np.asarray(gain * (speed * behind / near - velocity))
