@@ -27,7 +27,7 @@ from swarm_consensus.optimization.terms import Quadratic, least_squares
 
 TOLERANCE = 1e-9
 MOST = 1500
-PICTURE = Path(__file__).parents[1] / "docs" / "images" / "optimization_rates.png"
+PICTURE = Path("runs") / "optimization_rates.png"
 INSTANCES = [(seed, rows) for rows in (3, 10) for seed in range(4)]
 
 
@@ -415,6 +415,7 @@ def main() -> None:
     for name, value in node_times().items():
         table.add_row(name, f"{value:.0f}", "50")
     console.print(table)
+    PICTURE.parent.mkdir(exist_ok=True)
     draw(found, PICTURE)
     console.print(f"The rates are drawn in {PICTURE}")
 

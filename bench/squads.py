@@ -48,7 +48,7 @@ from swarm_consensus.systems.squads.orders import SquadConfig
 
 BEACON = 300  # bytes per frame that the mesh cannot use
 BARRIER_S = 10  # s, P
-PICTURE = Path(__file__).parents[1] / "docs" / "images" / "squads.svg"
+PICTURE = Path("runs") / "squads.svg"
 OFTEN = 4  # ticks between a robot's writes, once the last is committed; saturates any log
 START_S = 12  # s, warm-up until the logs have started and the squads have synchronised
 BATCH = 20  # clusters per recorded batch
@@ -226,6 +226,7 @@ def draw(found: Array) -> None:
 
     picture = svg(plot, 5.8, 3.1)
     head, _, rest = picture.partition(">")
+    PICTURE.parent.mkdir(exist_ok=True)
     PICTURE.write_text(f'{head}><rect width="100%" height="100%" rx="8" fill="#f5f7fa"/>{rest}\n', encoding="utf-8")
 
 
