@@ -44,7 +44,7 @@ from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
-from swarm_consensus.robot.safety import Safety, add_constraints
+from swarm_consensus.robot.safety import Safety
 from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
@@ -487,7 +487,7 @@ class Agent:
         """Collect this tick's constraints. Those of systems do not keep a robot in the path of a descending drone."""
         constraints = self._safety.limits(neighbours, self._components.closed())
         if self._way_out is None:
-            add_constraints(constraints, self._components.constraints())
+            self._components.add_constraints(constraints)
         return constraints
 
     def _steer(self, preferred: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:

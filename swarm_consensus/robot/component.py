@@ -8,6 +8,7 @@ robot. The safety filter runs after all of this, so a component cannot break a g
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any, TypeAlias
 
@@ -18,7 +19,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
-from swarm_consensus.robot.safety import Closed, VelocityConstraint
+from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
 
 __all__ = ["Closed", "Override", "Priority", "Switch", "SystemComponent", "VelocityConstraint"]
@@ -43,6 +44,20 @@ class Override(msgspec.Struct, frozen=True):
     turn: int | None = None  # rank in yield requests, lowest first; None: neither sends nor follows them
     waits: bool = False  # the robot has no target, and follows any yield request
     hurries: bool = False  # ignore a lower speed that the swarm agreed on
+
+
+# Not in a compiled module, which would refuse numpy arrays and numpy numbers.
+@dataclass(frozen=True, slots=True)
+class VelocityConstraint:
+    """Bounds the setpoint's speed along a horizontal direction: ``direction . v <= bound * |direction|``.
+
+    The bound cannot be negative, so stopping always satisfies it and the safety filter stays feasible. To keep a
+    distance d from something, point at it and use ``gain * max(distance - d, 0)``: a control barrier function.
+    """
+
+    direction: tuple[float, float]  # east, north
+    bound: float  # m/s
+    source: str = ""  # the system's name in the status
 
 
 class SystemComponent:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -9,11 +10,13 @@ from msgspec import Raw
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import Demultiplexer
 from swarm_consensus.robot.component import Override, Priority, Switch, SystemComponent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.safety import Closed, VelocityConstraint
+from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
 
 _Kind = TypeVar("_Kind")
@@ -89,8 +92,12 @@ class Components:
     def closed(self) -> list[Closed]:
         return [disc for part in self._all for disc in part.closed()]
 
-    def constraints(self) -> list[VelocityConstraint]:
-        return [each for part in self._all for each in part.constraints()]
+    def add_constraints(self, into: Constraints) -> None:
+        for part in self._all:
+            for each in part.constraints():
+                x, y = float(each.direction[0]), float(each.direction[1])
+                size, label = math.hypot(x, y), Limit("system", name=f"system {each.source}")
+                into.add(x / size, y / size, 0.0, 0.0, float(each.bound), label)
 
     def say(self, priority: Priority, room: int, later_first: bool = False) -> list[tuple[Raw, ...]]:
         """Return the messages of each component with this priority. The caller checks that they fit."""

@@ -19,10 +19,10 @@ from swarm_consensus.motion.laws import checked, topic_of
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message, Note, packed
 from swarm_consensus.plugins import PluginError, where
-from swarm_consensus.robot.component import Override, SystemComponent
+from swarm_consensus.robot.component import Override, SystemComponent, VelocityConstraint
 from swarm_consensus.robot.lazy_situation import whole
 from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.safety import Closed, VelocityConstraint
+from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.tick_context import TickContext
 
 MESSAGE_BYTES = 200  # that a `RobotPart` may send per frame, as MessagePack

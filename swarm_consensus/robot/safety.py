@@ -38,19 +38,6 @@ class Closed:
     radius: float  # m
 
 
-@dataclass(frozen=True, slots=True)
-class VelocityConstraint:
-    """Bounds the setpoint's speed along a horizontal direction: ``direction . v <= bound * |direction|``.
-
-    The bound cannot be negative, so stopping always satisfies it and the safety filter stays feasible. To keep a
-    distance d from something, point at it and use ``gain * max(distance - d, 0)``: a control barrier function.
-    """
-
-    direction: tuple[float, float]  # east, north
-    bound: float  # m/s
-    source: str = ""  # the system's name in the status
-
-
 def keep_others(
     into: Constraints,
     neighbours: Neighbours,
@@ -85,13 +72,6 @@ def keep_others(
             keep_apart(into, places.span(robot), apart[robot], rho[robot], gain, is_lost, near[robot])
         if holds[robot] and reach[robot] - far[robot] - rho[robot] < horizon + step:
             keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
-
-
-def add_constraints(into: Constraints, constraints: Sequence[VelocityConstraint]) -> None:
-    for each in constraints:
-        x, y = each.direction
-        size = math.hypot(x, y)
-        into.add(x / size, y / size, 0.0, 0.0, each.bound, Limit("system", name=f"system {each.source}"))
 
 
 @mypyc_attr(allow_interpreted_subclasses=True)

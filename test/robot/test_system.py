@@ -184,7 +184,7 @@ class Greeting(System):
 class Greeter(SystemComponent):
     def __init__(self, robot):
         self.index, self.channel, self.got = robot.config.index, MeshChannel(robot, "greeting"), ""
-    def attend(self, context):
+    def observe(self, context):
         if self.index == 0 and context.tick % 20 == 0:
             self.channel.send([2], b"hello")
         for sender, payload in self.channel.receive():

@@ -182,16 +182,16 @@ def test_geofence_constraint_starts_once_the_robot_is_inside() -> None:
     assert (enclosure.told, enclosure.wall) == ("outside", None)
     aim = enclosure.aim(np.array([4.5, 0.0, 0.06]), 0)
     assert aim[:2] == pytest.approx([3.0 - CLEAR - 0.3, 0.0])  # 0.3 m farther in than it must be
-    enclosure.look(np.array([2.7, 0.0, 0.06]))
+    enclosure.look((2.7, 0.0, 0.06))
     assert enclosure.told == "outside"  # its body would reach out
-    enclosure.look(np.array([2.6, 0.0, 0.06]))
+    enclosure.look((2.6, 0.0, 0.06))
     assert enclosure.told == "inside"
-    enclosure.look(np.array([2.7, 0.0, 0.06]))
+    enclosure.look((2.7, 0.0, 0.06))
     assert enclosure.told == "inside"  # the wall stays up
     enclosure.order(Area(7, SQUARE))  # the same again changes nothing
     assert enclosure.told == "inside"
     enclosure.order(Area(9, [(-4.0, -4.0), (0.0, -4.0), (0.0, 4.0), (-4.0, 4.0)]))
-    enclosure.look(np.array([2.6, 0.0, 0.06]))
+    enclosure.look((2.6, 0.0, 0.06))
     assert (enclosure.told, enclosure.wall) == ("outside", None)
 
 
