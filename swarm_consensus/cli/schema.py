@@ -30,6 +30,10 @@ def schema() -> dict[str, Any]:
         for field, each in part["properties"].items():
             if field in comments:
                 each["description"] = comments[field]
+    # Users' systems may add top-level keys, which only `swarm check` can validate.
+    top = found["$defs"][Scenario.__name__]
+    del top["additionalProperties"]
+    top |= {"if": {"required": ["systems"]}, "else": {"propertyNames": {"enum": list(top["properties"])}}}
     return {"$schema": _WORLD, "title": "World file of swarm_consensus", **found}
 
 

@@ -36,6 +36,7 @@ def course(rng: np.random.Generator, dims: int) -> list[np.ndarray]:
 @pytest.mark.slow
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from([2, 3]), st.booleans())
+@pytest.mark.source  # compiled objects cannot be copied
 def test_cached_free_space_matches_a_fresh_one(seed: int, dims: int, fenced: bool) -> None:
     rng = np.random.default_rng(seed)
     count = rng.integers(1, 8)
