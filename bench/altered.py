@@ -146,6 +146,7 @@ def broken(world: str, seed: int, seconds: float = SECONDS, kind: Callable[..., 
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     seeds = range(number(__doc__, "seeds", SEEDS))
     worlds = sorted(path.stem for path in WORLDS.glob("*.yaml"))
     found = Parallel(n_jobs=2)(delayed(broken)(world, seed) for world in worlds for seed in seeds)

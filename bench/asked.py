@@ -54,6 +54,7 @@ def pages(state: int) -> tuple[int, int]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     table = Table("quantity", "measured", title="Log queries")
     costs: dict[str, float] = {}
     for name, part, place in (("entries", "log", 10), ("a snapshot", "state", 0), ("the journal", "journal", 0)):

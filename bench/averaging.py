@@ -197,6 +197,7 @@ def lossy_rounds(loss: float, robots: int = 10) -> int:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     console = Console()
     table = Table("algorithm", "1 value", "3 values", "target", title="One robot, one round, 10 neighbours: median us")
     one, three = robot_times(1), robot_times(3)

@@ -110,6 +110,7 @@ def measured(robots: int, dims: int, *, with_orca: bool) -> dict[str, float]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     with_orca = importlib.util.find_spec("pyrvo") is not None
     table = Table("robots", "space", "path", "ms", "target ms", "times pyrvo", title="One step of a swarm")
     for robots in (50, 1000, 10_000):

@@ -179,6 +179,7 @@ def in_world(size: int) -> str:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
         "what", nargs="?", choices=["table", "world"], default="table", help="the mesh alone, or a world"

@@ -145,6 +145,7 @@ def turns(way: ByClaim | ByLog, count: int, held: int) -> tuple[Array, float, fl
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     count = number(__doc__, "runs", 200)
     full, line = ~np.eye(COUNT, dtype=bool), in_range(row(COUNT))
     ways: list[tuple[str, Callable[[float], ByClaim | ByLog]]] = [

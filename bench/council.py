@@ -178,6 +178,7 @@ def campaign(runs: int) -> str:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     table = Table("swarm", "ticks until all decide", "bytes per robot", "view", "caught", "values decided")
     for count in (4, 7, 10):
         table.add_row(*row(f"{count} members, all hear each other", Council(count)))

@@ -244,6 +244,7 @@ def failed(kind: str, seed: int, walls: str | None = None) -> tuple[str, ...] | 
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=SEEDS, help=f"seeds per kind ({SEEDS})")
     parser.add_argument("--kind", choices=list(KINDS), nargs="+", default=list(KINDS), help="run only these (all)")

@@ -78,6 +78,7 @@ def channel_time(robots: int, *, walls: bool) -> float:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     largest = beacon(99, 2**40, robots=100, news=False)
     usual = encode(beacon(3, 1200, robots=12, news=True))
     table = Table("quantity", "measured", "target", title="Frames and radio")

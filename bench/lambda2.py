@@ -98,6 +98,7 @@ def known(links: Array, loss: float, seed: int) -> tuple[int, float]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     seeds = number(__doc__, "seeds", 20)
     table = Table("graph of 20", "lambda2", "loss", "known, ticks", "target", "error after 100 ticks", "target")
     for name, links in GRAPHS.items():

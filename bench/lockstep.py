@@ -50,6 +50,7 @@ def to_start() -> float:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     columns = ("run", "times real time", "ticks a second", "target", "s beside it", "processor time, to memory")
     table = Table(*columns, title=f"rendezvous, {SECONDS:g} s")
     digests: dict[tuple[object, ...], set[str]] = {}

@@ -230,6 +230,7 @@ def row(count: int) -> Array:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     seeds = range(number(__doc__, "seeds", 3))
     table = Table(
         "robots", "loss", "way", "arrived", "ticks p50", "p99", "bytes/s a robot", "who sends most", title="Mesh"

@@ -383,6 +383,7 @@ def draw(found: dict[str, dict[str, tuple[float, float, float]]], path: Path) ->
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     console = Console(width=150)
     columns = [f"{rows} rows, seed {seed}" for seed, rows in INSTANCES]
     table = Table("method", *columns, title="50 nodes, 200 edges, 5 unknowns: rounds to a relative error of 1e-9")

@@ -96,6 +96,7 @@ def irsim(scenario: Scenario, in_cpp: bool) -> float:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     console = Console()
     table = Table("robots", "simulator", "ms per step", "ratio to ours", title="One step of a whole simulated swarm")
     for count in COUNTS:

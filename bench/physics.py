@@ -151,6 +151,7 @@ def medians(steps: dict[str, Step]) -> dict[str, float]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     engines = {"PyBullet": (BulletWorld, bare_bullet), "MuJoCo": (MujocoWorld, bare_mujoco)}
     table = Table("robots", "engine", "bare", "ours", "of bare", f"to {RIVAL}", title="Control steps per second")
     installed = importlib.util.find_spec("gym_pybullet_drones") is not None

@@ -37,6 +37,7 @@ def moment(scenario: Scenario, series: Series, tick: int) -> Image.Image:
 
 
 def main() -> None:
+    """Run the world and write the animation."""
     with tempfile.TemporaryDirectory() as folder:
         result = run(Options(world="corridor", physics="pybullet", out=Path(folder) / "run"))
         scenario, series = load(result.folder / "world.yaml"), load_series(result.folder)

@@ -172,6 +172,7 @@ def merkle_rows(table: Table) -> None:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     console = Console()
     table = Table("quantity", "measured", "target", title="Raft: five nodes in one thread, nothing stored")
     for together in (1, 8, 64):

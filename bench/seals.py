@@ -71,6 +71,7 @@ def load(data: bytes, rounds: int = 50) -> float:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     data = encode(beacon(1, 1200, robots=12, news=True))
     key = SigningKey(bytes(32))
     signed = key.sign(data)

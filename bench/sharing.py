@@ -119,6 +119,7 @@ def ticks(hears: Array, voters: tuple[int, ...], loss: float, count: int, seed: 
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     seconds = number(__doc__, "seconds", 20)
     table = Table("robots", "loss", "", "bytes/s per robot", "top sender", "commits/s", title="Radio load of the log")
     for count in (5, 10, 20, 50):

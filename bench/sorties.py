@@ -317,6 +317,7 @@ def _plain(value: Any) -> Any:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("count", type=int, nargs="?", default=100, help="flights (100)")
     parser.add_argument("--seed", type=int, default=0, help="first seed (0)")

@@ -182,6 +182,7 @@ def show_planted(most: int) -> int:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seconds", nargs="?", type=int, default=20, help="of each measurement, simulated (20)")
     parser.add_argument("--robots", type=int, default=40, help="in all (40)")

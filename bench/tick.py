@@ -89,6 +89,7 @@ def filter_time(rows: int) -> float:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     table = Table("quantity", "median us", "p99 us", "target us", title="One robot's tick")
     ways: tuple[tuple[Vehicle, Sealing], ...] = (
         ("multirotor", "none"),

@@ -179,6 +179,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficRes
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds", nargs="?", type=int, default=5, help="seeds per swarm size (5)")
     parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed (0)")

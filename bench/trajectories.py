@@ -47,6 +47,7 @@ def digest(world: str, physics: str) -> str:
 
 
 def main() -> None:
+    """Run the worlds, and compare or write their digests."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("worlds", nargs="*", metavar="WORLD", help="(all)")
     parser.add_argument("--physics", choices=PHYSICS, action="append", help="(both)")

@@ -93,6 +93,7 @@ def measured(name: str) -> list[str]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     asked = ("question us, median, 99 %", "on the way us, median, 99 %")
     table = Table("site", "ready s", "MB", "new goal ms", *asked, "death ms", "new map ms")
     for name in SITES:

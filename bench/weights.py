@@ -89,6 +89,7 @@ def timed(links: np.ndarray) -> tuple[float, float]:
 
 
 def main() -> None:
+    """Run the benchmark and print its results."""
     table = Table(
         "graph", "links", "norm", "time, s", "minus bound", "minus SDP", "SDP / ours, time", title="Fastest weights"
     )
