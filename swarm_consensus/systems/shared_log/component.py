@@ -70,7 +70,7 @@ class LogComponent(SystemComponent):
     def register(self, name: str, machine: Machine) -> None:
         """Add a user's state machine to the log. Call this in the component's constructor, on every robot.
 
-        If the machine raises an exception, it gets no further commands and the robot stops until it is restarted.
+        If the machine raises an exception, it gets no further commands and the robot stays stopped.
         """
         if name in self.machines or name in _BUILT_IN:
             raise ValueError(f"the log already has a state machine named {name!r}: choose another name")
