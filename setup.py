@@ -19,6 +19,7 @@ PACKAGE = HERE / "swarm_consensus"
 COMPILED = (
     "arrays.py",
     "motion/batch/filtering.py",
+    "motion/behaviours/loading.py",
     "motion/behaviours/rendezvous.py",
     "motion/safety/constraints.py",
     "motion/safety/cylinder.py",
@@ -27,7 +28,6 @@ COMPILED = (
     "motion/deadlock/time_slicing.py",
     "motion/planning/edge_grid.py",
     "motion/planning/kept_corner.py",
-    "motion/laws.py",
     "motion/safety/links.py",
     "motion/safety/obstacles.py",
     "motion/planning/overflight.py",

@@ -25,6 +25,8 @@ MOVED = {
     "simulation.scenario": "scenario",
     "simulation.reading": "scenario.reading",
     "simulation.placement": "scenario.placement",
+    "graph.spectrum": "graph.weights.spectrum",
+    "motion.laws": "motion.behaviours.loading",
     "run.run": "runner",
     "run.worlds": "scenario.find",
     "scenario.worlds": "scenario.find",

@@ -17,7 +17,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.plots import BLUE, GREY, ORANGE, RED
 from swarm_consensus.graph import Robustness, components, robustness
 from swarm_consensus.graph.layout import layout
-from swarm_consensus.graph.spectrum import Spectrum, spectrum
+from swarm_consensus.graph.weights.spectrum import Spectrum, spectrum
 
 FORMATS = (".svg", ".png", ".pdf")
 _NAMED = 40  # largest number of nodes that the plot labels

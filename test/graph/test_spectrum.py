@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from swarm_consensus.graph import GraphError, algebraic_connectivity
 from swarm_consensus.graph.families import complete, cycle, path, petersen, random_geometric, star
-from swarm_consensus.graph.spectrum import RULES, best_added_link, convergence, spectrum
 from swarm_consensus.graph.weights import max_degree, metropolis
+from swarm_consensus.graph.weights.spectrum import RULES, best_added_link, convergence, spectrum
 
 
 def best_by_trying(links: np.ndarray) -> float:

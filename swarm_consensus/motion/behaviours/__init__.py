@@ -1,4 +1,4 @@
-"""The built-in behaviours. Each module registers the behaviour of its name when it is imported."""
+"""The built-in behaviours. Each module except `loading` registers the behaviour of its name when it is imported."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 
 from swarm_consensus.motion.behaviour import MAKERS, Maker
 
-SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg)
+SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
 
 
 def shipped(name: str) -> Maker:

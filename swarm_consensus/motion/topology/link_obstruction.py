@@ -1,21 +1,39 @@
-"""Tests whether a link passes near a wall, in integer arithmetic so that all robots get the same result."""
+"""Links that walls obstruct, and the velocity that takes a robot to where its links are clear.
+
+The obstruction test uses integer arithmetic, so that all robots get the same result.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+import numpy as np
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.motion.potential import repulsion
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.motion.safety.plane import along, turn
 
 Anchor = tuple[int, int, int]  # mm; integers, so that all robots compare identical lengths
 _Point = tuple[int, int]  # mm
 STRAY = 0.02  # m, added to the tracking error bound to give the margin c
+_EXTRA_CLEARANCE = 0.3  # m, extra distance from walls at which line of sight is certain with data 1/3 s old
+_MIN_REPULSION = 0.1  # fraction of the speed limit below which the repulsion from walls is ignored
 
 
 def sight_margin(reach: float, other_reach: float) -> float:
     """Return the line-of-sight margin c of a link, m, from the tracking error bounds of its ends."""
     return max(reach, other_reach) + STRAY
+
+
+def escape_velocity(offsets: Array, least: float) -> Array | None:
+    """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
+
+    `offsets` comes from `Sight.wall_offsets`, and `least` is the distance from walls that line of sight requires, m.
+    """
+    push = repulsion(offsets, length(offsets), np.full(len(offsets), least), _EXTRA_CLEARANCE, 1.0)
+    return push if length(push) > _MIN_REPULSION else None
 
 
 class _Wall(NamedTuple):

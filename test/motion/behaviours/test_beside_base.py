@@ -12,9 +12,9 @@ from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.behaviours.flocking import Flocking
 from swarm_consensus.motion.behaviours.formation import Formation
+from swarm_consensus.motion.behaviours.loading import made
 from swarm_consensus.motion.behaviours.patrol import Words
 from swarm_consensus.motion.behaviours.rendezvous import rendezvous
-from swarm_consensus.motion.laws import made
 
 HERE = np.array([1.0, 0.0])
 OTHERS = np.array([[0.0, 2.0], [3.0, 0.5]])  # of robots 1 and 2

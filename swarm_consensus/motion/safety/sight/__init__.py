@@ -129,6 +129,11 @@ class Sight:
             sure[link[(pairs.slack < 0.0) & (pairs.drop < 0.0)]] = False
         return sure
 
+    def wall_offsets(self, own: Array, least: float) -> Array:
+        """Return the horizontal offsets to `own`, (3,) m, from the pieces that it is not `least` m above; (p, 2) m."""
+        corners = self._pieces.corners[self._pieces.heights + least > own[2]]
+        return nearest(np.broadcast_to(own[:2], (len(corners), 2)), corners)
+
     def escape_velocity(self, own: Array, least: float) -> Array | None:
         """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
 

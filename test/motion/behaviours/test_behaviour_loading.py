@@ -12,10 +12,9 @@ import numpy as np
 import pytest
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.motion import laws
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, law
-from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED
-from swarm_consensus.motion.laws import asked, checked, made, maker_of, topic_of
+from swarm_consensus.motion.behaviours import BEHAVIOURS, SHIPPED, loading
+from swarm_consensus.motion.behaviours.loading import asked, checked, made, maker_of, topic_of
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.checks import check
@@ -88,8 +87,8 @@ def test_behaviour_is_found_by_its_registered_name(module: str) -> None:
 
 
 def test_behaviour_is_found_by_entry_point(module: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    entry = EntryPoint("gather", f"{module}:Made", laws.GROUP)
-    monkeypatch.setattr("importlib.metadata.entry_points", lambda group: [entry] if group == laws.GROUP else [])
+    entry = EntryPoint("gather", f"{module}:Made", loading.GROUP)
+    monkeypatch.setattr("importlib.metadata.entry_points", lambda group: [entry] if group == loading.GROUP else [])
     assert maker_of("gather").__name__ == "Made"
     with pytest.raises(PluginError, match="did you mean 'gather'"):
         maker_of("gathr")
@@ -210,7 +209,7 @@ def test_meanwhile_of_a_class_is_guarded_like_its_law(monkeypatch: pytest.Monkey
         def meanwhile(self, situation: Situation) -> Any:
             return notes.pop(0)
 
-    monkeypatch.setitem(laws.MAKERS, "talkative", lambda _: Talkative())
+    monkeypatch.setitem(loading.MAKERS, "talkative", lambda _: Talkative())
     guarded: Any = made("talkative", None)  # type: ignore[arg-type]
     assert asked(guarded, PLANAR).velocity.tolist() == [1.0, 1.0]
     assert type(guarded.meanwhile(PLANAR)) is bytes
