@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict
 from pathlib import Path
 
 import numpy as np
@@ -16,7 +15,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.marker_record import LinkChange, MarkerRecord
-from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.state import Report, Status
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
@@ -188,9 +187,8 @@ def _values(status: Status) -> dict[str, str]:
         "dropped": str(status.dropped),
         **{f"value {v.name}": " ".join(map(repr, v.value.tolist())) for v in status.values},
         **{f"spread {v.name}": repr(v.spread) for v in status.values},
-        **({f"log {k}": str(v) for k, v in asdict(status.facts).items()} if status.facts else {}),
+        **{key: value for report in status.reports_of(Report) for key, value in report.recorded().items()},
         **({} if status.charge is None else {"charge": repr(status.charge)}),
         **({"errand": status.errand} if status.errand else {}),
-        **{f"permit {p.queue}": f"{p.token} {p.slot} {p.left}" for p in status.permits},
         "lambda2": "unknown" if status.lambda2 is None else str(status.lambda2),
     }

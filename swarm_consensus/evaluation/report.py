@@ -19,8 +19,8 @@ from swarm_consensus.evaluation.replay import linked, one_script, packed_run, re
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
 
 _MOST_EVENTS = 40  # shown; verdict.json has them all

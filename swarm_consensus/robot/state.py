@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from importlib import import_module
+from typing import Any, TypeVar
 
 import msgspec
 import numpy as np
@@ -43,19 +45,6 @@ class Value:
 
 
 @dataclass(frozen=True, slots=True)
-class LogStatus:
-    """The state of the replicated log on one robot."""
-
-    leader: str  # leader of the current term; '' if unknown
-    term: int
-    commit: int  # commit index
-    index: int  # index of the last applied command
-    digest: str  # hexadecimal hash of all commands up to that index
-    stopped: str = ""  # why this replica has stopped
-    waits: str = ""  # why it, or every replica, cannot vote yet
-
-
-@dataclass(frozen=True, slots=True)
 class Obeyed:
     """An order that a robot has begun to execute."""
 
@@ -77,38 +66,21 @@ class OrdersStatus:
     goal: tuple[float, float] | None = None  # m, the ordered goal; None: the mission's
 
 
-@dataclass(frozen=True, slots=True)
-class Permit:
-    """A lease on a dock, as its holder knows it."""
+class Report:
+    """A shipped system's part of a `Status`. Subclasses are in ``systems/*/status.py``, with a function `read`."""
 
-    queue: str
-    token: int
-    slot: int  # which of the queue's leases
-    left: int  # ticks for which it is still valid, by the holder's clock
+    __slots__ = ()
 
+    def entries(self) -> dict[str, str]:
+        """Return its keys and values in the status topic."""
+        raise NotImplementedError
 
-@dataclass(frozen=True, slots=True)
-class Decided:
-    """The state of a Byzantine decision on one robot."""
-
-    name: str
-    value: str = ""  # "x y" in m, "commit" or "abort"; "" while undecided
-    view: int = 0  # increases with each view change
-    liars: tuple[str, ...] = ()  # members that this robot has proof of misbehaviour against
+    def recorded(self) -> dict[str, str]:
+        """Return its keys and values in the recording of a run."""
+        return {}
 
 
-@dataclass(frozen=True, slots=True)
-class BundleStatus:
-    """The state of a distributed file on one robot."""
-
-    name: str
-    number: int
-    chunks: int  # received and verified
-    of: int  # total number of chunks
-    digest: str = ""  # hexadecimal hash of the complete file
-    index: int = 0  # log index from which it is active; 0: not active
-    resumed: int = 0  # chunks that were already on the disk
-    named: tuple[str, ...] = ()  # neighbours that relayed a corrupted chunk
+_Report = TypeVar("_Report", bound=Report)
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
@@ -125,14 +97,13 @@ class Status:
     dropped: int  # frames refused since the start: garbage, replayed, wrong version, ...
     lambda2: float | None = None  # algebraic connectivity of the maintained links; None if unknown
     values: tuple[Value, ...] = ()  # estimates of the consensus quantities
-    facts: LogStatus | None = None  # None without a replicated log
+    reports: tuple[Report, ...] = ()  # of the log, decisions, files and docks
+    facts: Any = None  # superseded
     orders: OrdersStatus | None = None  # None without operators
-    decisions: tuple[Decided, ...] = ()  # in the order of the world file
-    cargo: BundleStatus | None = None  # None without a distributed file
     refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause
     charge: float | None = None  # state of charge, 0 to 1; None without a battery
     errand: str = ""  # what overrides its behaviour: "waits for west", "charges at west", ...
-    permits: tuple[Permit, ...] = ()  # its leases on docks
+    permits: tuple[Any, ...] = ()  # superseded
     out: tuple[int, ...] = ()  # fencing tokens of all granted leases, by its replica of the log
     armed: str = "armed"  # or "disarming" (coming to rest), or "disarmed"
     tail: Array | None = None  # (3,) m, where its body trails the setpoint; None without inertia
@@ -142,6 +113,17 @@ class Status:
     state: LifeState = LifeState.IN_SWARM  # of the life cycle
     reason: Reason = Reason.NONE  # why it does not follow its mission; `mode` has the text
     detail: str = ""  # name of the robot or the operator that the reason concerns
+
+    def __post_init__(self) -> None:
+        self.facts = self.facts or next((each for each in self.reports if type(each).__name__ == "LogStatus"), None)
+
+    def reports_of(self, kind: type[_Report]) -> list[_Report]:
+        """Return the reports of one class, in the order of the world file."""
+        return [each for each in dict.fromkeys((*self.reports, self.facts, *self.permits)) if isinstance(each, kind)]
+
+    def report_of(self, kind: type[_Report]) -> _Report | None:
+        """Return the first report of a class; None if its system is not enabled or not running."""
+        return next(iter(self.reports_of(kind)), None)
 
     @property
     def held_up_by(self) -> str:
@@ -168,4 +150,10 @@ class TickOutput(msgspec.Struct, frozen=True):
 
 
 # Names of version 0.1
-Command, Stimulus, Response, Standing = VelocityCommand, TickInput, TickOutput, LogStatus
+Command, Stimulus, Response = VelocityCommand, TickInput, TickOutput
+
+
+def __getattr__(name: str) -> Any:
+    if folder := {"LogStatus": "shared_log", "Permit": "charging"}.get(name):
+        return getattr(import_module(f"swarm_consensus.systems.{folder}.status"), name)
+    raise AttributeError(name)

@@ -7,7 +7,6 @@ float64 field would silently be sent as 5e-324.
 
 from __future__ import annotations
 
-import dataclasses
 import json
 import math
 from array import array
@@ -21,13 +20,10 @@ from std_msgs.msg import Float64MultiArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import FARTHEST, FASTEST
 from swarm_consensus.robot.state import (
-    BundleStatus,
-    Decided,
-    LogStatus,
     Obeyed,
     Odometry,
     OrdersStatus,
-    Permit,
+    Report,
     Status,
     Value,
     VelocityCommand,
@@ -35,12 +31,11 @@ from swarm_consensus.robot.state import (
 from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
 from swarm_consensus.ros.ticks import tick_at, tick_nanoseconds, write_stamp
 from swarm_consensus.ros.wire import ODOMETRY, TWIST, pack_stamp, read_numbers, write_numbers
+from swarm_consensus.scenario.systems import read_reports
 
 UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
 _SYSTEM = "system "  # key prefix of a system's values
-_LOG = "log_"  # before the fields of `LogStatus`
-_BUNDLE = "bundle_"  # before the fields of `BundleStatus`
 _SILENT = [math.nan] * 13
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
@@ -167,32 +162,21 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
     if status.errand:
         values["errand"] = status.errand
-    for permit in status.permits:
-        values[f"permit {permit.queue}"] = f"{permit.token} {permit.slot} {permit.left}"
     if status.out:
         values["permits_out"] = " ".join(map(str, status.out))
-    if status.facts is not None:
-        for field in dataclasses.fields(status.facts):
-            values[f"{_LOG}{field.name}"] = str(getattr(status.facts, field.name))
+    for report in status.reports_of(Report):
+        values |= report.entries()
     if status.orders is not None:
         values |= _order_values(status.orders)
-    for decided in status.decisions:
-        values[f"decision {decided.name}"] = decided.value
-        values[f"view {decided.name}"] = str(decided.view)
-        values[f"liars {decided.name}"] = " ".join(decided.liars)
-    if status.cargo is not None:
-        for field in dataclasses.fields(status.cargo):
-            entries = getattr(status.cargo, field.name)
-            values[f"{_BUNDLE}{field.name}"] = " ".join(entries) if isinstance(entries, tuple) else str(entries)
     for cause, count in status.refused:
         values[f"{_REFUSED}{cause}"] = str(count)
     for each in status.values:
         values[f"value {each.name}"] = _numbers(each.value)
         values[f"spread {each.name}"] = repr(float(each.spread))
-    stands = DiagnosticStatus.ERROR if status.faulty else DiagnosticStatus.WARN
+    level = DiagnosticStatus.ERROR if status.faulty else DiagnosticStatus.WARN
     message.status = [
         DiagnosticStatus(
-            level=DiagnosticStatus.OK if status.mode == "moving" else stands,
+            level=DiagnosticStatus.OK if status.mode == "moving" else level,
             name=name,
             message=status.mode,
             hardware_id=name,
@@ -220,15 +204,8 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             active=tuple(filter(None, values["active"].split("; "))),
             dropped=int(values["frames_dropped"]),
             lambda2=None if values["lambda2"] == UNKNOWN else float(values["lambda2"]),
-            facts=_log_status(values),
+            reports=read_reports(values),
             orders=_orders(values),
-            decisions=tuple(
-                Decided(name, text, int(values[f"view {name}"]), tuple(values[f"liars {name}"].split()))
-                for kind, _, name in (key.partition(" ") for key in values)
-                if kind == "decision"
-                for text in (values[f"decision {name}"],)
-            ),
-            cargo=_bundle_status(values),
             refused=tuple(
                 (key.removeprefix(_REFUSED), int(value)) for key, value in values.items() if key.startswith(_REFUSED)
             ),
@@ -241,12 +218,6 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             systems={
                 key.removeprefix(_SYSTEM): json.loads(value) for key, value in values.items() if key.startswith(_SYSTEM)
             },
-            out=tuple(map(int, values.get("permits_out", "").split())),
-            permits=tuple(
-                Permit(queue, *map(int, values[f"permit {queue}"].split()))
-                for kind, _, queue in (key.partition(" ") for key in values)
-                if kind == "permit"
-            ),
             values=tuple(
                 Value(name, np.array([float(x) for x in text.split()]), float(values[f"spread {name}"]))
                 for kind, _, name in (key.partition(" ") for key in values)
@@ -288,33 +259,6 @@ def _orders(values: Mapping[str, str]) -> OrdersStatus | None:
     lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")  # robots of 0.1.0 report no goal
     place = None if goal is None else (float(goal.split()[0]), float(goal.split()[1]))
     return OrdersStatus(values["orders_denied"], obeyed, lines, values["armed"], values["fence"], place)
-
-
-def _log_status(values: Mapping[str, str]) -> LogStatus | None:
-    entries = {key.removeprefix(_LOG): value for key, value in values.items() if key.startswith(_LOG)}
-    if not entries:
-        return None
-    return LogStatus(
-        leader=entries["leader"],
-        term=int(entries["term"]),
-        commit=int(entries["commit"]),
-        index=int(entries["index"]),
-        digest=entries["digest"],
-        stopped=entries["stopped"],
-        waits=entries.get("waits", ""),  # robots of 0.1.0 do not report it
-    )
-
-
-def _bundle_status(values: Mapping[str, str]) -> BundleStatus | None:
-    entries = {key.removeprefix(_BUNDLE): value for key, value in values.items() if key.startswith(_BUNDLE)}
-    if not entries:
-        return None
-    return BundleStatus(
-        name=entries["name"],
-        digest=entries["digest"],
-        named=tuple(entries["named"].split()),
-        **{field: int(entries[field]) for field in ("number", "chunks", "of", "index", "resumed")},
-    )
 
 
 def _numbers(vector: Array) -> str:

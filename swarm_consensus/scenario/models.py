@@ -9,7 +9,7 @@ from functools import lru_cache
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import VehicleModel, pace
 from swarm_consensus.scenario import Control, Robot, Scenario, Vehicle
-from swarm_consensus.scenario.reading.partly import Unread
+from swarm_consensus.scenario.partly import Unread
 
 FIELDS = {  # world-file key: attribute of the model
     "radius_m": "radius",

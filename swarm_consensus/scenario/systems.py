@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache
 from importlib import import_module
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
@@ -14,11 +15,12 @@ from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
 from swarm_consensus.plugins import PluginError, load, missing, offered, where
 from swarm_consensus.robot.system import System
 from swarm_consensus.scenario import Plugin, Radio, Scenario
+from swarm_consensus.scenario.partly import Unread
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.reading.partly import Unread
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.equipment import Equipment
+    from swarm_consensus.robot.state import Report
 
 GROUP = "swarm_consensus.systems"
 # Each shipped system with the keys that enable it. Components of later systems may depend on earlier ones.
@@ -56,43 +58,44 @@ class Shipped(System):
 
     def checks(self, stage: str) -> Sequence[Callable[[Scenario], Iterable[str]]]:
         """Return the system's checks for one stage of `swarm_consensus.scenario.checks`."""
-        found: Sequence[Callable[[Scenario], Iterable[str]]] = self._offered("checks", stage, ())
+        found: Sequence[Callable[[Scenario], Iterable[str]]] = getattr(_module(self.name, "checks"), stage, ())
         return found
 
     def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
-        return next(iter(self._found("configuration", "equipment", scenario, robot, robots)), None)
+        return next(iter(_call(self.name, "configuration", "equipment", scenario, robot, robots)), None)
 
     def devices(self, site: Any) -> Iterable[Any]:
-        return self._found("device", "devices", site)
+        return _call(self.name, "device", "devices", site)
 
     def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Callable[[float, str], None]) -> Any:
-        return self._found("judge", "judges", scenario, robots, tell)
+        return _call(self.name, "judge", "judges", scenario, robots, tell)
 
     def notes(self, scenario: Scenario) -> Iterable[str]:
-        return self._found("checks", "notes", scenario)
+        return _call(self.name, "checks", "notes", scenario)
 
     def layouts(self, scenario: Scenario) -> Iterable[Any]:
         """Return which robots share a log, if the system divides them."""
-        return self._found("layout", "layouts", scenario)
+        return _call(self.name, "layout", "layouts", scenario)
 
     def pictures(self, scenario: Scenario, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
-        drawn = [*self._found("plots", "pictures", scenario, series)]
-        return self._module("plots").HEADING if drawn else "", drawn
+        drawn = [*_call(self.name, "plots", "pictures", scenario, series)]
+        return _module(self.name, "plots").HEADING if drawn else "", drawn
 
     def sheets(self, metrics: Mapping[str, Any]) -> Iterable[Any]:
-        return self._found("judge", "sheets", metrics)
+        return _call(self.name, "judge", "sheets", metrics)
 
-    def _found(self, module: str, function: str, *arguments: Any) -> Iterable[Any]:
-        """Call a function of one of the system's modules; return nothing if it does not exist."""
-        find: Callable[..., Iterable[Any]] = self._offered(module, function, lambda *_: ())
-        return find(*arguments)
 
-    def _offered(self, module: str, name: str, missing: Any) -> Any:
-        is_there = find_spec(f"{GROUP}.{self.name}.{module}") is not None
-        return getattr(self._module(module), name, missing) if is_there else missing
+def _call(system: str, module: str, function: str, *arguments: Any) -> Iterable[Any]:
+    """Call a function of a shipped system; return nothing if the system does not define it."""
+    hook: Callable[..., Iterable[Any]] | None = getattr(_module(system, module), function, None)
+    return () if hook is None else hook(*arguments)
 
-    def _module(self, name: str) -> Any:
-        return import_module(f"{GROUP}.{self.name}.{name}")
+
+@cache
+def _module(system: str, name: str) -> Any:
+    """Import a module of a shipped system; None if it has none of this name."""
+    path = f"{GROUP}.{system}.{name}"
+    return None if find_spec(path) is None else import_module(path)
 
 
 def _is_given(scenario: Any, path: str) -> bool:
@@ -123,6 +126,11 @@ def systems_of(scenario: Scenario) -> tuple[System, ...]:
     )
 
 
+def read_reports(entries: Mapping[str, str]) -> tuple[Report, ...]:
+    """Return the shipped systems' reports among the keys and values of a status message."""
+    return tuple([report for name in SHIPPED for report in _call(name, "status", "read", entries)])
+
+
 def brings_code(scenario: Scenario) -> bool:
     """Return whether loading a scenario imports a user's behaviour or system."""
     return bool(scenario.systems) or scenario.mission.behaviour not in SHIPPED_BEHAVIOURS
@@ -135,7 +143,7 @@ def system_of(entry: Plugin) -> System:
         keys = kind.world_keys
         system = kind(**{k: msgspec.convert(v, keys[k]) if k in keys else v for k, v in entry.options.items()})
     except Exception as error:
-        raise PluginError(f"can't be made from its options: {where(error)}") from error
+        raise PluginError(f"cannot be constructed from its options: {where(error)}") from error
     system.name = entry.name or kind.__name__.lower()
     return system
 
@@ -145,11 +153,11 @@ def system_type(path: str) -> type[System]:
     if ":" not in path:
         packages = offered(GROUP)
         if path not in packages:
-            raise PluginError(f"must be package.module:name, or what a package offers{nearest(path, packages)}")
+            raise PluginError(f"must be package.module:name, or an installed entry point{nearest(path, packages)}")
         path = packages[path]
     module, name, kind = load(path)
     if not (isinstance(kind, type) and issubclass(kind, System)):
-        raise missing(module, name) if kind is None else PluginError(f"{path} is no System")
+        raise missing(module, name) if kind is None else PluginError(f"{path} is not a subclass of System")
     if taken := sorted({*kind.world_keys} & {*Scenario.__struct_fields__}):
         raise PluginError(f"{path} declares the world-file key {taken[0]}, which is built in: rename it")
     return kind

@@ -56,5 +56,5 @@ class Device:
         """Observe the frame that each robot sends; None if it sends none."""
 
     def seen(self) -> Mapping[str, Any]:
-        """Return its observations of this tick, as fields of `TickRecord`."""
+        """Return fields of this tick's `TickRecord`, such as ``observations``, a tuple of objects for an evaluator."""
         return {}

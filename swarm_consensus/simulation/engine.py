@@ -29,7 +29,7 @@ from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.simulation.sensors import OdometrySensor
-from swarm_consensus.simulation.surroundings import Surroundings
+from swarm_consensus.simulation.surroundings import Surroundings, record_fields
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
@@ -233,7 +233,7 @@ class Simulation:
             passed=self._channel.pairs,
             may_land=self._landings.permitted,
             autopilots=self.autopilots,
-            **{name: value for device in self.devices for name, value in device.seen().items()},
+            **record_fields(self.devices),
         )
         for observer in self.observers:
             observer.record(record)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from msgspec import Struct
 from numpy import bool_, intp
@@ -15,6 +15,8 @@ from swarm_consensus.simulation.physics.world import Truth
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
+
+_Observation = TypeVar("_Observation")
 
 
 class TickRecord(Struct, frozen=True):
@@ -33,11 +35,15 @@ class TickRecord(Struct, frozen=True):
     drawn: Array | None = None  # (n,) W, drawn from the charger; None without one
     readings: tuple[tuple[float, ...], ...] = ()  # of each robot's sensors
     choices: tuple[tuple[tuple[float, ...], ...] | None, ...] = ()  # values in each robot's frame, by choice
-    effects: tuple[Any, ...] = ()  # job attempts that the executor saw (`systems.jobs.device.Effect`)
-    told: tuple[Any, ...] = ()  # replies that ground stations received (`systems.operators.device.StationReply`)
+    observations: tuple[object, ...] = ()  # of all devices, in classes that their systems define
+    effects: tuple[Any, ...] = ()  # superseded
+    told: tuple[Any, ...] = ()  # superseded
     charge: Array | None = None  # (n,) state of charge, 0 to 1; None without batteries
-    docks: tuple[Any, ...] = ()  # what each dock saw (`systems.charging.device.DockView`)
     measured: Array | None = None  # (n, 13) `odometry` as one array; NaN during a dropout
     passed: NDArray[intp] | None = None  # (2, k) senders and receivers of the frames delivered in this tick
     may_land: frozenset[int] = frozenset()  # multirotors that are parked, take off or land in this period
     autopilots: tuple[AutopilotTruth | None, ...] = ()  # of each robot, in a world with the section `sortie`
+
+    def observed(self, kind: type[_Observation]) -> list[_Observation]:
+        """Return the devices' observations of one class."""
+        return [each for each in (*self.observations, *self.effects, *self.told) if isinstance(each, kind)]

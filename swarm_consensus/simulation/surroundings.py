@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Any
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.batteries import Batteries
-from swarm_consensus.simulation.device import Site
+from swarm_consensus.simulation.device import Device, Site
 
 
 class Surroundings:
@@ -35,3 +36,12 @@ class Surroundings:
         for device in self.devices:
             replies += device.answer(received[len(replies) : len(replies) + len(device.antennas)])
         return replies
+
+
+def record_fields(devices: Sequence[Device]) -> dict[str, Any]:
+    """Return the fields of this tick's `TickRecord` that devices fill. Their ``observations`` are concatenated."""
+    fields: dict[str, Any] = {}
+    for device in devices:
+        for name, value in device.seen().items():
+            fields[name] = (*fields.get(name, ()), *value) if name == "observations" else value
+    return fields

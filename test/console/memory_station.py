@@ -16,8 +16,8 @@ from swarm_consensus.console.picture import SwarmPicture
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network.frame import notes_of
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld

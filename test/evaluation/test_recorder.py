@@ -13,8 +13,8 @@ from rosbags.highlevel import AnyReader
 from swarm_consensus.evaluation.marker_record import MarkerRecord
 from swarm_consensus.evaluation.recorder import Recorder
 from swarm_consensus.robot.state import Odometry, Status, Value
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
 

@@ -21,7 +21,7 @@ from swarm_consensus.evaluation.verdict import from_json, to_json
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.scenario import Fault, Obstacle, Radio, Robot, Scenario
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 WORLD = """
 file_version: 1

@@ -156,10 +156,10 @@ def test_failing_evaluator_ends_the_run_and_reports_the_source_line(module: str,
     [
         ("nowhere:Tool", {}, "systems[0].use is 'nowhere:Tool', there is no module 'nowhere'"),
         ("{}:Tol", {}, "has no 'Tol'; did you mean 'Tool'?"),
-        ("{}:Watch", {}, ":Watch is no System"),
-        ("{}:Tool", {"doze": 1}, "can't be made from its options: "),
+        ("{}:Watch", {}, ":Watch is not a subclass of System"),
+        ("{}:Tool", {"doze": 1}, "cannot be constructed from its options: "),
         ("{}:Tool", {"does": "complains"}, "robots is too few"),
-        ("tool", {}, "must be package.module:name, or what a package offers"),
+        ("tool", {}, "must be package.module:name, or an installed entry point"),
     ],
 )
 def test_check_reports_why_a_system_cannot_run(module: str, use: str, options: dict[str, Any], says: str) -> None:

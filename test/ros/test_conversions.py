@@ -20,9 +20,6 @@ from std_msgs.msg import Float64MultiArray
 
 from swarm_consensus.network.frame import FARTHEST, FASTEST
 from swarm_consensus.robot.state import (
-    BundleStatus,
-    Decided,
-    LogStatus,
     Obeyed,
     Odometry,
     OrdersStatus,
@@ -44,6 +41,10 @@ from swarm_consensus.ros.conversions import (
 )
 from swarm_consensus.ros.ticks import tick_nanoseconds
 from swarm_consensus.ros.wire import pack_stamp, pack_texts
+from swarm_consensus.systems.charging.status import Permit, lease_reports
+from swarm_consensus.systems.decisions.status import Decided
+from swarm_consensus.systems.files.status import BundleStatus
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 RATE = 20
 SPECIAL = st.sampled_from([0.0, -0.0, 5e-324, -5e-324, 2.2e-308, 1.0 / 3.0])
@@ -190,6 +191,49 @@ def test_a_command_that_nothing_can_follow_is_none(broken: float, index: int) ->
     assert command_read(VelocityCommand(np.array(values[:3]), values[3])) is None
 
 
+LOGS = st.just(()) | st.tuples(
+    st.builds(
+        LogStatus,
+        leader=st.sampled_from(["", "rover_1"]),
+        term=st.integers(0, 2**53),
+        commit=st.integers(0, 2**53),
+        index=st.integers(0, 2**53),
+        digest=st.sampled_from(["", "00ff"]),
+        stopped=st.sampled_from(["", "the disk of x.sqlite is full; nothing is lost"]),
+    )
+)
+DECISIONS = st.lists(
+    st.builds(
+        Decided,
+        name=st.sampled_from(["meeting", "mission_2"]),
+        value=st.sampled_from(["", "abort", "-3.250 4.000"]),
+        view=st.integers(0, 2**53),
+        liars=NAMES,
+    ),
+    max_size=2,
+    unique_by=lambda decided: decided.name,
+).map(tuple)
+BUNDLES = st.just(()) | st.tuples(
+    st.builds(
+        BundleStatus,
+        name=st.sampled_from(["map", "plan_2"]),
+        number=st.integers(0, 2**53),
+        chunks=st.integers(0, 10**6),
+        of=st.integers(0, 10**6),
+        digest=st.sampled_from(["", "00ff"]),
+        index=st.integers(0, 2**53),
+        resumed=st.integers(0, 10**6),
+        named=NAMES,
+    )
+)
+COUNTS = st.integers(0, 2**53)
+LEASES = st.builds(
+    lease_reports,
+    st.just(()) | st.tuples(st.builds(Permit, st.just("west"), COUNTS, COUNTS, COUNTS)),
+    st.lists(COUNTS, max_size=3).map(tuple),
+)
+
+
 @pytest.mark.slow
 @given(
     st.builds(
@@ -213,16 +257,7 @@ def test_a_command_that_nothing_can_follow_is_none(broken: float, index: int) ->
             unique_by=lambda value: value.name,
         ).map(tuple),
         lambda2=st.none() | st.floats(0.0, 256.0),
-        facts=st.none()
-        | st.builds(
-            LogStatus,
-            leader=st.sampled_from(["", "rover_1"]),
-            term=st.integers(0, 2**53),
-            commit=st.integers(0, 2**53),
-            index=st.integers(0, 2**53),
-            digest=st.sampled_from(["", "00ff"]),
-            stopped=st.sampled_from(["", "the disk of x.sqlite is full; nothing is lost"]),
-        ),
+        reports=st.tuples(LOGS, DECISIONS, BUNDLES, LEASES).map(lambda parts: sum(parts, ())),
         orders=st.none()
         | st.builds(
             OrdersStatus,
@@ -241,29 +276,6 @@ def test_a_command_that_nothing_can_follow_is_none(broken: float, index: int) ->
             armed=st.sampled_from(["armed", "disarming", "disarmed"]),
             fence=st.sampled_from(["", "inside", "outside"]),
         ),
-        decisions=st.lists(
-            st.builds(
-                Decided,
-                name=st.sampled_from(["meeting", "mission_2"]),
-                value=st.sampled_from(["", "abort", "-3.250 4.000"]),
-                view=st.integers(0, 2**53),
-                liars=NAMES,
-            ),
-            max_size=2,
-            unique_by=lambda decided: decided.name,
-        ).map(tuple),
-        cargo=st.none()
-        | st.builds(
-            BundleStatus,
-            name=st.sampled_from(["map", "plan_2"]),
-            number=st.integers(0, 2**53),
-            chunks=st.integers(0, 10**6),
-            of=st.integers(0, 10**6),
-            digest=st.sampled_from(["", "00ff"]),
-            index=st.integers(0, 2**53),
-            resumed=st.integers(0, 10**6),
-            named=NAMES,
-        ),
     )
 )
 def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
@@ -271,7 +283,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
     assert found is not None
     for name in ("reference", "desired", "velocity"):
         assert bits(getattr(found, name)) == bits(getattr(status, name)), name
-    for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "facts", "orders", "decisions", "cargo"):
+    for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders"):
         assert getattr(found, name) == getattr(status, name)
     assert [(each.name, bits(each.value), each.spread) for each in found.values] == [
         (each.name, bits(each.value), each.spread) for each in status.values

@@ -17,9 +17,8 @@ from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
 from swarm_consensus.run.options import Physics
 from swarm_consensus.scenario import Gust, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.simulation.physics.airframe import DEFAULT, airframe_of, hull_of
+from swarm_consensus.simulation.physics.airframe import DEFAULT, GRAVITY, airframe_of, hull_of
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.physics.multirotor import GRAVITY
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ
 from swarm_consensus.simulation.physics.rover import Build, build_of
 from swarm_consensus.simulation.physics.world import World

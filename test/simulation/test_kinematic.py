@@ -10,8 +10,8 @@ import pytest
 from swarm_consensus.robot.following import heading_of
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario, Sensors
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.simulation.physics.multirotor import GRAVITY
 from swarm_consensus.simulation.physics.point_bodies import ACCELERATION, LAG
 from swarm_consensus.simulation.physics.rotation import upright
 from swarm_consensus.simulation.physics.world import Truth

@@ -14,7 +14,7 @@ from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics import airframe, rover
-from swarm_consensus.simulation.physics.multirotor import GRAVITY as G
+from swarm_consensus.simulation.physics.airframe import GRAVITY as G
 from swarm_consensus.simulation.physics.multirotor import MultirotorControl
 from swarm_consensus.simulation.physics.rigid import RigidWorld
 

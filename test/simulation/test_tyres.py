@@ -10,8 +10,8 @@ import pytest
 from swarm_consensus.scenario import Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.physics import rover
+from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.driving import GRIP, Tyres
-from swarm_consensus.simulation.physics.multirotor import GRAVITY
 
 STEP = 1 / 240
 BUILD = rover.Build()

@@ -29,8 +29,8 @@ from swarm_consensus.robot.state import VelocityCommand
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import TWIST, WORLDS, first_text, read_numbers
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import PlacedRobot, place
+from swarm_consensus.scenario.reading.find import load
 
 TICK_S = 0.05  # period of the pilot state machine
 REPORT_S = 0.2  # period of the topic `vehicle`; changes are published at once

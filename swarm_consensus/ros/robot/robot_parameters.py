@@ -24,9 +24,9 @@ from swarm_consensus.robot.identity import Secrets, Trust
 from swarm_consensus.robot.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 
 Pace = Literal["lockstep", "clock"]
 Seal = Literal["identity", "group", "none", "simulated"]

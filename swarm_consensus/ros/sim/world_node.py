@@ -40,7 +40,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import execute, resolve, show
 from swarm_consensus.run.options import Options, Pace, Physics, usual_physics
 from swarm_consensus.run.terminal import terminal
-from swarm_consensus.scenario.find import find_world
+from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation.engine import Simulation
 
 _TRIES, _PAUSE_S = 20, 0.25  # for copying the storage of robots that are shutting down

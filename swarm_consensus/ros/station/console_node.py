@@ -41,8 +41,8 @@ from swarm_consensus.ros.station.ground_station import GroundStation
 from swarm_consensus.ros.station.journal_reader import JournalReader
 from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, listener
 from swarm_consensus.systems.shared_log.live import Call

@@ -36,7 +36,7 @@ from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.order_syntax import Goto, order
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
 from swarm_consensus.systems.operators.roles import ALWAYS, Body, Order, Ruling, sign

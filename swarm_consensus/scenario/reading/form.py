@@ -10,13 +10,15 @@ import operator
 import re
 import reprlib
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, cast
 
+import msgspec
 from msgspec import inspect
 
-from swarm_consensus.errors import nearest
+from swarm_consensus.errors import closest, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.partly import Partly
 
 SCENARIO = inspect.type_info(Scenario)
 _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?)?\s*")
@@ -163,3 +165,35 @@ def _literal_problem(name: str, value: Any, known: tuple[Any, ...]) -> str:
 def _key(key: Any) -> str:
     """Format a key so that a terminal can show it."""
     return key if isinstance(key, str) and key.isprintable() else spell(key)
+
+
+def valid_part(content: Any) -> Scenario:
+    """Return the valid part of a file's content, with a `Partly` for each invalid section."""
+    return cast("Scenario", next(_converted(content, Scenario), Partly({})))
+
+
+def _converted(value: Any, target: Any) -> Iterator[Any]:
+    """Yield a value converted to a type, or its valid part, or nothing."""
+    kind = inspect.type_info(target)
+    if next(problems(value, kind, ""), None) is None:
+        yield msgspec.convert(value, target)
+        return
+    if isinstance(kind, inspect.UnionType):
+        kind = next(member for member in kind.types if not isinstance(member, inspect.NoneType))
+    if isinstance(kind, inspect.StructType) and isinstance(value, dict):
+        yield Partly(dict(_valid_fields(value, kind.cls)))
+    elif isinstance(kind, inspect.ListType) and isinstance(kind.item_type, inspect.StructType):
+        struct = kind.item_type.cls
+        if isinstance(value, list):
+            yield [next(_converted(member, struct), Partly({})) for member in value]
+
+
+def _valid_fields(value: dict[Any, Any], struct: type[msgspec.Struct]) -> Iterator[tuple[str, Any]]:
+    fields = {field.name: field for field in msgspec.structs.fields(struct)}
+    # probably given under a misspelt key, so the default does not apply
+    misspelt = {closest(str(key), fields) for key in value if key not in fields}
+    for name, field in fields.items():
+        if name in value:
+            yield from ((name, each) for each in _converted(value[name], field.type))
+        elif not field.required and name not in misspelt:
+            yield name, field.default if field.default_factory is msgspec.NODEFAULT else field.default_factory()

@@ -9,11 +9,11 @@ import msgspec
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.partly import path_of, without
 from swarm_consensus.scenario.reading.degrees import InMetres
-from swarm_consensus.scenario.reading.form import form_problems, spell
-from swarm_consensus.scenario.reading.partly import legible, without
+from swarm_consensus.scenario.reading.form import form_problems, spell, valid_part
 from swarm_consensus.scenario.reading.system_keys import take_system_keys
-from swarm_consensus.scenario.reading.text import line_of, path_of, read, write
+from swarm_consensus.scenario.reading.text import line_of, read, write
 
 VERSION = 1
 
@@ -45,7 +45,7 @@ def parse(text: str, source: str, judged: bool = True) -> Scenario:
         content, problems = take_system_keys(content)
         metres = InMetres(content)
         problems += metres.problems + form_problems(metres.content)
-        scenario = legible(metres.content) if problems else msgspec.convert(metres.content, Scenario)
+        scenario = valid_part(metres.content) if problems else msgspec.convert(metres.content, Scenario)
         for path in metres.unread:
             scenario = without(scenario, path_of(path))
         problems += map(metres.worded, check(scenario))

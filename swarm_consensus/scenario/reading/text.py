@@ -8,14 +8,13 @@ from typing import Any
 import yaml
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.partly import path_of as path_of  # noqa: PLC0414
 
 _POWER = re.compile(r"[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML would read 1e-3 as text
 # Numbers as in YAML 1.2: 010 is ten, not eight, and 1:30 is not ninety.
 _WHOLE = re.compile(r"(?:[-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+)\Z")
 _POINT = re.compile(r"(?:[-+]?(?:[0-9]+\.[0-9]*|\.[0-9]+|\.(?:inf|Inf|INF))|\.(?:nan|NaN|NAN))\Z")
 _INT, _REAL = "tag:yaml.org,2002:int", "tag:yaml.org,2002:float"
-_PATH = re.compile(r"[^\s.\[\]]+(?:\.[^\s.\[\]]+|\[\d+\])*")
-_STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
 class _Loader(yaml.SafeLoader):
@@ -75,19 +74,6 @@ def write(content: Any) -> str:
     Other characters are escaped, because PyYAML loses some Unicode line breaks otherwise.
     """
     return str(yaml.dump(content, Dumper=_Dumper, sort_keys=False, default_flow_style=None))
-
-
-def path_of(sentence: str) -> list[str | int]:
-    """Return the path of the field that begins a sentence.
-
-    Examples
-    --------
-    >>> path_of("robots[2].speed_m_s is 9, must be at most 0.6")
-    ['robots', 2, 'speed_m_s']
-    """
-    path = _PATH.match(sentence)
-    steps = _STEP.finditer(path.group() if path else "")
-    return [step[2].rstrip(":") if step[1] is None else int(step[1]) for step in steps]
 
 
 def line_of(sentence: str, node: yaml.Node | None) -> int | None:

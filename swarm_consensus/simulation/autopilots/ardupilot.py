@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTraits
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
@@ -22,7 +23,6 @@ from swarm_consensus.simulation.autopilots.firmware import (
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.simulation.physics.multirotor import Vector
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 

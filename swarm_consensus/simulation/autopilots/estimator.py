@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.autopilots.drift import SensorDrift
-from swarm_consensus.simulation.physics.multirotor import Vector
 
 ZERO: Vector = (0.0, 0.0, 0.0)
 GATE = 3.8  # m: ArduCopter's innovation test ratio was 1.34 for a GNSS step of 5 m, and 7.6 for one of 30 m

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.geodesy import GeoPlace
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Sortie
@@ -17,7 +18,6 @@ from swarm_consensus.simulation.autopilots.estimator import ZERO, Estimator, Est
 from swarm_consensus.simulation.autopilots.guidance import Guidance
 from swarm_consensus.simulation.autopilots.local_frame import LocalFrame
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.simulation.physics.multirotor import Vector
 from swarm_consensus.simulation.physics.touchdown import TOUCHING, resting_height
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track

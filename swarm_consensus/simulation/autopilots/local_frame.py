@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.geodesy import GeoPlace, from_origin
-from swarm_consensus.simulation.physics.multirotor import Vector
 from swarm_consensus.vehicles.mavlink.frames import Projection
 
 _SPAN = 100.0  # m, over which the projection is linearised

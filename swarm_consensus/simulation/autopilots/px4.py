@@ -9,6 +9,7 @@ import math
 import struct
 from collections.abc import Sequence
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.simulation.autopilots.estimator import ZERO, EstimatorTraits
 from swarm_consensus.simulation.autopilots.firmware import (
     ACCEPTED,
@@ -26,7 +27,6 @@ from swarm_consensus.simulation.autopilots.firmware import (
 )
 from swarm_consensus.simulation.autopilots.guidance import limited
 from swarm_consensus.simulation.autopilots.message import MavlinkMessage
-from swarm_consensus.simulation.physics.multirotor import Vector
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import Fly, Stay, Track
 

@@ -9,9 +9,12 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from typing import Final
 
+from swarm_consensus.arrays import Vector
 from swarm_consensus.robot.vehicle import VehicleModel
-from swarm_consensus.simulation.physics.multirotor import GRAVITY, Vector
+
+GRAVITY: Final = 9.81  # m/s^2
 
 # The default `multirotor`. Its torque-to-thrust ratio is four times that in Bitcraze's firmware, and mass, arm and
 # inertia are those of an older model. Changing them would change every published run that uses this vehicle.

@@ -5,14 +5,15 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Final
 
+from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import Response
-from swarm_consensus.simulation.physics.multirotor import GRAVITY, MultirotorControl, tilted
+from swarm_consensus.simulation.physics.multirotor import MultirotorControl, tilted
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 
 if TYPE_CHECKING:
+    from swarm_consensus.arrays import Vector
     from swarm_consensus.robot.vehicle import VehicleModel
     from swarm_consensus.simulation.physics.airframe import Airframe
-    from swarm_consensus.simulation.physics.multirotor import Vector
 
 _TILT: Final = GRAVITY  # m/s^2, maximum horizontal acceleration: a tilt of 45 degrees
 _CLIMB: Final = 6.0  # m/s^2, maximum vertical acceleration

@@ -13,9 +13,10 @@ from swarm_consensus.errors import SwarmError
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
 from swarm_consensus.simulation.physics.driving import Tyres
-from swarm_consensus.simulation.physics.multirotor import GRAVITY, Wrench
+from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
 from swarm_consensus.simulation.physics.scenery import PITCH, VIEW, camera
 

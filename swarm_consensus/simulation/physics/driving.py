@@ -10,8 +10,9 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.inertia import RoverResponse
-from swarm_consensus.simulation.physics.multirotor import GRAVITY, Wrench
+from swarm_consensus.simulation.physics.multirotor import Wrench
 from swarm_consensus.simulation.physics.rover import build_of
 
 if TYPE_CHECKING:

@@ -8,12 +8,10 @@ uses its estimate.
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import Final, TypeAlias
 
-if TYPE_CHECKING:
-    from swarm_consensus.simulation.physics.airframe import Airframe
-
-GRAVITY: Final = 9.81  # m/s^2
+from swarm_consensus.arrays import Vector
+from swarm_consensus.simulation.physics.airframe import GRAVITY, Airframe
 
 _TILT: Final = 5.5  # m/s^2, maximum horizontal acceleration: a tilt of 29 degrees
 _CLIMB: Final = 5.0  # m/s^2, maximum vertical acceleration
@@ -22,7 +20,6 @@ _DRIFT_GAIN: Final = 3.0  # 1/s^2, integral gain: removes the steady-state error
 _DRIFT_ERROR: Final = 0.2  # m/s, a larger error is a manoeuvre, not drift
 _DRIFT_MOST: Final = 1.5  # m/s^2
 
-Vector: TypeAlias = tuple[float, float, float]
 Wrench: TypeAlias = tuple[Vector, Vector]  # force, N, and torque, N m, on a body, world frame
 
 

@@ -111,7 +111,7 @@ class Docks(Device):
 
     def seen(self) -> Mapping[str, Any]:
         """Return what each dock observed."""
-        return {"docks": self._views}
+        return {"observations": self._views}
 
     def look(self, frames: Sequence[bytes | None], position: Array, alive: NDArray[np.bool_]) -> tuple[DockView, ...]:
         """Decide which robots receive power, and return what each dock observed.

@@ -19,6 +19,8 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.charging.battery_judge import BatteryJudge
+from swarm_consensus.systems.charging.device import DockView
+from swarm_consensus.systems.charging.status import GrantedLeases, Permit
 
 VISIT = 0.6  # m; a robot whose true centre is this close to a patrol point visits it
 
@@ -64,9 +66,10 @@ class DockJudge(Judge):
     def look(self, record: TickRecord) -> None:
         self._time = record.time
         self._see_patrol(record)
-        if not record.docks:
+        views = record.observed(DockView)
+        if not views:
             return
-        self._see_docks(record)
+        self._see_docks(record, views)
         for robot in np.flatnonzero(self._alive & ~record.alive).tolist():
             self._out.pop(robot, None)  # after a restart its log is empty at first, which proves nothing about permits
             for queue, token in self._owned(robot):
@@ -75,10 +78,10 @@ class DockJudge(Judge):
         self._alive = record.alive
         for robot, status in enumerate(record.status):
             if status is not None and record.alive[robot]:
-                self._permits[robot] = status.permits
+                self._permits[robot] = tuple(status.reports_of(Permit))
         self._held = {
             (dock.name, token): robot
-            for dock, sight in zip(self._scenario.docks, record.docks, strict=True)
+            for dock, sight in zip(self._scenario.docks, views, strict=True)
             for robot, token in sight.held
         }
         self._see_reclaims(record)
@@ -89,10 +92,10 @@ class DockJudge(Judge):
             return [right for right, holder in self._held.items() if holder == robot]
         return [(permit.queue, permit.token) for permit in self._permits.get(robot, ())]
 
-    def _see_docks(self, record: TickRecord) -> None:
+    def _see_docks(self, record: TickRecord, views: list[DockView]) -> None:
         rate = self._scenario.control.rate_hz
-        self.on.append([len(sight.on) for sight in record.docks])
-        for dock, sight in zip(self._scenario.docks, record.docks, strict=True):
+        self.on.append([len(sight.on) for sight in views])
+        for dock, sight in zip(self._scenario.docks, views, strict=True):
             self.stale += sight.stale
             self.refused += len(sight.refused)
             for robot in sight.who:
@@ -108,7 +111,7 @@ class DockJudge(Judge):
     def _see_reclaims(self, record: TickRecord) -> None:
         """Detect when a running robot, or the dock, stops listing a crashed holder's lease."""
         reported = {
-            robot: set(status.out)
+            robot: {*status.out} | {token for granted in status.reports_of(GrantedLeases) for token in granted.tokens}
             for robot, status in enumerate(record.status)
             if status is not None and record.alive[robot]
         }

@@ -19,7 +19,7 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.quorum import byzantine_quorum
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.decisions.configuration import question_of, ring_of
 from swarm_consensus.systems.decisions.decisions import file_of, read_ballot

@@ -44,4 +44,4 @@ class DecisionsComponent(SystemComponent):
         return self.decisions.place
 
     def status(self) -> Mapping[str, Any]:
-        return {"decisions": self.decisions.status(self._robot.config.names)}
+        return {"reports": self.decisions.status(self._robot.config.names)}

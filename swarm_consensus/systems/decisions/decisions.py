@@ -22,7 +22,6 @@ from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.robot.state import Decided
 from swarm_consensus.systems.decisions.fragments import FragmentInbox, cut, read
 from swarm_consensus.systems.decisions.replicas import (
     ABORT,
@@ -38,6 +37,7 @@ from swarm_consensus.systems.decisions.replicas import (
     read_place,
     spell,
 )
+from swarm_consensus.systems.decisions.status import Decided
 
 WAITING = 256  # fragments queued for the mesh; the oldest are dropped, and retransmitted later
 

@@ -17,6 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.decisions.configuration import named
+from swarm_consensus.systems.decisions.status import Decided
 
 _ROUND_OFF = 1e-9
 
@@ -48,7 +49,7 @@ class DecisionsJudge(Judge):
         self._now = {key: value for key, value in self._now.items() if record.alive[key[1]]}
         for robot in self._honest:
             status = record.status[robot]
-            for reported in status.decisions if status is not None and record.alive[robot] else ():
+            for reported in status.reports_of(Decided) if status is not None and record.alive[robot] else ():
                 self._now[reported.name, robot] = reported.value
                 if reported.value:
                     self._note_value(record.time, robot, reported.name, reported.value)

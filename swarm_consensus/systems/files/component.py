@@ -62,4 +62,5 @@ class FilesComponent(SystemComponent):
         return self.bundles.take(room)
 
     def status(self) -> Mapping[str, Any]:
-        return {"cargo": self.bundles.status(self._names)}
+        report = self.bundles.status(self._names)
+        return {} if report is None else {"reports": (report,)}

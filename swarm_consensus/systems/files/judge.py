@@ -9,13 +9,13 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
-from swarm_consensus.robot.state import BundleStatus
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.decisions.configuration import named
 from swarm_consensus.systems.files.configuration import data_of
 from swarm_consensus.systems.files.distribution import digest_of
+from swarm_consensus.systems.files.status import BundleStatus
 
 
 class BundleJudge(Judge):
@@ -39,8 +39,8 @@ class BundleJudge(Judge):
         for robot, status in enumerate(record.status):
             if status is None or not record.alive[robot]:
                 continue
-            if status.cargo is not None:
-                self._note(record.time, robot, status.cargo)
+            for bundle in status.reports_of(BundleStatus):
+                self._note(record.time, robot, bundle)
         for robot in np.flatnonzero(self._alive & ~record.alive).tolist():
             self._last.pop(robot, None)  # only its status after a restart counts
         self._alive = record.alive

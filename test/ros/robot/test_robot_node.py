@@ -44,7 +44,7 @@ from swarm_consensus.ros.sim.hosting import host
 from swarm_consensus.ros.sim.process_manager import ForeignProcesses
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import frame_to_ros, pack_texts
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 

@@ -26,7 +26,6 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.identity import Secrets, Trust
-from swarm_consensus.robot.state import Decided
 from swarm_consensus.systems.decisions.component import DecisionsComponent
 from swarm_consensus.systems.decisions.decisions import (
     DecisionsConfig,
@@ -55,6 +54,7 @@ from swarm_consensus.systems.decisions.replicas import (
     read_place,
     spell,
 )
+from swarm_consensus.systems.decisions.status import Decided
 
 # fragmentation
 
@@ -330,5 +330,5 @@ def test_a_robot_does_what_was_decided(orders, at, value: bytes, mode: str) -> N
     robot = Agent(config, secrets=Secrets(KEYS[0], 1, MemoryMarks()))
     response = [robot.tick(at(tick)) for tick in range(1, 10)][-1]
     assert response.status
-    assert (response.status.mode, response.status.decisions) == (mode, (Decided("q", value.decode()),))
+    assert (response.status.mode, response.status.reports) == (mode, (Decided("q", value.decode()),))
     assert response.command.linear.any() == (value == COMMIT)

@@ -17,7 +17,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.network.gossip import FileChunk
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.folder_disk import FolderDisk
-from swarm_consensus.robot.state import BundleStatus, Decided, Status
+from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
@@ -27,9 +27,11 @@ from swarm_consensus.systems.decisions.configuration import question_of
 from swarm_consensus.systems.decisions.decisions import file_of
 from swarm_consensus.systems.decisions.judge import DecisionsJudge
 from swarm_consensus.systems.decisions.replicas import COMMIT, VotingRecord
+from swarm_consensus.systems.decisions.status import Decided
 from swarm_consensus.systems.files.configuration import data_of
 from swarm_consensus.systems.files.distribution import digest_of as bundle_digest
 from swarm_consensus.systems.files.judge import BundleJudge
+from swarm_consensus.systems.files.status import BundleStatus
 
 WORLD = """
 file_version: 1
@@ -71,7 +73,7 @@ def record(time: float, status: Iterable[Status | None], alive: Iterable[bool] =
 def status(decided: Decided | None = None, cargo: BundleStatus | None = None, active: tuple[str, ...] = ()) -> Status:
     zero = np.zeros(3)
     decisions = () if decided is None else (decided,)
-    return Status("moving", zero, zero, zero, (), (), active, 0, decisions=decisions, cargo=cargo)
+    return Status("moving", zero, zero, zero, (), (), active, 0, reports=(*decisions, cargo) if cargo else decisions)
 
 
 class Watch:

@@ -16,8 +16,8 @@ from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Expect, Scenario
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord

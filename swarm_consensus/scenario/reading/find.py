@@ -1,0 +1,79 @@
+"""Finds and loads world files."""
+
+from __future__ import annotations
+
+import os
+import sys
+from pathlib import Path
+
+from swarm_consensus.errors import InputError, nearest
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.reading.loading import parse
+from swarm_consensus.scenario.text_file import read_text
+
+
+def folders() -> list[Path]:
+    """Return the folders that hold worlds: here, the source checkout, and where the package was installed."""
+    share = Path("share") / "swarm_consensus" / "worlds"
+    checkout = Path(__file__).resolve().parents[3]
+    prefixes = [Path(prefix) for prefix in os.environ.get("AMENT_PREFIX_PATH", "").split(os.pathsep) if prefix]
+    candidates = [Path("worlds"), *([checkout / "worlds"] if (checkout / "setup.py").exists() else [])]
+    candidates += [prefix / share for prefix in [*prefixes, Path(sys.prefix)]]
+    return [folder for folder in candidates if folder.is_dir()]
+
+
+def worlds() -> list[Path]:
+    """Return all worlds that can be named without a path, the first of each name, sorted by name."""
+    found: dict[str, Path] = {}
+    for folder in folders():
+        for path in sorted(folder.glob("*.yaml")):
+            found.setdefault(path.stem, path)
+    return [found[name] for name in sorted(found)]
+
+
+def find_world(name: str | Path) -> Path:
+    """Return the file of a world, given its path or its name, or raise `InputError` with the nearest spelling.
+
+    A file takes precedence over a name. A folder with a world's name does not hide that world.
+    """
+    path = Path(name)
+    if _is_file(path):
+        return path
+    known = {world.stem: world for world in worlds()}
+    if str(name) in known:
+        return known[str(name)]
+    if path.suffix or path.parent != Path() or os.path.isdir(path):
+        raise InputError([_unreadable(path)])
+    raise InputError([f"there is no world {str(name)!r}{nearest(str(name), known)}"])
+
+
+def load(path: str | Path, judged: bool = True) -> Scenario:
+    """Read a world file as `swarm_consensus.scenario.reading.loading.parse` does, or raise `InputError`."""
+    path = Path(path)
+    if not _is_file(path):
+        raise InputError([_unreadable(path)])
+    return parse(read_text(path), str(path), judged)
+
+
+def _is_file(path: Path) -> bool:
+    """Return whether the path is a file or a pipe; False for an invalid name."""
+    return os.path.exists(path) and not os.path.isdir(path)
+
+
+def _unreadable(path: Path) -> str:
+    """Explain why a path is not a file, with the nearest name in its folder."""
+    if os.path.isdir(path):
+        files = sorted(file.name for file in path.glob("*.yaml"))
+        return f"{path}: a folder, must be a file{': one of ' + ', '.join(files) if files else ''}"
+    if not os.path.isdir(path.parent):
+        return f"{path}: there is no folder {path.parent}"
+    shipped = next((f"; the world of that name is {world}" for world in worlds() if world.stem == path.name), "")
+    return f"{path}: no such file{shipped or nearest(path.name, sorted(_names(path.parent)))}"
+
+
+def _names(folder: Path) -> list[str]:
+    """Return the entries of a folder; none if it is unreadable."""
+    try:
+        return [entry.name for entry in folder.iterdir()]
+    except OSError:
+        return []

@@ -1,0 +1,37 @@
+"""The replicated log's part of a robot's status."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import asdict, dataclass
+
+from swarm_consensus.robot.state import Report
+
+
+@dataclass(frozen=True, slots=True)
+class LogStatus(Report):
+    """The state of the replicated log on one robot."""
+
+    leader: str  # leader of the current term; '' if unknown
+    term: int
+    commit: int  # commit index
+    index: int  # index of the last applied command
+    digest: str  # hexadecimal hash of all commands up to that index
+    stopped: str = ""  # why this replica has stopped
+    waits: str = ""  # why it, or every replica, cannot vote yet
+
+    def entries(self) -> dict[str, str]:
+        return {f"log_{name}": str(value) for name, value in asdict(self).items()}
+
+    def recorded(self) -> dict[str, str]:
+        return {f"log {name}": str(value) for name, value in asdict(self).items()}
+
+
+def read(entries: Mapping[str, str]) -> Iterator[Report]:
+    """Yield the report whose keys are among the entries of a status, if there is one."""
+    if any(key.startswith("log_") for key in entries):
+        term, commit, index = (int(entries[f"log_{name}"]) for name in ("term", "commit", "index"))
+        waits = entries.get("log_waits", "")  # robots of 0.1.0 do not report it
+        yield LogStatus(
+            entries["log_leader"], term, commit, index, entries["log_digest"], entries["log_stopped"], waits
+        )
