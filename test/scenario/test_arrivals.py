@@ -18,7 +18,7 @@ LONGEST = 4 - 0.1 - 2 * 0.18  # m, longest link between two rovers: radio.range_
 REACH = 0.18  # m, a rover's tracking error bound
 
 
-def sent(within: float | None = 0.3, goals: dict[str, list[float]] | None = None, **parts: Any) -> list[str]:
+def goal_problems(within: float | None = 0.3, goals: dict[str, list[float]] | None = None, **parts: Any) -> list[str]:
     """Return the problems of a scenario that expects its robots to arrive near their goals."""
     mission = {"behaviour": "go_to", "goals_m": {"a": [-1, 0], "b": [1, 0]} if goals is None else goals}
     expect = {} if within is None else {"arrived_within_m": within}
@@ -26,91 +26,94 @@ def sent(within: float | None = 0.3, goals: dict[str, list[float]] | None = None
 
 
 def test_goals_within_link_range_are_accepted() -> None:
-    assert sent() == []
+    assert goal_problems() == []
 
 
 def test_goals_beyond_link_range_are_rejected_with_the_distances() -> None:
-    (problem,) = sent(goals={"a": [-4, 0], "b": [4, 0]})
+    (problem,) = goal_problems(goals={"a": [-4, 0], "b": [4, 0]})
     assert problem == (
-        "expect.arrived_within_m is 0.3, but 'a' and 'b' are to be 8.00 m apart with nobody between, "
-        f"and links hold up to {LONGEST:.2f} m; control.redundancy 0 would do without links"
+        "expect.arrived_within_m is 0.3, but 'a' and 'b' would end 8.00 m apart with no relay between them, "
+        f"and the longest link is {LONGEST:.2f} m; move them closer together, increase radio.range_m, or set "
+        "control.redundancy to 0"
     )
 
 
 @pytest.mark.parametrize(("beyond", "problems"), [(-0.01, 0), (0.01, 1)])
 def test_goal_distance_bound_is_the_link_length_plus_both_tolerances(beyond: float, problems: int) -> None:
     away = LONGEST + 2 * (0.3 + REACH) + beyond
-    assert len(sent(goals={"a": [0, 0], "b": [away, 0]})) == problems
+    assert len(goal_problems(goals={"a": [0, 0], "b": [away, 0]})) == problems
 
 
 def test_any_goals_are_accepted_without_an_arrival_expectation_or_without_links() -> None:
     far = {"a": [-4, 0], "b": [4, 0]}
-    assert sent(None, far) == []
-    assert sent(goals=far, control={"redundancy": 0}) == []
+    assert goal_problems(None, far) == []
+    assert goal_problems(goals=far, control={"redundancy": 0}) == []
 
 
 def test_robots_without_a_goal_count_as_relays() -> None:
     robots = [rover("a", 0, 0), rover("b", 1, 0), rover("c", 2, 0)]
-    assert sent(goals={"a": [-4, 0], "b": [4, 0]}, robots=robots) == []
+    assert goal_problems(goals={"a": [-4, 0], "b": [4, 0]}, robots=robots) == []
 
 
 def test_failed_robots_need_not_arrive() -> None:
     far = {"a": [-4, 0], "b": [4, 0]}
-    assert sent(goals=far, faults=[{"robot": "b", "crash_s": 5}]) == []
-    assert len(sent(goals=far, faults=[{"robot": "b", "crash_s": 5, "restart_s": 6}])) == 1
+    assert goal_problems(goals=far, faults=[{"robot": "b", "crash_s": 5}]) == []
+    assert len(goal_problems(goals=far, faults=[{"robot": "b", "crash_s": 5, "restart_s": 6}])) == 1
 
 
 def test_radio_blocking_wall_between_goals_is_rejected() -> None:
     goals = {"a": [-1.5, 3], "b": [1.5, 3]}
     wall = box(-1, 1, 1, 5)
-    assert sent(goals=goals, obstacles=[wall]) == []
-    (problem,) = sent(goals=goals, obstacles=[wall], radio={"range_m": 4, "walls": "block"})
-    assert "'a' and 'b' are to be 3.00 m apart with nobody between, and a wall between them blocks the radio" in problem
+    assert goal_problems(goals=goals, obstacles=[wall]) == []
+    (problem,) = goal_problems(goals=goals, obstacles=[wall], radio={"range_m": 4, "walls": "block"})
+    assert "'b' would end 3.00 m apart with no relay between them, and a wall blocks their line of sight" in problem
     flying = [drone("a", 0, 0, 1), drone("b", 1, 0, 1)]
-    assert sent(goals=goals, obstacles=[wall], radio={"range_m": 4, "walls": "block"}, robots=flying) == []
+    assert goal_problems(goals=goals, obstacles=[wall], radio={"range_m": 4, "walls": "block"}, robots=flying) == []
 
 
 @pytest.mark.parametrize(("end", "problems"), [(0.47, 0), (0.55, 1), (3.0, 1)])
 def test_thin_wall_separates_goals_unless_there_is_line_of_sight_past_its_end(end: float, problems: int) -> None:
     goals = {"a": [1, 0], "b": [3.2, 0]}  # each robot may be 0.3 m plus its tracking error bound, 0.18 m, off its goal
-    assert len(sent(goals=goals, obstacles=[box(2, -3, 2.2, end)], radio={"range_m": 4, "walls": "block"})) == problems
+    assert (
+        len(goal_problems(goals=goals, obstacles=[box(2, -3, 2.2, end)], radio={"range_m": 4, "walls": "block"}))
+        == problems
+    )
 
 
 def test_a_goal_at_a_wall_is_refused_unless_it_can_be_flown_over() -> None:
     goals = {"a": [0, 0], "b": [1.05, 3]}
     low = box(1.1, 2, 2, 4, 0.5)
-    (problem,) = sent(0.1, goals=goals, obstacles=[low])
-    assert "the goal of 'b', [1.05, 3], is too near to a wall or the fence: a rover stays 0.38 m clear" in problem
-    assert sent(0.2, goals=goals, obstacles=[low]) == []
-    assert sent(0.1, goals=goals, obstacles=[low], robots=[rover("a", 0, 0), drone("b", 1, 0, 1)]) == []
+    (problem,) = goal_problems(0.1, goals=goals, obstacles=[low])
+    assert "the goal of 'b', [1.05, 3], is too close to a wall or the geofence: a rover needs 0.38 m" in problem
+    assert goal_problems(0.2, goals=goals, obstacles=[low]) == []
+    assert goal_problems(0.1, goals=goals, obstacles=[low], robots=[rover("a", 0, 0), drone("b", 1, 0, 1)]) == []
 
 
 @pytest.mark.parametrize(("gap", "problems"), [(0.7, 1), (0.8, 0)])
 def test_goal_behind_walls_needs_a_passage_as_wide_as_the_robot(gap: float, problems: int) -> None:
     goals = {"a": [0, 0], "b": [4, 0]}
     walls = [box(2, -5, 2.5, -gap / 2), box(2, gap / 2, 2.5, 5)]
-    found = sent(goals=goals, obstacles=walls, radio={"range_m": 9})
+    found = goal_problems(goals=goals, obstacles=walls, radio={"range_m": 9})
     assert len(found) == problems
     assert all(
-        "the goal of 'b', [4, 0], is behind walls: no way leads there that is 0.76 m wide" in problem
-        for problem in found
+        "the goal of 'b', [4, 0], is unreachable: there is no path that is 0.76 m wide" in problem for problem in found
     )
     flying = [rover("a", 0, 0), drone("b", 1, 0, 1)]
     low = [box(2, -5, 2.5, 5, 1.0)]
-    assert sent(goals=goals, obstacles=low, radio={"range_m": 9}, robots=flying) == []
+    assert goal_problems(goals=goals, obstacles=low, radio={"range_m": 9}, robots=flying) == []
 
 
 def test_rover_goals_closer_than_the_separation_are_rejected() -> None:
-    (problem,) = sent(0.05, goals={"a": [0, 0], "b": [0.2, 0]})
-    assert "'a' and 'b' are to be 0.20 m apart, and rovers keep 0.72 m" in problem
+    (problem,) = goal_problems(0.05, goals={"a": [0, 0], "b": [0.2, 0]})
+    assert "the goals of 'a' and 'b' are 0.20 m apart, and the minimum separation is 0.72 m" in problem
 
 
 def test_rovers_with_a_shared_goal_need_enough_area() -> None:
     mission = {"behaviour": "rendezvous", "goal_m": [0, 0]}
     many = {"robots": [group("r", 12, polygon=[[-3, -3], [3, -3], [3, 3], [-3, 3]])], "mission": mission}
-    (problem,) = sent(0.3, **many)
-    assert "12 rovers with one goal, [0, 0], take up at least" in problem
-    assert sent(1.5, **many) == []
+    (problem,) = goal_problems(0.3, **many)
+    assert "12 rovers with the same goal, [0, 0], need a radius of at least" in problem
+    assert goal_problems(1.5, **many) == []
 
 
 @pytest.mark.parametrize(("apart", "problems"), [(4.0, 0), (5.0, 1)])
@@ -118,7 +121,7 @@ def test_a_formation_wider_than_its_links_is_refused(apart: float, problems: int
     mission = {"behaviour": "formation", "slots_m": [[0, 0], [apart, 0]]}
     found = check(scenario(mission=mission, expect={"formation_error_m": 0.2}))
     assert len(found) == problems
-    assert all("mission.slots_m[0] and [1] are 5.00 m apart with no place between" in problem for problem in found)
+    assert all("mission.slots_m[0] and [1] are 5.00 m apart with no slot between" in problem for problem in found)
 
 
 @pytest.mark.slow

@@ -41,7 +41,7 @@ def test_equivalent_spellings_parse_to_the_same_values(before: str, after: str) 
 
 def test_a_rover_does_not_start_in_the_air() -> None:
     with pytest.raises(
-        InputError, match=r"robots\[0\].position_m is .*, but a rover stands on the ground: leave out 1.5"
+        InputError, match=r"robots\[0\].position_m is .*, but a rover is a ground vehicle; remove the altitude, 1.5"
     ):
         typed("[-7, -2]", "[-7, -2, 1.5]")
 

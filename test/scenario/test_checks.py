@@ -59,8 +59,8 @@ def test_a_robot_alone_needs_no_link() -> None:
 
 
 SHAPES: list[tuple[dict[str, Any], str]] = [
-    ({"bounds_m": []}, "bounds_m has 0 corners, must have at least 3 (or 2 opposite ones)"),
-    ({"bounds_m": [[0, 0]]}, "bounds_m has 1 corners, must have at least 3 (or 2 opposite ones)"),
+    ({"bounds_m": []}, "bounds_m has 0 corners, must have at least 3 (or 2 opposite corners of a rectangle)"),
+    ({"bounds_m": [[0, 0]]}, "bounds_m has 1 corners, must have at least 3 (or 2 opposite corners of a rectangle)"),
     (
         {"bounds_m": [[5, 5], [-5, -5]]},
         "bounds_m has the corners [5.0, 5.0] and [-5.0, -5.0], the first must be south-west of the second",
@@ -87,48 +87,51 @@ SHAPES: list[tuple[dict[str, Any], str]] = [
         "robots[0].spawn.polygon_m must not cross or touch itself: Self-intersection[1 1]",
     ),
     ({"altitude_m": [3, 1]}, "altitude_m is [3, 1], the first must be below the second"),
-    ({"altitude_m": [1, 1.3]}, "altitude_m is 0.3 m high, a multirotor strays by up to 0.2 m either way"),
+    (
+        {"altitude_m": [1, 1.3]},
+        "altitude_m spans 0.3 m, must span at least 0.4 m: a multirotor may be up to 0.2 m above",
+    ),
     ({"altitude_m": [-1, 3]}, "altitude_m begins at -1, must be at least 0.07, the radius of a multirotor"),
 ]
 
 FORM = "must be one of the two: a robot has name and position_m; a group has group, count and spawn"
 ROBOTS: list[tuple[dict[str, Any], str]] = [
-    ({"robots": []}, "robots is empty, must hold at least one"),
-    ({"robots": [rover("a", 0, 0), rover("a", 1, 0)]}, "robots[1] makes a robot 'a', as robots[0] does already"),
-    ({"robots": [group("r"), rover("r_1", 4, 4)]}, "robots[1] makes a robot 'r_1', as robots[0] does already"),
+    ({"robots": []}, "robots is empty, must list at least one robot"),
+    ({"robots": [rover("a", 0, 0), rover("a", 1, 0)]}, "robots[1] repeats the robot name 'a' of robots[0]"),
+    ({"robots": [group("r"), rover("r_1", 4, 4)]}, "robots[1] repeats the robot name 'r_1' of robots[0]"),
     ({"robots": [rover("a", 0, 0, group="r")]}, f"robots[0] has both name and group, {FORM}"),
     ({"robots": [{"vehicle": "rover"}]}, f"robots[0] has neither name nor group, {FORM}"),
     ({"robots": [{"vehicle": "rover", "name": "a"}]}, "robots[0].position_m is missing"),
     ({"robots": [{"vehicle": "rover", "group": "r", "count": 2}]}, "robots[0].spawn is missing"),
     (
         {"robots": [rover("a b", 0, 0)]},
-        "robots[0].name is 'a b', which can't be a ROS namespace; use letters, digits and _",
+        "robots[0].name is 'a b', which is not a valid ROS namespace; use letters, digits and _",
     ),
     (
         {"robots": [rover("3a", 0, 0)]},
-        "robots[0].name is '3a', which can't be a ROS namespace; use letters, digits and _",
+        "robots[0].name is '3a', which is not a valid ROS namespace; use letters, digits and _",
     ),
     (
         {"robots": [rover("ä", 0, 0)]},
-        "robots[0].name is 'ä', which can't be a ROS namespace; use letters, digits and _",
+        "robots[0].name is 'ä', which is not a valid ROS namespace; use letters, digits and _",
     ),
-    ({"robots": [rover("a" * 65, 0, 0)]}, "robots[0].name has 65 letters, must have at most 64"),
+    ({"robots": [rover("a" * 65, 0, 0)]}, "robots[0].name has 65 characters, must have at most 64"),
     ({"robots": [drone("a", 0, 0)]}, "robots[0].position_m has 2 numbers, must be [x, y, z] for a multirotor"),
     (
         {"robots": [{**rover("a", 0, 0), "position_m": [0, 0, 1]}]},
-        "robots[0].position_m is [0.0, 0.0, 1.0], but a rover stands on the ground: leave out 1",
+        "robots[0].position_m is [0.0, 0.0, 1.0], but a rover is a ground vehicle; remove the altitude, 1",
     ),
     ({"robots": [rover("a", 0, 0, speed_m_s=0.7)]}, "robots[0].speed_m_s is 0.7, must be at most 0.6 for a rover"),
     (
         {"robots": [rover("a", 0, 0, sensors={"position_std_m": 0.03})]},
-        "robots[0].sensors.position_std_m is 0.03: 3 of them are 0.09 m, must be below the 0.08 m by",
+        "robots[0].sensors.position_std_m is 0.03, must be below 0.0267: 3 standard deviations must fit into",
     ),
     ({"robots": [group("r", 200), group("s", 57)]}, "robots has 257 robots, must have at most 256"),
 ]
 
 RELATIONS: list[tuple[dict[str, Any], str]] = [
-    ({"name": "../up"}, "name is '../up', must be up to 64 letters, digits, _ and -: run folders"),
-    ({"control": {"rate_hz": 50}}, "control.rate_hz is 50, must divide the physics' 240"),
+    ({"name": "../up"}, "name is '../up', must be up to 64 letters, digits, _ and -, a letter or digit first"),
+    ({"control": {"rate_hz": 50}}, "control.rate_hz is 50, must divide the physics rate of 240 Hz"),
     ({"control": {"gain_1_s": 21}}, "control.gain_1_s is 21, must be at most rate_hz, which is 20"),
     ({"control": {"max_age_s": 5}}, "control.max_age_s is 5, must be below lost_after_s, which is 5"),
     ({"control": {"max_age_s": 0.05}}, "control.max_age_s is 0.05, must be above 1 / rate_hz, which is 0.05"),
@@ -150,8 +153,8 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
         # S = 2 (0.18 + 0.18); the link: 1.1 - 0.1 - 2 * 0.18
         {"radio": {"range_m": 1.1}},
         (
-            "radio.range_m is 1.1: a rover and a rover keep at least 0.72 m apart, which must be below the longest "
-            "link, range_m - margin_m - tracking = 1.1 - 0.1 - 0.36 = 0.64 m"
+            "radio.range_m is 1.1, must be at least 1.19: the minimum separation of a rover and a rover, 0.72 m, must "
+            "be below the longest link, range_m - margin_m - tracking error = 1.1 - 0.1 - 0.36 = 0.64 m"
         ),
     ),
     (
@@ -164,7 +167,7 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"radio": partition()},
-        "radio.partitions[0].groups is empty, must hold at least one: the group that is cut off from all",
+        "radio.partitions[0].groups is empty, must list at least one group of robots to cut off",
     ),
     (
         {"faults": [{"robot": "a", "crash_s": 3, "restart_s": 3}]},
@@ -178,13 +181,13 @@ RELATIONS: list[tuple[dict[str, Any], str]] = [
     (
         # the order in the file is irrelevant: the robot crashes at 1 s and is off until 3 s
         {"faults": [{"robot": "a", "crash_s": 2}, {"robot": "a", "crash_s": 1, "restart_s": 3}]},
-        "faults[0].crash_s is 2, while 'a' is still off from an earlier crash",
+        "faults[0].crash_s is 2, but 'a' is still down after an earlier crash",
     ),
     (
         {"expect": {"by_s": 11, "arrived_within_m": 1}},
         "expect.by_s is 11, must be at most duration_s, which is 10",
     ),
-    ({"expect": {"by_s": 5}}, "expect.by_s says by when, but expect.arrived_within_m is missing"),
+    ({"expect": {"by_s": 5}}, "expect.by_s is given, but no expectation uses this deadline"),
 ]
 
 REFERENCES: list[tuple[dict[str, Any], str]] = [
@@ -203,11 +206,11 @@ REFERENCES: list[tuple[dict[str, Any], str]] = [
     ({"radio": partition([])}, "radio.partitions[0].groups[0] is empty, must name at least one robot"),
     (
         {"radio": partition(["a"], ["b", "a"])},
-        "radio.partitions[0].groups[1] has 'a', which radio.partitions[0].groups[0] has already",
+        "radio.partitions[0].groups[1] has 'a', which is already in radio.partitions[0].groups[0]",
     ),
     (
         {"robots": [group("rover")], "radio": partition(["rover_1"], ["rover"])},
-        "radio.partitions[0].groups[1] has 'rover_1', which radio.partitions[0].groups[0] has already",
+        "radio.partitions[0].groups[1] has 'rover_1', which is already in radio.partitions[0].groups[0]",
     ),
     (
         {"robots": [rover("a", 0, 0), rover("a_1", 1, 0)], "radio": partition(["a"])},
@@ -227,7 +230,7 @@ REFERENCES: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"mission": {"goals_m": {"a": [1, 1]}}},
-        "mission.goals_m is given, but rendezvous does not read it; go_to would",
+        "mission.goals_m is given, but rendezvous does not use it; remove it, or set behaviour to go_to",
     ),
 ]
 
@@ -238,31 +241,31 @@ MISSIONS: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"mission": {"goal_m": [0, 0], "informed": ["a"]}},
-        "mission.informed is given, but rendezvous does not read it; go_to would",
+        "mission.informed is given, but rendezvous does not use it; remove it, or set behaviour to go_to",
     ),
     ({"mission": {"behaviour": "follow", "goal_m": [0, 0]}}, "mission.leader is missing: follow needs it"),
     ({"mission": {"behaviour": "formation"}}, "mission.slots_m is missing: formation needs it"),
     (
         {"mission": {"behaviour": "formation", "slots_m": [[0, 0], [2, 0], [4, 0]]}},
-        "mission.slots_m has 3 places for 2 robots, must have one or more, at most one for each",
+        "mission.slots_m has 3 slots for 2 robots, must have at least one, and at most one per robot",
     ),
     # two rovers: 2 * (0.18 + 0.18)
     (
         {"mission": {"behaviour": "formation", "slots_m": [[0, 0], [0, 0.5, 2]]}},
-        "mission.slots_m[0] and [1] are 0.50 m apart in the plane, must be at least 0.72 m: any robot may take any",
+        "mission.slots_m[0] and [1] are 0.50 m apart in the plane, must be at least 0.72 m: any robot may be assigned",
     ),
     (
         {"mission": {"behaviour": "formation", "slots_m": [[0, 0], [3, 0]], "goal_m": [3, 0]}},
-        "mission.goal_m + slots_m[1] is [6.0, 0.0], outside the fence",
+        "mission.goal_m + slots_m[1] is [6.0, 0.0], outside the geofence",
     ),
     (
         {"expect": {"formation_error_m": 0.1}},
-        "expect.formation_error_m is given, but mission.slots_m, the formation, is missing",
+        "expect.formation_error_m is given, but mission.slots_m is missing",
     ),
 ]
 
 PLACES: list[tuple[dict[str, Any], str]] = [
-    ({"mission": {"goal_m": [6, 0]}}, "mission.goal_m is [6.0, 0.0], outside the fence"),
+    ({"mission": {"goal_m": [6, 0]}}, "mission.goal_m is [6.0, 0.0], outside the geofence"),
     ({"mission": {"goal_m": [1]}}, "mission.goal_m has 1 numbers, must be [x, y] or [x, y, z]"),
     ({"mission": {"goal_m": [0, 0, 9]}}, "mission.goal_m is [0.0, 0.0, 9.0], outside altitude_m [0.3, 3]"),
     (
@@ -271,12 +274,12 @@ PLACES: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"mission": {"behaviour": "go_to", "goals_m": {"a": [0, 9], "b": [0, 0]}}},
-        "mission.goals_m.a is [0.0, 9.0], outside the fence",
+        "mission.goals_m.a is [0.0, 9.0], outside the geofence",
     ),
-    ({"robots": [rover("a", 6, 0)]}, "robots[0]: 'a' is outside the fence"),
+    ({"robots": [rover("a", 6, 0)]}, "robots[0]: 'a' starts outside the geofence"),
     # a rover steers a point 0.10 m ahead: 5 - 4.6 - 0.1 to the fence; radius + reach + clearance = 0.18 + 0.18 + 0.02
-    ({"robots": [rover("a", 4.6, 0)]}, "robots[0]: 'a' is 0.30 m from the fence, must be at least 0.38 m"),
-    ({"obstacles": [box(-1, -1, 0.5, 0.5)]}, "robots[0]: 'a' is inside obstacles[0]"),
+    ({"robots": [rover("a", 4.6, 0)]}, "robots[0]: 'a' is 0.30 m from the geofence, must be at least 0.38 m"),
+    ({"obstacles": [box(-1, -1, 0.5, 0.5)]}, "robots[0]: 'a' starts inside obstacles[0]"),
     ({"obstacles": [box(-2, -1, -0.3, 1)]}, "robots[0]: 'a' is 0.30 m from obstacles[0], must be at least 0.38 m"),
     # 0.07 + 0.2 + 0.02 above a wall of 1 m
     (
@@ -285,11 +288,11 @@ PLACES: list[tuple[dict[str, Any], str]] = [
     ),
     (
         {"robots": [drone("d", 0, 0, 0.4)]},
-        "robots[0].position_m starts at 0.4 m, must be within altitude_m less tracking, 0.5 to 2.8 m",
+        "robots[0].position_m gives a start altitude of 0.4 m, must be between 0.5 and 2.8 m",
     ),
     (
         {"robots": [group("d", vehicle="multirotor", altitude_m=3.0)]},
-        "robots[0].spawn.altitude_m starts at 3 m, must be within altitude_m less tracking, 0.5 to 2.8 m",
+        "robots[0].spawn.altitude_m gives a start altitude of 3 m, must be between 0.5 and 2.8 m",
     ),
     (
         {"robots": [rover("a", 0, 0), rover("b", 0, 0)]},
@@ -302,14 +305,14 @@ PLACES: list[tuple[dict[str, Any], str]] = [
     (
         # facing each other, their lookahead points are 2 * 0.10 m closer than their centres
         {"robots": [rover("a", 0, 0), rover("b", 0.9, 0, heading_rad=3.141592653589793)]},
-        "robots: 'a' and 'b' are 0.70 m apart (between the points ahead of their axles, which they steer), must be at",
+        "robots: 'a' and 'b' are 0.70 m apart (measured between their lookahead points), must be at least 0.72 m",
     ),
     (
         # 4 - 0.1 - 2 * 0.18; b is part of a's network, c is 3.6 from b
         {"robots": [rover("a", -4, 0), rover("b", -1, 0), rover("c", 2.6, 0)]},
         (
-            "robots: the start is not connected but in 2 parts; 'b' and 'c', the nearest to a link, are 3.60 m apart, "
-            "and a link holds up to radio.range_m - control.margin_m - tracking = 3.54 m"
+            "robots: the network is disconnected at the start (2 components); 'b' and 'c', the pair closest to a "
+            "link, are 3.60 m apart, but the longest link is 3.54 m (radio.range_m - control.margin_m - tracking error)"
         ),
     ),
     (
@@ -318,7 +321,10 @@ PLACES: list[tuple[dict[str, Any], str]] = [
             "obstacles": [box(-0.1, -1, 0.1, 1)],
             "radio": {"range_m": 4, "walls": "block"},
         },
-        "robots: the start is not connected but in 2 parts; 'a' and 'b', the nearest to a link, are near enough, but",
+        (
+            "robots: the network is disconnected at the start (2 components); 'a' and 'b', the pair closest to a "
+            "link, are in range, but"
+        ),
     ),
     (
         # the wall ends 0.2 m from the line of sight; required: 0.18 m of tracking error + 0.02 m + 0.05 m
@@ -328,20 +334,23 @@ PLACES: list[tuple[dict[str, Any], str]] = [
             "radio": {"range_m": 4, "walls": "block"},
         },
         (
-            "robots: the start is not connected but in 2 parts; 'a' and 'b', the nearest to a link, are near enough, "
-            "but a wall is nearer than 0.25 m to the line between them and blocks the radio"
+            "robots: the network is disconnected at the start (2 components); 'a' and 'b', the pair closest to a "
+            "link, are in range, but a wall is within 0.25 m of their line of sight and blocks the radio"
         ),
     ),
     (
         # a and c are 6 m apart, with b between them
         {"robots": [rover("a", -3, 0), rover("b", 0, 0), rover("c", 3, 0)], "control": {"redundancy": 2}},
-        "robots: without 'b' the start falls apart, and control.redundancy is 2: the network must survive",
+        (
+            "robots: control.redundancy is 2, so the network must survive the failure of any one robot, but it is "
+            "disconnected at the start without 'b'"
+        ),
     ),
     # rovers stay 2 * (0.18 + 0.18) apart, and the longest link is 4 - 0.1 - 2 * 0.18
     *[
         (
             {"robots": [group("r", 4)], "mission": {"behaviour": "flocking", "spacing_m": spacing}},
-            f"mission.spacing_m is {spacing}, must be above the 0.72 m that a rover and a rover keep apart, and below",
+            f"mission.spacing_m is {spacing}, must be between the minimum separation, 0.72 m, and the longest link",
         )
         for spacing in (0.7, 3.6)
     ],
@@ -351,14 +360,17 @@ PLACES: list[tuple[dict[str, Any], str]] = [
             "robots": [group("d", 2, "multirotor"), group("r", 2)],
             "mission": {"behaviour": "flocking", "cruise_m_s": 0.7},
         },
-        "mission.cruise_m_s is 0.7, must be at most 0.6, the speed limit of 'r', the slowest",
+        "mission.cruise_m_s is 0.7, must be at most 0.6, the speed limit of the slowest robot, 'r'",
     ),
     # 0.25 m of tracking error, sqrt(2) times the clearance, and a cell of 0.4 m
     (
         {"mission": {"behaviour": "explore", "base": "a", "sight_m": 0.9}},
-        "mission.sight_m is 0.9, must be at least 1.19: robots keep 0.38 m from walls, and have to see into corners",
+        "mission.sight_m is 0.9, must be at least 1.19: robots stay 0.38 m from walls and must sense the corners",
     ),
-    ({"mission": {"cruise_m_s": 0.3}}, "mission.cruise_m_s is given, but rendezvous does not read it; flocking would"),
+    (
+        {"mission": {"cruise_m_s": 0.3}},
+        "mission.cruise_m_s is given, but rendezvous does not use it; remove it, or set behaviour to flocking",
+    ),
     # the area fits one rover; a second one would have to be 0.72 m away
     (
         {"robots": [group("r", 4, polygon=[[0, 0], [0.5, 0], [0.5, 0.5], [0, 0.5]])]},
@@ -389,7 +401,7 @@ def test_each_violation_is_reported_in_one_sentence(parts: dict[str, Any], sente
 def test_many_overlapping_robots_are_rejected_with_a_truncated_list() -> None:
     problems = check(scenario(robots=[rover(f"r{i}", 0, 0) for i in range(10)]))
     assert len(problems) == 21  # 45 pairs, of which 20 are listed
-    assert problems[-1] == "robots: 25 more pairs are as near"
+    assert problems[-1] == "robots: 25 more pairs are too close"
 
 
 def test_problems_of_different_sections_are_reported_together() -> None:
@@ -417,8 +429,8 @@ def test_position_problems_are_reported_together_with_unknown_names() -> None:
         "faults[0].robot is 'f'",
         "mission.goals_m has 'f'",
         "mission.goals_m.a is [9.0",
-        "robots[2]: 'c' is 0.00 m from the fence",
-        "robots: 'a' and 'b' overlap: they are 0.10 m apart and touch below 0.36 m",
+        "robots[2]: 'c' is 0.00 m from the geofence",
+        "robots: 'a' and 'b' overlap: they are 0.10 m apart and touch below 0.36 m; start them at least 0.72 m apart",
         "robots: group 'e' has count 99",
     ]
 

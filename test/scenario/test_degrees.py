@@ -43,7 +43,7 @@ def read(**changes: Any) -> Any:
     return parse(yaml.safe_dump(WORLD | changes), "field.yaml")
 
 
-def told(**changes: Any) -> tuple[str, ...]:
+def problems_of(**changes: Any) -> tuple[str, ...]:
     with pytest.raises(InputError) as caught:
         read(**changes)
     return caught.value.problems
@@ -79,7 +79,7 @@ def test_content_without_degrees_is_unchanged() -> None:
 
 
 def goal(place: Any, **changes: Any) -> tuple[str, ...]:
-    return told(mission={"behaviour": "rendezvous", "goal_m": place}, **changes)
+    return problems_of(mission={"behaviour": "rendezvous", "goal_m": place}, **changes)
 
 
 def test_degrees_without_an_origin_are_rejected_with_a_suggested_origin() -> None:
@@ -122,16 +122,16 @@ ROVERS = [{"name": name, "vehicle": "rover", "position_m": [x, 0]} for x, name i
 
 
 def test_invalid_origin_is_the_only_reported_problem() -> None:
-    (problem,) = told(origin={"latitude_deg": 52.0})
+    (problem,) = problems_of(origin={"latitude_deg": 52.0})
     assert "origin.longitude_deg is missing" in problem
 
 
 def test_drone_position_without_an_altitude_suggests_altitude_m() -> None:
     robots = [{"name": "drone", "vehicle": "multirotor", "position_m": at(52.0, 4.0)}, WORLD["robots"][1]]
-    (problem,) = told(robots=robots)
+    (problem,) = problems_of(robots=robots)
     assert "must be [x, y, z] for a multirotor; in degrees z is altitude_m" in problem
 
 
 def test_formation_slots_are_offsets_and_cannot_be_in_degrees() -> None:
-    found = told(mission={"behaviour": "formation", "slots_m": [at(52.0, 4.0), [1, 0]]})
+    found = problems_of(mission={"behaviour": "formation", "slots_m": [at(52.0, 4.0), [1, 0]]})
     assert any("mission.slots_m[0] is {" in problem and "must be a list" in problem for problem in found)

@@ -21,7 +21,7 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def told(function: object, argument: object) -> str:
+def problems_of(function: object, argument: object) -> str:
     with pytest.raises(InputError) as caught:
         function(argument)  # type: ignore[operator]
     (problem,) = caught.value.problems
@@ -68,41 +68,41 @@ def test_a_folder_called_like_a_world_does_not_hide_it(here: Path) -> None:
 
 def test_unknown_name_suggests_the_closest_match(here: Path) -> None:
     installed(here / "prefix", "zebra")
-    assert told(find_world, "zebr") == "there is no world 'zebr'; did you mean 'zebra'?"
-    assert told(find_world, "quux") == "there is no world 'quux'"
+    assert problems_of(find_world, "zebr") == "there is no world 'zebr'; did you mean 'zebra'?"
+    assert problems_of(find_world, "quux") == "there is no world 'quux'"
 
 
 @pytest.mark.parametrize("function", [find_world, load])
 def test_missing_file_suggests_the_closest_name_in_its_folder(here: Path, function: object) -> None:
     (here / "sub").mkdir()
     (here / "sub" / "mine.yaml").write_text("x")
-    assert told(function, "sub/mien.yaml") == "sub/mien.yaml: no such file; did you mean 'mine.yaml'?"
-    assert told(function, "nowhere/mine.yaml") == "nowhere/mine.yaml: there is no folder nowhere"
+    assert problems_of(function, "sub/mien.yaml") == "sub/mien.yaml: no such file; did you mean 'mine.yaml'?"
+    assert problems_of(function, "nowhere/mine.yaml") == "nowhere/mine.yaml: there is no folder nowhere"
 
 
 def test_loading_a_world_name_as_a_file_reports_the_worlds_path(here: Path) -> None:
-    assert told(load, "alone") == f"alone: no such file; the world of that name is {SHIPPED / 'alone.yaml'}"
+    assert problems_of(load, "alone") == f"alone: no such file; the world of that name is {SHIPPED / 'alone.yaml'}"
 
 
 @pytest.mark.parametrize("function", [find_world, load])
 def test_folder_is_rejected(here: Path, function: object) -> None:
     (here / "sub.d").mkdir()
-    assert told(function, "sub.d") == "sub.d: a folder, must be a file"
+    assert problems_of(function, "sub.d") == "sub.d: a folder, must be a file"
     (here / "sub.d" / "mine.yaml").write_text("x")
-    assert told(function, "sub.d") == "sub.d: a folder, must be a file: one of mine.yaml"
+    assert problems_of(function, "sub.d") == "sub.d: a folder, must be a file: one of mine.yaml"
     (here / "runs").mkdir()
-    assert told(function, "runs") == "runs: a folder, must be a file"
-    assert told(function, ".") == ".: a folder, must be a file"
+    assert problems_of(function, "runs") == "runs: a folder, must be a file"
+    assert problems_of(function, ".") == ".: a folder, must be a file"
 
 
 def test_binary_file_is_rejected(here: Path) -> None:
     (here / "photo.yaml").write_bytes(b"\x89PNG\xff\xfe\x00")
-    assert told(load, "photo.yaml") == "photo.yaml: not a text file in UTF-8"
+    assert problems_of(load, "photo.yaml") == "photo.yaml: not a text file in UTF-8"
 
 
 def test_empty_file_is_rejected(here: Path) -> None:
     (here / "empty.yaml").touch()
-    assert told(load, "empty.yaml").startswith("empty.yaml: the file is empty, must be a mapping with the keys")
+    assert problems_of(load, "empty.yaml").startswith("empty.yaml: the file is empty, must be a mapping with the keys")
 
 
 def test_unreadable_file_is_reported(here: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -111,14 +111,14 @@ def test_unreadable_file_is_reported(here: Path, monkeypatch: pytest.MonkeyPatch
 
     (here / "mine.yaml").write_text("x")
     monkeypatch.setattr(Path, "read_bytes", refuse)
-    assert told(load, "mine.yaml") == "mine.yaml: permission denied"
+    assert problems_of(load, "mine.yaml") == "mine.yaml: permission denied"
 
 
 @pytest.mark.parametrize("name", ["a\0b", "x" * 300])
 def test_invalid_file_name_is_reported(here: Path, name: str) -> None:
-    assert told(find_world, name).startswith("there is no world '")
-    assert "no such file" in told(find_world, f"{name}.yaml")
-    assert "no such file" in told(load, name)
+    assert problems_of(find_world, name).startswith("there is no world '")
+    assert "no such file" in problems_of(find_world, f"{name}.yaml")
+    assert "no such file" in problems_of(load, name)
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])

@@ -68,21 +68,21 @@ WRONG: list[tuple[list[dict[str, Any]], dict[str, Any], str]] = [
     (
         [drone("a", 0), drone("b", 1, 1.5)],
         {"slots_m": COLUMN},
-        "each counts altitudes from its own start: let all start at one altitude",
+        "relative to each robot's start, so start all robots at the same altitude",
     ),
     (
         PAIR,
         {"slots_m": [[0, 0], [0, 0, 2.5]]},
-        "mission.slots_m[1] is at an altitude of 3.50 m for a multirotor, must be within altitude_m less tracking",
+        "mission.slots_m[1] is at an altitude of 3.50 m for a multirotor, must be between 0.5 and 2.8 m",
     ),
-    (TRIO, {"slots_m": [*ROW, [0, 1]], "leader": "guide"}, "has 3 places for 2 robots beside the leader, 'guide'"),
+    (TRIO, {"slots_m": [*ROW, [0, 1]], "leader": "guide"}, "has 3 slots for 2 robots besides the leader, 'guide'"),
     (TRIO, {"slots_m": [[1, 0], [0, 0.5]], "leader": "a"}, "mission.slots_m[1] and the leader are 0.50 m apart"),
     (TRIO, {"slots_m": [[1, 0], [0, 1]], "leader": "gide"}, "there is no such robot; did you mean 'guide'?"),
-    (PAIR, {"slots_m": ROW, "routes_m": {"a": [[1, 1]]}}, "but mission.leader is missing: in a formation it has the"),
+    (PAIR, {"slots_m": ROW, "routes_m": {"a": [[1, 1]]}}, "but mission.leader is missing: in a formation only"),
     (
         TRIO,
         {"slots_m": [[1, 0], [0, 1]], "leader": "a", "routes_m": {"b": [[1, 1]]}},
-        "mission.routes_m.b is given, but in a formation only the leader, 'a', has one",
+        "mission.routes_m.b is given, but in a formation only the leader, 'a', has a route",
     ),
     (
         PAIR,
@@ -92,18 +92,18 @@ WRONG: list[tuple[list[dict[str, Any]], dict[str, Any], str]] = [
     (
         PAIR,
         {"slots_m": ROW, "shapes": [{"at_s": 5, "slots_m": ROW}, {"at_s": 5, "slots_m": ROW}]},
-        "mission.shapes[1].at_s is 5, must be after that of the shape before, which is 5",
+        "mission.shapes[1].at_s is 5, must be after the start of the previous shape, which is 5",
     ),
-    (PAIR, {"slots_m": ROW, "shapes": [{"at_s": 5, "slots_m": []}]}, "mission.shapes[0].slots_m has 0 places for 2"),
+    (PAIR, {"slots_m": ROW, "shapes": [{"at_s": 5, "slots_m": []}]}, "mission.shapes[0].slots_m has 0 slots for 2"),
     (
         PAIR,
         {"slots_m": ROW, "goal_m": [3.5, 0], "shapes": [{"at_s": 5, "slots_m": [[0, 0], [2, 0]]}]},
-        "mission.goal_m + shapes[0].slots_m[1] is [5.5, 0.0], outside the fence",
+        "mission.goal_m + shapes[0].slots_m[1] is [5.5, 0.0], outside the geofence",
     ),
     (
         PAIR,
         {"slots_m": ROW, "shapes": [{"at_s": 5, "slots_m": [[0, 0], [0, 6]]}]},
-        "mission.shapes[0].slots_m[0] and [1] are 6.00 m apart with no place between, and links hold",
+        "mission.shapes[0].slots_m[0] and [1] are 6.00 m apart with no slot between them, and the longest link",
     ),
 ]
 

@@ -163,7 +163,7 @@ def test_consistency_problems_are_reported_together() -> None:
         VALID.replace("crash_s: 2", "crash_s: 5").replace("robot: rover_1", "robot: rovr_1").replace(", [5, 5]]", "]")
     )
     assert problems(text) == (
-        "x.yaml: bounds_m has 1 corners, must have at least 3 (or 2 opposite ones) (line 3)",
+        "x.yaml: bounds_m has 1 corners, must have at least 3 (or 2 opposite corners of a rectangle) (line 3)",
         "x.yaml: faults[0].restart_s is 4, must be at least a tick, 0.05 s, after crash_s, which is 5 (line 14)",
         "x.yaml: faults[0].robot is 'rovr_1', there is no such robot; did you mean 'rover_1'? (line 14)",
     )
@@ -190,11 +190,14 @@ duration_s: 10
     assert [problem.removeprefix("x.yaml: ").split(", ")[0] for problem in problems(text)] == [
         "bounds_m must not cross or touch itself: Self-intersection[0 0] (line 3)",
         "radio.los is not a known key; did you mean 'loss'? (line 4)",
-        "robots: 'a' and 'a' overlap: they are 0.00 m apart and touch below 0.36 m (line 5)",
-        "robots[1] makes a robot 'a'",
+        (
+            "robots: 'a' and 'a' overlap: they are 0.00 m apart and touch below 0.36 m; start them at least 0.72 m "
+            "apart (line 5)"
+        ),
+        "robots[1] repeats the robot name 'a' of robots[0]; rename one of them (line 7)",
         "robots[2].position_m[0] is nan",
         "robots[3].speed_m_s is 9",
-        "robots[3]: 'c' is inside obstacles[0] (line 9)",
+        "robots[3]: 'c' starts inside obstacles[0]; move its position_m into free space (line 9)",
         "faults[0].crash_s is 'soon'",
         "faults[0].robot is 'e'",
     ]

@@ -15,6 +15,7 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.systems.operators.device import GroundStations
 
 WALL = [box(2, -5, 2.3, 5)]  # from fence to fence
+BLOCKED = "walls block every path; move the dock or widen a passage"
 PATROL = {"behaviour": "patrol", "points_m": [[-3, 0], [4, 0], [4.99, 4.99]]}
 DOCK = {
     "radio": {"range_m": 20},
@@ -51,7 +52,7 @@ def test_unreachable_patrol_points_are_rejected_if_visits_are_expected() -> None
 
 def test_a_dock_behind_walls_is_refused() -> None:
     (problem,) = check(scenario(**DOCK, obstacles=WALL))
-    assert problem == "docks[0] is behind walls: no way leads there from where robots[0] starts"
+    assert problem == f"docks[0] is unreachable from the start of robots[0]: {BLOCKED}"
     assert check(scenario(**DOCK, obstacles=[box(2, -5, 2.3, 3)])) == []
 
 
@@ -59,14 +60,15 @@ def test_robots_that_may_start_on_either_side_of_a_wall_need_a_dock_and_points_o
     """Otherwise the world would run, but the robot nodes and the report would reject its placed world file."""
     robots = [group("r", polygon=[[0, -2], [4, -2], [4, 2], [0, 2]])]
     problems = check(scenario(**DOCK, obstacles=WALL, robots=robots))
-    assert "docks[0] is behind walls: no way leads there from a part of the area in which robots[0] starts" in problems
+    assert f"docks[0] is unreachable from part of the spawn area of robots[0]: {BLOCKED}" in problems
     expect = {"patrol_within_s": 30}
     problems = check(scenario(mission=PATROL, expect=expect, obstacles=WALL, robots=robots))
     assert [problem.partition(" is")[0] for problem in problems] == [f"mission.points_m[{k}]" for k in range(3)]
 
 
 def test_more_robots_starting_on_a_dock_than_it_has_slots_are_rejected() -> None:
-    for places, problems in ((1, ["docks[0] has 1 places, and 2 robots start there: a, b"]), (2, [])):
+    crowded = "docks[0] has places: 1, but 2 robots start on it (a, b); increase places or move a robot"
+    for places, problems in ((1, [crowded]), (2, [])):
         dock = {"name": "east", "position_m": [2, 0], "reach_m": 1.6, "places": places}
         robots = [rover("a", 1.6, 0), rover("b", 2.4, 0)]
         assert check(scenario(**(DOCK | {"docks": [dock]}), robots=robots)) == problems
@@ -77,7 +79,7 @@ def test_a_goal_on_one_side_of_a_wall_through_a_spawn_area_is_refused() -> None:
     area = group("r", polygon=[[0, -2], [4, -2], [4, 2], [0, 2]])
     mission = {"behaviour": "rendezvous", "goal_m": [4, 0]}
     (problem,) = check(scenario(robots=[area], mission=mission, expect={"arrived_within_m": 1}, obstacles=WALL))
-    assert "is behind walls from a part of its spawn area" in problem
+    assert "is unreachable from part of its spawn area" in problem
 
 
 @pytest.mark.parametrize(("play", "fits"), [(0.05, True), (0.3, False)])
@@ -101,21 +103,21 @@ def test_rendezvous_without_a_goal_needs_enough_area(within: float, problems: in
     mission = {"behaviour": "rendezvous"}
     found = check(scenario(robots=[group("r", 12)], mission=mission, expect={"arrived_within_m": within}))
     assert len(found) == problems
-    assert all("12 rovers without a goal take up at least" in problem for problem in found)
+    assert all("12 rovers without a goal need a radius of at least" in problem for problem in found)
 
 
 def test_a_formation_wider_than_the_fence_is_refused() -> None:
     mission = {"behaviour": "formation", "slots_m": [[0, 0], [11, 0]]}
     loose = {"control": {"redundancy": 0}, "mission": mission}
     (problem,) = check(scenario(expect={"formation_error_m": 0.2}, **loose))
-    assert "take up 11 by 0 m, and bounds_m are 10 by 10 m" in problem
+    assert "spans 11 by 0 m and bounds_m only 10 by 10 m" in problem
     assert check(scenario(expect={"formation_error_m": 0.6}, **loose)) == []
 
 
 @pytest.mark.parametrize(
     "parts",
     [
-        {"robots": [rover("a", -4.62, 0), rover("b", -3, 0)]},  # 0.38 m from the fence
+        {"robots": [rover("a", -4.62, 0), rover("b", -3, 0)]},  # 0.38 m from the geofence
         {"robots": [rover("a", -4.3, 0), rover("b", -3.58, 0)]},  # 0.72 m apart
         {"robots": [drone("a", 0, 0, 0.3), drone("b", 2, 0, 1)], "altitude_m": [0.1, 2]},
         {"altitude_m": [0.3, 0.7]},
@@ -128,7 +130,7 @@ def test_value_exactly_at_a_bound_is_accepted(parts: dict[str, Any]) -> None:
 
 def test_extreme_values_are_reported() -> None:
     (name,) = check(scenario(robots=[group("g" * 63)]))
-    assert name == "robots[0].group has 63 letters, must have at most 62"
+    assert name == "robots[0].group has 63 characters, must have at most 62"
     (points,) = check(scenario(mission={"behaviour": "patrol", "points_m": [[0, 0]] * 351}))
     assert points == "mission.points_m has 351 points, must have at most 350"
     tiny = {"name": "m", "kind": "map", "bump_m": 1e-200, "field": {}}

@@ -51,16 +51,16 @@ def problems(text: str) -> tuple[str, ...]:
         ("kind: multirotor, like: copter450", "vehicles.mine.like is 'copter450', must be one of "),
         (
             "kind: multirotor, like: turtlebot",
-            "vehicles.mine.like is 'turtlebot', which is a rover, and kind is multirotor, must be one of copter_450, ",
+            "vehicles.mine.like is 'turtlebot', which is a rover, but kind is multirotor; use one of copter_450, ",
         ),
         (
             "kind: multirotor, lookahead_m: 0.2",
-            "vehicles.mine.lookahead_m is given, but only a rover steers a point ahead",
+            "vehicles.mine.lookahead_m is given, but only a rover has a lookahead point",
         ),
         ("kind: multirotor, yaw_rate_rad_s: 0", "vehicles.mine.yaw_rate_rad_s is 0, must be greater than 0"),
         (
             "kind: multirotor, yaw_rate_rad_s: 90",
-            "vehicles.mine.yaw_rate_rad_s is 90, must be at most 20; are these degrees? They would be 1.57 rad/s",
+            "vehicles.mine.yaw_rate_rad_s is 90, must be at most 20; if you meant degrees per second, write 1.57",
         ),
         (
             "kind: multirotor, radius_m: 0.3 m",
@@ -75,9 +75,9 @@ def problems(text: str) -> tuple[str, ...]:
         ("kind: multirotor, lag_s: 0,5", "vehicles.mine.5 is not a known key; was a comma meant for a decimal point?"),
         (
             "kind: multirotor, speed_m_s: 10, tracking_m: 0.3",
-            "vehicles.mine.speed_m_s is 10, but with tracking_m 0.3 at control.rate_hz 20 it comes to 3.6 m/s; ",
+            "vehicles.mine.speed_m_s is 10, but tracking_m 0.3 at control.rate_hz 20 limits the speed to 3.6 m/s; ",
         ),
-        ("kind: multirotor, silence_s: 3", "control.max_age_s is 1, must be at least 3: a mine keeps its last command"),
+        ("kind: multirotor, silence_s: 3", "control.max_age_s is 1, must be at least 3, the command timeout of a mine"),
     ],
 )
 def test_invalid_vehicle_is_rejected(fields: str, sentence: str) -> None:
@@ -94,13 +94,19 @@ def test_invalid_vehicle_is_rejected(fields: str, sentence: str) -> None:
         ),
         (
             {"bounds_m": "[[-2, -1], [2, 1]]"},
-            "bounds_m leaves a copter_450 2.24 m to go, and from 3 m/s it rests after 3.14 m: must be at least 4.91 m",
+            (
+                "bounds_m leaves a copter_450 2.24 m of travel, but its stopping distance from 3 m/s is 3.14 m; make "
+                "the geofence at least 4.91 m"
+            ),
         ),
         (
             {"altitude_m": "[3.6, 4.4]"},
-            "altitude_m is 0.8 m high, a copter_450 strays by up to 0.5 m either way: must be at",
+            "altitude_m spans 0.8 m, must span at least 1 m: a copter_450 may be up to 0.5 m above or below",
         ),
-        ({"radio": "{range_m: 2.5}"}, "radio.range_m is 2.5: a copter_450 and a copter_450 keep at least 1.72 m apart"),
+        (
+            {"radio": "{range_m: 2.5}"},
+            "radio.range_m is 2.5, must be at least 2.83: the minimum separation of a copter_450 and a copter_450",
+        ),
     ],
 )
 def test_world_too_small_for_its_vehicles_is_rejected(sections: dict[str, str], sentence: str) -> None:
@@ -116,17 +122,17 @@ def test_suggested_values_are_accepted() -> None:
 def test_heading_in_degrees_is_recognised_and_rejected() -> None:
     text = world().replace("position_m: [5, 0, 4]", "position_m: [5, 0, 4], heading_rad: 270")
     assert problems(text)[0].startswith(
-        "robots[1].heading_rad is 270, must be within a turn, -6.2832 to 6.2832; are these degrees? They would be -1.57"
+        "robots[1].heading_rad is 270, must be between -6.2832 and 6.2832; if you meant degrees, write -1.57"
     )
 
 
 def test_stopping_distance_and_clearances_are_reported() -> None:
     lines = [*consequences(parse(world(), ""))]
     # 0.53 * 3 + 9 / 5.8 = 3.14; 2 * (0.36 + 0.5) = 1.72; in 0.05 + 0.3 s it goes another 1.05
-    assert lines[0] == "copter_450: told to stop at 3 m/s it rests after 3.14 m"
-    assert "keep 1.72 m between their centres at rest; at 3 m/s they need 10.1 m between them" in lines[1]
-    assert lines[2].endswith("the narrowest door is 1.76 m wide")
-    assert lines[3].endswith("at most 58.90 m long")  # 60 - 0.1 - 2 * 0.5
+    assert lines[0] == "copter_450: stopping distance from 3 m/s is 3.14 m"
+    assert "1.72 m between centres at rest; two that approach head-on at 3 m/s need 10.1 m" in lines[1]
+    assert lines[2].endswith("a passage must be 1.76 m wide")
+    assert lines[3].endswith("two of them is 58.90 m")  # 60 - 0.1 - 2 * 0.5
 
 
 def test_nothing_is_reported_for_vehicles_without_inertia() -> None:

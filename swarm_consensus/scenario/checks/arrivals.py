@@ -21,7 +21,7 @@ from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.motion.safety.tangents import pieces_of
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Point, Scenario
-from swarm_consensus.scenario.checks.paths import POCKET, free_ways, start_of
+from swarm_consensus.scenario.checks.paths import POCKET, free_regions, start_of
 from swarm_consensus.scenario.checks.starts import nearest_parted
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.placement import blocking, link_length, room, separation
@@ -30,6 +30,7 @@ from swarm_consensus.scenario.roster import goal_named, led_by, names_of, shapes
 _TURN = np.linspace(0.0, 2.0 * math.pi, 720, endpoint=False)
 _NORMALS = np.stack((np.cos(_TURN), np.sin(_TURN)), axis=1)
 _HEXAGONAL = 2.0 / math.sqrt(3.0)  # highest density of points at unit distance
+_UNLINKED = "move them closer together, increase radio.range_m, or set control.redundancy to 0"
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,46 +51,50 @@ def arrival_problems(scenario: Scenario) -> Iterator[str]:
         return
     ends, complete = _ends(scenario, within)
     bound, base = f"expect.arrived_within_m is {within:g}", _base_end(scenario)
-    for problem in (*_wall_problems(scenario, ends), *_room_problems(ends), *_middle_problems(scenario, within)):
+    for problem in (
+        *_wall_problems(scenario, ends),
+        *_separation_problems(ends),
+        *_centroid_problems(scenario, within),
+    ):
         yield f"{bound}, but {problem}"
     if complete and scenario.control.redundancy:
         for problem in _link_problems(scenario, [*base, *ends]):
-            yield f"{bound}, but {problem}; control.redundancy 0 would do without links"
+            yield f"{bound}, but {problem}; {_UNLINKED}"
 
 
 def slot_problems(scenario: Scenario) -> Iterator[str]:
     """Report a formation that is infeasible for every assignment of robots to slots."""
-    if scenario.expect.formation_error_m is None or not scenario.mission.slots_m or _dead(scenario):
+    if scenario.expect.formation_error_m is None or not scenario.mission.slots_m or _failed(scenario):
         return
     for path, slots in shapes_of(scenario.mission):
         yield from _shape_problems(scenario, path, slots, scenario.expect.formation_error_m)
 
 
 def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error: float) -> Iterator[str]:
-    places = [slot[:2] for slot in slots] + ([[0.0, 0.0]] if led_by(scenario.mission) else [])
-    wide, free = np.ptp(places, axis=0), np.ptp(fence_corners(scenario.bounds_m), axis=0)
+    points = [slot[:2] for slot in slots] + ([[0.0, 0.0]] if led_by(scenario.mission) else [])
+    wide, free = np.ptp(points, axis=0), np.ptp(fence_corners(scenario.bounds_m), axis=0)
     if (wide > free + 2.0 * error).any():
         yield (
-            f"expect.formation_error_m is {error:g}, but {path} take up {wide[0]:g} by {wide[1]:g} m, and "
-            f"bounds_m are {free[0]:g} by {free[1]:g} m"
+            f"expect.formation_error_m is {error:g}, but {path} spans {wide[0]:g} by {wide[1]:g} m and "
+            f"bounds_m only {free[0]:g} by {free[1]:g} m; shrink the formation or enlarge the geofence"
         )
     if not scenario.control.redundancy or scenario.mission.base is not None:  # the base may link any two slots
         return
     kinds = models_of(scenario)
-    kept = max(link_length(scenario, one, other) for one in kinds for other in kinds)
-    longest = kept + 2.0 * (error + max(kind.reach for kind in kinds))
-    away = np.array([[math.dist(one, other) for other in places] for one in places])
-    part = components((away <= longest).astype(float) - np.eye(len(places)))
+    max_link = max(link_length(scenario, one, other) for one in kinds for other in kinds)
+    longest = max_link + 2.0 * (error + max(kind.reach for kind in kinds))
+    gap = np.array([[math.dist(one, other) for other in points] for one in points])
+    part = components((gap <= longest).astype(float) - np.eye(len(points)))
     if part.any():
-        i, j = nearest_parted(part, away)
+        i, j = nearest_parted(part, gap)
         other = f"[{j}]" if j < len(slots) else "the leader"
         yield (
-            f"expect.formation_error_m is {error:g}, but {path}[{i}] and {other} are {away[i, j]:.2f} m apart "
-            f"with no place between, and links hold up to {kept:.2f} m; control.redundancy 0 would do without links"
+            f"expect.formation_error_m is {error:g}, but {path}[{i}] and {other} are {gap[i, j]:.2f} m apart "
+            f"with no slot between them, and the longest link is {max_link:.2f} m; {_UNLINKED}"
         )
 
 
-def _dead(scenario: Scenario) -> set[str]:
+def _failed(scenario: Scenario) -> set[str]:
     """Return the robots that crash and do not restart."""
     return {fault.robot for fault in scenario.faults if fault.restart_s is None}
 
@@ -99,12 +104,12 @@ def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:
 
     A base without an explicit position counts as a robot without a goal: it may link any two others.
     """
-    dead, ends, complete, base = _dead(scenario), [], True, scenario.mission.base
+    failed, ends, complete, base = _failed(scenario), [], True, scenario.mission.base
     for entry in scenario.robots:
         start, model = start_of(entry), model_of(scenario, entry.vehicle)
         for name in names_of(entry):
             goal = goal_named(scenario.mission, name)
-            if name in dead or (name == base and entry.spawn is None):
+            if name in failed or (name == base and entry.spawn is None):
                 continue
             if goal is None:
                 complete = False
@@ -118,7 +123,7 @@ def _base_end(scenario: Scenario) -> list[_End]:
     """Return the base's position, if it survives and the file gives one."""
     base, found = scenario.mission.base, []
     for entry in scenario.robots:
-        if entry.name is not None and entry.name == base and base not in _dead(scenario):
+        if entry.name is not None and entry.name == base and base not in _failed(scenario):
             start, model = start_of(entry), model_of(scenario, entry.vehicle)
             x, y = shapely.get_coordinates(start)[0].tolist()
             found.append(_End(base, entry.vehicle, model, start, (x, y), model.reach))
@@ -127,26 +132,29 @@ def _base_end(scenario: Scenario) -> list[_End]:
 
 def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     """Report goals that are too near a wall or the fence, or that no path leads to."""
-    parts = {model: free_ways(scenario, model) for model in {end.model for end in ends}}
-    told = set()
+    parts = {model: free_regions(scenario, model) for model in {end.model for end in ends}}
+    checked = set()
     for end in ends:
-        if (end.vehicle, end.start, end.goal) in told:
+        if (end.vehicle, end.start, end.goal) in checked:
             continue
-        told.add((end.vehicle, end.start, end.goal))
+        checked.add((end.vehicle, end.start, end.goal))
         goal, needed = f"the goal of '{end.name}', [{end.goal[0]:g}, {end.goal[1]:g}]", room(end.model)
         near = [part for part in parts[end.model] if part.distance(shapely.Point(end.goal)) <= end.slack]
         apart = [part for part in parts[end.model] if part not in near]
         if not near:
-            yield f"{goal}, is too near to a wall or the fence: a {end.vehicle} stays {needed:.2f} m clear of them"
+            yield (
+                f"{goal}, is too close to a wall or the geofence: a {end.vehicle} needs {needed:.2f} m of "
+                "clearance; move the goal"
+            )
             continue
-        wide = f"{2 * needed:.2f} m wide, as a {end.vehicle} needs it"
+        wide = f"no path that is {2 * needed:.2f} m wide, as a {end.vehicle} needs; move the goal or widen a passage"
         if all(part.distance(end.start) > end.model.reach for part in near):
-            yield f"{goal}, is behind walls: no way leads there that is {wide}"
+            yield f"{goal}, is unreachable: there is {wide}"
         elif any(part.intersection(end.start).area > POCKET * end.start.area for part in apart):
-            yield f"{goal}, is behind walls from a part of its spawn area: no way leads there that is {wide}"
+            yield f"{goal}, is unreachable from part of its spawn area: there is {wide}"
 
 
-def _room_problems(ends: Sequence[_End]) -> Iterator[str]:
+def _separation_problems(ends: Sequence[_End]) -> Iterator[str]:
     """Report rovers whose goals are too close together. Multirotors may stack."""
     rovers = [end for end in ends if end.model.dims == 2]
     for goal, count in Counter(end.goal for end in rovers).items():
@@ -154,28 +162,37 @@ def _room_problems(ends: Sequence[_End]) -> Iterator[str]:
         needed = min(separation(end.model, end.model) for end in mine) * _least_radius(count)
         if max(end.slack for end in mine) < needed:
             least = needed - max(end.model.reach for end in mine)
-            yield f"{count} rovers with one goal, [{goal[0]:g}, {goal[1]:g}], take up at least {least:.2f} m around it"
+            yield (
+                f"{count} rovers with the same goal, [{goal[0]:g}, {goal[1]:g}], need a radius of at least "
+                f"{least:.2f} m around it; increase the tolerance"
+            )
     for one, other in combinations(rovers, 2):
-        away, apart = math.dist(one.goal, other.goal), separation(one.model, other.model)
-        if 0.0 < away < apart - one.slack - other.slack:
-            yield f"'{one.name}' and '{other.name}' are to be {away:.2f} m apart, and rovers keep {apart:.2f} m"
+        gap, apart = math.dist(one.goal, other.goal), separation(one.model, other.model)
+        if 0.0 < gap < apart - one.slack - other.slack:
+            yield (
+                f"the goals of '{one.name}' and '{other.name}' are {gap:.2f} m apart, and the minimum separation "
+                f"is {apart:.2f} m; move the goals apart"
+            )
 
 
-def _middle_problems(scenario: Scenario, within: float) -> Iterator[str]:
+def _centroid_problems(scenario: Scenario, within: float) -> Iterator[str]:
     """Report rovers without a goal that cannot all be that near their centroid."""
     models = {name: model_of(scenario, entry.vehicle) for entry in scenario.robots for name in names_of(entry)}
-    dead, base = _dead(scenario), scenario.mission.base
+    failed, base = _failed(scenario), scenario.mission.base
     rovers = [
         model
         for name, model in models.items()
-        if model.dims == 2 and name not in dead and name != base and goal_named(scenario.mission, name) is None
+        if model.dims == 2 and name not in failed and name != base and goal_named(scenario.mission, name) is None
     ]
     if not rovers:
         return
     count, apart = len(rovers), min(separation(model, model) for model in rovers)
     least = apart * _least_radius(count) - max(model.reach for model in rovers)
     if within < least:
-        yield f"{count} rovers without a goal take up at least {least:.2f} m around their middle"
+        yield (
+            f"{count} rovers without a goal need a radius of at least {least:.2f} m around their centroid; "
+            "increase the tolerance"
+        )
 
 
 def _least_radius(count: int) -> float:
@@ -193,9 +210,9 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     """Report goals that cannot form a connected network."""
     if len(ends) < 2:
         return
-    away = np.array([[math.dist(one.goal, other.goal) for other in ends] for one in ends])
+    gap = np.array([[math.dist(one.goal, other.goal) for other in ends] for one in ends])
     longest = np.array([[_longest(scenario, one, other) for other in ends] for one in ends])
-    links = away <= longest
+    links = gap <= longest
     np.fill_diagonal(links, False)
     walls = list(pieces_of(blocking(scenario)).corners)
     for i, j in np.argwhere(np.triu(links)).tolist() if walls else ():
@@ -203,10 +220,12 @@ def _link_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     part = components(links.astype(float))
     if not part.any():
         return
-    i, j = nearest_parted(part, away - longest)
-    kept = link_length(scenario, ends[i].model, ends[j].model)
-    why = f"links hold up to {kept:.2f} m" if away[i, j] > longest[i, j] else "a wall between them blocks the radio"
-    yield f"'{ends[i].name}' and '{ends[j].name}' are to be {away[i, j]:.2f} m apart with nobody between, and {why}"
+    i, j = nearest_parted(part, gap - longest)
+    max_link = link_length(scenario, ends[i].model, ends[j].model)
+    why = f"the longest link is {max_link:.2f} m" if gap[i, j] > longest[i, j] else "a wall blocks their line of sight"
+    yield (
+        f"'{ends[i].name}' and '{ends[j].name}' would end {gap[i, j]:.2f} m apart with no relay between them, and {why}"
+    )
 
 
 def _longest(scenario: Scenario, one: _End, other: _End) -> float:

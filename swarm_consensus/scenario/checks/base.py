@@ -24,12 +24,12 @@ def role_problems(mission: Mission, names: Sequence[str]) -> Iterator[str]:
     if base not in names:
         return
     if mission.leader == base:
-        yield f"mission.leader is {base!r}, which is the base and stays; name another robot"
+        yield f"mission.leader is {base!r}, which is the stationary base; name another robot"
     for field in ("goals_m", "routes_m"):
         if base in getattr(mission, field):
-            yield f"mission.{field}.{base} is given, but {base!r} is the base and stays; leave it out"
+            yield f"mission.{field}.{base} is given, but {base!r} is the stationary base; remove it"
     if mission.informed and all(members(label, names) == [base] for label in mission.informed):
-        yield f"mission.informed names only {base!r}, which is the base and stays; name a robot that moves"
+        yield f"mission.informed names only {base!r}, which is the stationary base; name a robot that moves"
 
 
 def chain_problems(scenario: Scenario) -> Iterator[str]:
@@ -43,21 +43,21 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
     if base not in names or not movers or not scenario.control.redundancy or mission.behaviour not in SHIPPED:
         return
     entry = next(each for each in scenario.robots if base in names_of(each))
-    start, kinds, stray = start_of(entry), models_of(scenario), model_of(scenario, entry.vehicle).reach
+    start, kinds, base_error = start_of(entry), models_of(scenario), model_of(scenario, entry.vehicle).reach
     link = max(link_length(scenario, one, other) for one in kinds for other in kinds)
     near = max(NEAR, scenario.expect.arrived_within_m or 0.0) + max(kind.reach for kind in kinds)
-    for path, place in _places(mission):
-        way = shapely.shortest_line(start, shapely.Point(place[:2]))
-        if way.length <= movers * link + stray + near:
+    for path, place in _targets(mission):
+        line = shapely.shortest_line(start, shapely.Point(place[:2]))
+        if line.length <= movers * link + base_error + near:
             continue
         # the suggested values lie on the safe side of the bound
-        x, y = way.interpolate(max(movers * link - stray, 0.0)).coords[0]
-        needed = way.length + stray
+        x, y = line.interpolate(max(movers * link - base_error, 0.0)).coords[0]
+        needed = line.length + base_error
         yield (
-            f"{path} is [{place[0]:g}, {place[1]:g}], {way.length:.2f} m from the base, {base!r}, and "
-            f"{_chain(movers)} of at most {link:.2f} m each reaches {movers * link:.2f} m: "
-            f"[{x:.1f}, {y:.1f}] would do, or {math.ceil(needed / link)} robots beside the base, or a radio.range_m of "
-            f"{rounded_up(scenario.radio.range_m + needed / movers - link):g}"
+            f"{path} is [{place[0]:g}, {place[1]:g}], {line.length:.2f} m from the base, {base!r}, but "
+            f"{_chain(movers)} of at most {link:.2f} m reaches only {movers * link:.2f} m; move it to "
+            f"[{x:.1f}, {y:.1f}], use {math.ceil(needed / link)} robots besides the base, or set radio.range_m "
+            f"to {rounded_up(scenario.radio.range_m + needed / movers - link):g}"
         )
 
 
@@ -65,7 +65,7 @@ def _chain(movers: int) -> str:
     return "a link" if movers == 1 else f"a chain of {movers} links"
 
 
-def _places(mission: Mission) -> Iterator[tuple[str, Point]]:
+def _targets(mission: Mission) -> Iterator[tuple[str, Point]]:
     """Yield the mission's targets with their paths in the file. A formation's centre need not be reached."""
     if mission.goal_m is not None and not mission.slots_m:
         yield "mission.goal_m", mission.goal_m

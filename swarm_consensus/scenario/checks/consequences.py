@@ -15,18 +15,18 @@ def consequences(scenario: Scenario) -> Iterator[str]:
         model = model_of(scenario, name)
         if not model.trails:
             continue
-        apart, clear, rests = separation(model, model), room(model), model.stopping(speed)
-        met = apart + 2.0 * ahead_at(model, speed, control)
+        apart, clear, braking = separation(model, model), room(model), model.stopping(speed)
+        head_on = apart + 2.0 * ahead_at(model, speed, control)
         # it trails by its stopping distance on a power failure, and keeps its last command if only the node fails
-        lies = model.reach + max(rests, (1.0 / control.rate_hz + model.silence) * speed)
-        yield f"{name}: told to stop at {speed:g} m/s it rests after {rests:.2f} m"
+        overrun = model.reach + max(braking, (1.0 / control.rate_hz + model.silence) * speed)
+        yield f"{name}: stopping distance from {speed:g} m/s is {braking:.2f} m"
         yield (
-            f"{name}: two of them keep {apart:.2f} m between their centres at rest; at {speed:g} m/s they need "
-            f"{met:.1f} m between them to meet head on and stop in time"
+            f"{name}: minimum separation is {apart:.2f} m between centres at rest; two that approach head-on "
+            f"at {speed:g} m/s need {head_on:.1f} m to stop in time"
         )
         yield (
-            f"{name}: it keeps {clear:.2f} m from walls and the fence, so that the narrowest door is "
+            f"{name}: clearance from walls and the geofence is {clear:.2f} m, so a passage must be "
             f"{2.0 * clear:.2f} m wide"
         )
-        yield f"{name}: a link of two is at most {link_length(scenario, model, model):.2f} m long"
-        yield f"{name}: one that dies may lie {lies:.2f} m from its last reference"
+        yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
+        yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"

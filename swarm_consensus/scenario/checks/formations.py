@@ -19,8 +19,8 @@ from swarm_consensus.scenario.placement import separation
 from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.roster import led_by, names_of, route_named, shapes_of
 
-_HAIR = 1e-9  # m, rounding tolerance
-_MIDDLE = [0.0, 0.0, 0.0]
+_TOLERANCE = 1e-9  # m, rounding tolerance
+_CENTRE = [0.0, 0.0, 0.0]
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,23 +66,29 @@ def formation_problems(scenario: Scenario) -> Iterator[str]:
     for path, slots in shapes_of(mission):
         if not 1 <= len(slots) <= len(robots):
             roles = [f"the leader, {leader!r}"] * (leader is not None) + [f"the base, {base!r}"] * (base is not None)
-            beside = f" beside {' and '.join(roles)}" if roles else ""
-            many = f"{len(slots)} places for {len(robots)} robots{beside}"
-            yield f"{path} has {many}, must have one or more, at most one for each"
+            beside = f" besides {' and '.join(roles)}" if roles else ""
+            many = f"{len(slots)} slots for {len(robots)} robots{beside}"
+            yield f"{path} has {many}, must have at least one, and at most one per robot"
         wrong = next((index for index, slot in enumerate(slots) if len(slot) not in (2, 3)), None)
         if wrong is not None:
             yield f"{path}[{wrong}] has {len(slots[wrong])} numbers, must be [x, y] or [x, y, z]"
             continue
-        yield from _room_problems(scenario, path, slots, list(robots.values()), first)
+        yield from _spacing_problems(scenario, path, slots, list(robots.values()), first)
 
 
 def _route_problems(mission: Mission) -> Iterator[str]:
     """In a formation only the leader may have a route."""
     for label in mission.routes_m:
         if mission.leader is None:
-            yield f"mission.routes_m.{label} is given, but mission.leader is missing: in a formation it has the route"
+            yield (
+                f"mission.routes_m.{label} is given, but mission.leader is missing: in a formation only the leader "
+                "has a route"
+            )
         elif label != mission.leader:
-            yield f"mission.routes_m.{label} is given, but in a formation only the leader, {mission.leader!r}, has one"
+            yield (
+                f"mission.routes_m.{label} is given, but in a formation only the leader, {mission.leader!r}, has a "
+                "route; remove it"
+            )
 
 
 def _time_problems(scenario: Scenario) -> Iterator[str]:
@@ -90,13 +96,13 @@ def _time_problems(scenario: Scenario) -> Iterator[str]:
     for index, shape in enumerate(scenario.mission.shapes):
         path = f"mission.shapes[{index}].at_s is {shape.at_s:g}"
         if shape.at_s <= before:
-            yield f"{path}, must be after that of the shape before, which is {before:g}"
+            yield f"{path}, must be after the start of the previous shape, which is {before:g}"
         elif shape.at_s >= scenario.duration_s:
             yield f"{path}, must be before duration_s, which is {scenario.duration_s:g}"
         before = max(before, shape.at_s)
 
 
-def _room_problems(
+def _spacing_problems(
     scenario: Scenario, path: str, slots: Sequence[Point], robots: Sequence[Robot], first: Robot | None
 ) -> Iterator[str]:
     """Report slots that are too close together, too high or too low for some robot that may take them."""
@@ -110,19 +116,19 @@ def _room_problems(
     for (i, one), (j, other) in itertools.combinations(enumerate(slots), 2):
         if math.dist(one[:2], other[:2]) < widest:
             stacked = True
-            yield from _nearness(f"{path}[{i}] and [{j}] are", one, other, pairs, levels)
+            yield from _pair_problems(f"{path}[{i}] and [{j}] are", one, other, pairs, levels)
     if leader is not None:
         for index, slot in enumerate(slots):
             led = [(kind, leader) for kind in kinds]
-            yield from _nearness(f"{path}[{index}] and the leader are", slot, _MIDDLE, led, levels)
+            yield from _pair_problems(f"{path}[{index}] and the leader are", slot, _CENTRE, led, levels)
     if stacked or leader is not None or scenario.mission.shapes:
         for kind in kinds:
             if kind.model.dims == 3:
                 yield from _altitude_problems(scenario, path, slots, kind, levels)
 
 
-def _nearness(
-    who: str, one: Point, other: Point, pairs: Iterable[tuple[_Kind, _Kind]], levels: _Levels
+def _pair_problems(
+    subject: str, one: Point, other: Point, pairs: Iterable[tuple[_Kind, _Kind]], levels: _Levels
 ) -> Iterator[str]:
     """Report two slots that are too close for the worst pair of robots."""
     across = math.dist(one[:2], other[:2])
@@ -132,14 +138,14 @@ def _nearness(
         apart = math.hypot(across, above)
         names = f"a {first.name} and {'another one' if first == second else f'a {second.name}'}"
         found.append((least - apart, apart, least, above > 0.0, names))
-    lack, apart, least, is_above, kinds = max(found, default=(0.0, 0.0, 0.0, False, ""))
-    if lack <= _HAIR:
+    deficit, apart, least, is_above, kinds = max(found, default=(0.0, 0.0, 0.0, False, ""))
+    if deficit <= _TOLERANCE:
         return
     where = f"in space with {kinds}" if is_above else "in the plane"
-    why = ": any robot may take any place" if "leader" not in who else ""
+    why = ": any robot may be assigned any slot" if "leader" not in subject else ""
     if not levels.common and one[2:] != other[2:]:
-        why += ", and each counts altitudes from its own start: let all start at one altitude"
-    yield f"{who} {apart:.2f} m apart {where}, must be at least {least:.2f} m{why}"
+        why += "; slot altitudes are relative to each robot's start, so start all robots at the same altitude"
+    yield f"{subject} {apart:.2f} m apart {where}, must be at least {least:.2f} m{why}"
 
 
 def _altitude_problems(
@@ -149,10 +155,10 @@ def _altitude_problems(
     for index, slot in enumerate(slots):
         rise = [*slot, 0.0][2]
         for altitude in sorted({levels.lowest + rise, levels.highest + rise}):
-            if not low - _HAIR <= altitude <= high + _HAIR:
+            if not low - _TOLERANCE <= altitude <= high + _TOLERANCE:
                 yield (
-                    f"{path}[{index}] is at an altitude of {altitude:.2f} m for a {kind.name}, must be within "
-                    f"altitude_m less tracking, {low:g} to {high:g} m"
+                    f"{path}[{index}] is at an altitude of {altitude:.2f} m for a {kind.name}, must be between "
+                    f"{low:g} and {high:g} m (altitude_m minus the tracking error bound)"
                 )
                 break
 

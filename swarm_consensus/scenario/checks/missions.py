@@ -33,12 +33,12 @@ READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
 ANY = {"agreed_speed", "base"}  # fields that all behaviours read
 NEEDS = {  # required fields, with their meaning
     "explore": {"base": "the stationary robot that the others stay connected to"},
-    "follow": {"leader": "the robot that the others follow", "goal_m": "where the leader goes"},
-    "formation": {"slots_m": "a place for each robot"},
+    "follow": {"leader": "the robot that the others follow", "goal_m": "the leader's goal"},
+    "formation": {"slots_m": "one offset from the formation's centre per robot"},
     "patrol": {"points_m": "the points that are visited in turn"},
     "seek": {
-        "agreed_goal": "the map whose peak it gathers at",
-        "spread_s": "the time for which the swarm measures first",
+        "agreed_goal": "the name of the map whose peak the swarm seeks",
+        "spread_s": "how long the swarm spreads out to measure first",
     },
 }
 
@@ -75,10 +75,13 @@ def _field_problems(mission: Mission) -> Iterator[str]:
     given = {name for name in fields if getattr(mission, name) not in (None, [], {}, False)}
     for name, meaning in NEEDS.get(mission.behaviour, {}).items():
         if name not in given:
-            yield f"mission.{name} is missing: {mission.behaviour} needs it, {meaning}"
+            yield f"mission.{name} is missing: {mission.behaviour} needs it ({meaning})"
     for name in sorted(given - ANY - READS.get(mission.behaviour, given)):
-        readers = " and ".join(sorted(reader for reader, read in READS.items() if name in read))
-        yield f"mission.{name} is given, but {mission.behaviour} does not read it; {readers} would"
+        readers = " or ".join(sorted(reader for reader, read in READS.items() if name in read))
+        yield (
+            f"mission.{name} is given, but {mission.behaviour} does not use it; remove it, or set behaviour to "
+            f"{readers}"
+        )
 
 
 def _spacing_problems(scenario: Scenario) -> Iterator[str]:
@@ -92,8 +95,8 @@ def _spacing_problems(scenario: Scenario) -> Iterator[str]:
         least, longest = separation(one, other), link_length(scenario, one, other)
         if not least < spacing < longest:
             yield (
-                f"mission.spacing_m is {spacing:g}, must be above the {least:.2f} m that a {first} and a {second} keep "
-                f"apart, and below the {longest:.2f} m of their longest link"
+                f"mission.spacing_m is {spacing:g}, must be between the minimum separation, {least:.2f} m, and "
+                f"the longest link, {longest:.2f} m, of a {first} and a {second}"
             )
 
 
@@ -106,7 +109,7 @@ def _cruise_problems(scenario: Scenario) -> Iterator[str]:
         default=(math.inf, None),
     )
     if cruise is not None and cruise > limit:
-        least = f"must be at most {limit:g}, the speed limit of '{slowest}', the slowest"
+        least = f"must be at most {limit:g}, the speed limit of the slowest robot, '{slowest}'"
         yield f"mission.cruise_m_s is {cruise:g}, {least}"
 
 
@@ -121,6 +124,6 @@ def sight_problems(scenario: Scenario) -> Iterator[str]:
     least = math.ceil(100.0 * min_sensing_range(fence_corners(scenario.bounds_m), clearance)) / 100.0
     if sight < least:
         yield (
-            f"mission.sight_m is {sight:g}, must be at least {least:g}: robots keep {clearance:.2f} m from walls, and "
-            "have to see into corners from there"
+            f"mission.sight_m is {sight:g}, must be at least {least:g}: robots stay {clearance:.2f} m from "
+            "walls and must sense the corners from there"
         )

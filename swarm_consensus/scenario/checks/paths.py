@@ -14,7 +14,7 @@ from swarm_consensus.scenario.placement import prisms, room
 POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
 
 
-def free_ways(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
+def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygon]:
     """Return the connected components of a vehicle's free space. Obstacles that it can fly over are ignored."""
     needed = room(model)
     ceiling = scenario.altitude_m[1] - model.headroom if model.dims == 3 else 0.0
@@ -27,19 +27,19 @@ def start_of(entry: Robot) -> shapely.Geometry:
     return shapely.Polygon(entry.spawn.polygon_m) if entry.spawn else shapely.Point((entry.position_m or [0, 0])[:2])
 
 
-def leads_to(place: shapely.Point, near: float, divided: bool, parts: list[shapely.Polygon]) -> bool:
+def is_reachable(point: shapely.Point, near: float, divided: bool, parts: list[shapely.Polygon]) -> bool:
     """Return whether a point is reachable from any of the parts; from all of them if the start area is `divided`."""
-    return bool(parts) and (all if divided else any)(part.distance(place) <= near for part in parts)
+    return bool(parts) and (all if divided else any)(part.distance(point) <= near for part in parts)
 
 
-def ways_of_robots(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]]:
+def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]]:
     """Return for each entry whether walls divide its start area, and the components in which its robots start."""
     models = [model_of(scenario, entry.vehicle) for entry in scenario.robots]
-    free = {model: free_ways(scenario, model) for model in set(models)}
+    free = {model: free_regions(scenario, model) for model in set(models)}
     found = []
     for entry, model in zip(scenario.robots, models, strict=True):
         start = start_of(entry)
-        rooms = [part for part in free[model] if part.intersection(start).area > POCKET * start.area]
+        overlapping = [part for part in free[model] if part.intersection(start).area > POCKET * start.area]
         near = [part for part in free[model] if part.distance(start) <= model.reach]
-        found.append((len(rooms) > 1, rooms or near))
+        found.append((len(overlapping) > 1, overlapping or near))
     return found

@@ -20,7 +20,7 @@ def reference_problems(scenario: Scenario) -> Iterator[str]:
 
 
 def _partition_problems(path: str, groups: Sequence[Sequence[str]], names: Sequence[str]) -> Iterator[str]:
-    place: dict[str, int] = {}  # group that each robot is in
+    listed_in: dict[str, int] = {}  # group that each robot is in
     for number, labels in enumerate(groups):
         here = f"{path}[{number}]"
         if not labels:
@@ -28,15 +28,17 @@ def _partition_problems(path: str, groups: Sequence[Sequence[str]], names: Seque
         for label in labels:
             yield from label_problems(here, label, names)
             for name in members(label, names):
-                if name in place:
-                    yield f"{here} has '{name}', which {path}[{place[name]}] has already"
-                place.setdefault(name, number)
+                if name in listed_in:
+                    yield f"{here} has '{name}', which is already in {path}[{listed_in[name]}]; list each robot once"
+                listed_in.setdefault(name, number)
 
 
 def label_problems(path: str, label: str, names: Sequence[str]) -> Iterator[str]:
     """A label must name either a robot or a group."""
     groups = {group_of(name): None for name in names if group_of(name)}
     if label in names and label in groups:
-        yield f"{path} has '{label}', which is both a robot and the group of '{label}_1' and others"
+        yield (
+            f"{path} has '{label}', which is both a robot and the group of '{label}_1' and others; rename one of them"
+        )
     elif label not in names and label not in groups:
         yield f"{path} has {label!r}, there is no such robot or group{nearest(label, [*names, *groups])}"

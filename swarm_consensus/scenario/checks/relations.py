@@ -20,7 +20,10 @@ _WORLD_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
 
 def relation_problems(scenario: Scenario) -> Iterator[str]:
     if not _WORLD_NAME.fullmatch(scenario.name):
-        yield f"name is {scenario.name!r}, must be up to 64 letters, digits, _ and -: run folders are called after it"
+        yield (
+            f"name is {scenario.name!r}, must be up to 64 letters, digits, _ and -, a letter or digit first: it is "
+            "used in the names of run folders"
+        )
     for find in (
         _control_problems,
         _radio_problems,
@@ -36,7 +39,10 @@ def _control_problems(scenario: Scenario) -> Iterator[str]:
     control = scenario.control
     period = 1.0 / control.rate_hz
     if PHYSICS_HZ % control.rate_hz:
-        yield f"control.rate_hz is {control.rate_hz}, must divide the physics' {PHYSICS_HZ}"
+        yield (
+            f"control.rate_hz is {control.rate_hz}, must divide the physics rate of {PHYSICS_HZ} Hz, as 10, 20, "
+            "30, 40 and 60 do"
+        )
     if control.gain_1_s > control.rate_hz:
         yield f"control.gain_1_s is {control.gain_1_s:g}, must be at most rate_hz, which is {control.rate_hz}"
     if control.max_age_s >= control.lost_after_s:
@@ -66,9 +72,9 @@ def _radio_problems(scenario: Scenario) -> Iterator[str]:
         silence = model_of(scenario, name).silence
         if silence > control.max_age_s:
             yield (
-                f"control.max_age_s is {control.max_age_s:g}, must be at least {silence:g}: a {name} keeps its "
-                "last command that long if its node fails, while the others assume that it stops; or shorten "
-                "its command timeout, and silence_s with it"
+                f"control.max_age_s is {control.max_age_s:g}, must be at least {silence:g}, the command "
+                f"timeout of a {name}: if its node fails, it keeps its last command that long; or shorten the "
+                "vehicle's timeout and its silence_s"
             )
     for first, second in pairs:
         one, other = model_of(scenario, first), model_of(scenario, second)
@@ -77,10 +83,10 @@ def _radio_problems(scenario: Scenario) -> Iterator[str]:
         least = separation(one, other)
         if least >= longest:
             yield (
-                f"radio.range_m is {radio.range_m:g}: a {first} and a {second} keep at least {least:.2f} m apart, "
-                "which must be below the longest link, range_m - margin_m - tracking = "
-                f"{radio.range_m:g} - {control.margin_m:g} - {reach:.2f} = {longest:.2f} m; "
-                f"from {rounded_up(least + control.margin_m + reach + 0.01):g} m on they have a link"
+                f"radio.range_m is {radio.range_m:g}, must be at least "
+                f"{rounded_up(least + control.margin_m + reach + 0.01):g}: the minimum separation of a {first} "
+                f"and a {second}, {least:.2f} m, must be below the longest link, range_m - margin_m - tracking "
+                f"error = {radio.range_m:g} - {control.margin_m:g} - {reach:.2f} = {longest:.2f} m"
             )
 
 
@@ -110,12 +116,12 @@ def _partition_problems(scenario: Scenario) -> Iterator[str]:
         if partition.from_s >= scenario.duration_s:
             yield f"{path}.from_s is {partition.from_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
         if not partition.groups:
-            yield f"{path}.groups is empty, must hold at least one: the group that is cut off from all others"
+            yield f"{path}.groups is empty, must list at least one group of robots to cut off from the others"
 
 
 def _fault_problems(scenario: Scenario) -> Iterator[str]:
     rate = scenario.control.rate_hz
-    back: dict[str, float] = {}  # when each robot restarts after its faults so far
+    restarts: dict[str, float] = {}  # when each robot restarts after its faults so far
     for index, fault in sorted(enumerate(scenario.faults), key=lambda pair: pair[1].crash_s):
         path = f"faults[{index}]"
         if fault.restart_s is not None and round(fault.restart_s * rate) <= round(fault.crash_s * rate):
@@ -123,9 +129,12 @@ def _fault_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.restart_s is {fault.restart_s:g}, must be at least {least}"
         if fault.crash_s >= scenario.duration_s:
             yield f"{path}.crash_s is {fault.crash_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
-        if fault.crash_s < back.get(fault.robot, 0.0):
-            yield f"{path}.crash_s is {fault.crash_s:g}, while {fault.robot!r} is still off from an earlier crash"
-        back[fault.robot] = math.inf if fault.restart_s is None else fault.restart_s
+        if fault.crash_s < restarts.get(fault.robot, 0.0):
+            yield (
+                f"{path}.crash_s is {fault.crash_s:g}, but {fault.robot!r} is still down after an earlier crash; "
+                f"give that fault a restart_s of at most {fault.crash_s:g}"
+            )
+        restarts[fault.robot] = math.inf if fault.restart_s is None else fault.restart_s
 
 
 def _gust_problems(scenario: Scenario) -> Iterator[str]:
@@ -143,8 +152,11 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
         yield f"expect.by_s is {expect.by_s:g}, must be at most duration_s, which is {scenario.duration_s:g}"
     values = (expect.agreed_within, expect.apart_by, expect.mean_within)
     others = (expect.formation_error_m, expect.decided_alike, expect.met_within_m)
-    judged = (expect.arrived_within_m, *others, *(bounds or None for bounds in values))
-    if expect.by_s is not None and all(each is None for each in judged):
-        yield "expect.by_s says by when, but expect.arrived_within_m is missing"
+    timed = (expect.arrived_within_m, *others, *(bounds or None for bounds in values))
+    if expect.by_s is not None and all(each is None for each in timed):
+        yield (
+            "expect.by_s is given, but no expectation uses this deadline; add one, such as "
+            "expect.arrived_within_m, or remove it"
+        )
     if expect.formation_error_m is not None and not scenario.mission.slots_m:
-        yield "expect.formation_error_m is given, but mission.slots_m, the formation, is missing"
+        yield "expect.formation_error_m is given, but mission.slots_m is missing: there is no formation to evaluate"

@@ -27,7 +27,7 @@ def robot_problems(scenario: Scenario) -> Iterator[str]:
             yield from sure(find, f"robots[{index}]", entry)
         yield from sure(_vehicle_problems, scenario, f"robots[{index}]", entry)
     if not scenario.robots:
-        yield "robots is empty, must hold at least one"
+        yield "robots is empty, must list at least one robot"
     count = sum(1 for entry in scenario.robots for _ in sure(names_of, entry))
     if count > MOST_ROBOTS:
         yield f"robots has {count} robots, must have at most {MOST_ROBOTS}"
@@ -54,21 +54,27 @@ def _name_problems(path: str, entry: Robot) -> Iterator[str]:
         if name is None:
             continue
         if not _NAME.fullmatch(name):
-            yield f"{path}.{key} is {name!r}, which can't be a ROS namespace; use letters, digits and _, a letter first"
+            yield (
+                f"{path}.{key} is {name!r}, which is not a valid ROS namespace; use letters, digits and _, a "
+                "letter first"
+            )
         elif len(name) > (most := LONGEST_NAME - (len(f"_{entry.count or 1}") if key == "group" else 0)):
-            yield f"{path}.{key} has {len(name)} letters, must have at most {most}"
+            yield f"{path}.{key} has {len(name)} characters, must have at most {most}"
 
 
 def _vehicle_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
     model = model_of(scenario, entry.vehicle)
-    place = entry.position_m
-    if place is None or len(place) == model.dims:
+    position = entry.position_m
+    if position is None or len(position) == model.dims:
         return
-    if model.dims == 3 or len(place) != 3:
+    if model.dims == 3 or len(position) != 3:
         form = "[x, y, z]" if model.dims == 3 else "[x, y]"
-        yield f"{path}.position_m has {len(place)} numbers, must be {form} for a {entry.vehicle}"
-    elif place[2]:
-        yield f"{path}.position_m is {place}, but a {entry.vehicle} stands on the ground: leave out {place[2]:g}"
+        yield f"{path}.position_m has {len(position)} numbers, must be {form} for a {entry.vehicle}"
+    elif position[2]:
+        yield (
+            f"{path}.position_m is {position}, but a {entry.vehicle} is a ground vehicle; remove the altitude, "
+            f"{position[2]:g}"
+        )
 
 
 def limit_problems(scenario: Scenario) -> Iterator[str]:
@@ -81,8 +87,8 @@ def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str
     if abs(entry.heading_rad) > _TURN:
         turned = math.radians(math.remainder(entry.heading_rad, 360.0))
         yield (
-            f"{path}.heading_rad is {entry.heading_rad:g}, must be within a turn, -{_TURN:g} to {_TURN:g}; are these "
-            f"degrees? They would be {turned:.4g} rad"
+            f"{path}.heading_rad is {entry.heading_rad:g}, must be between -{_TURN:g} and {_TURN:g}; if you "
+            f"meant degrees, write {turned:.4g}"
         )
     model = model_of(scenario, entry.vehicle)
     if entry.speed_m_s is not None and entry.speed_m_s > model.speed:
@@ -90,8 +96,9 @@ def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str
     noise = LIKELY * entry.sensors.position_std_m
     if noise >= model.tracking:
         yield (
-            f"{path}.sensors.position_std_m is {entry.sensors.position_std_m:g}: {LIKELY:g} of them are {noise:g} m, "
-            f"must be below the {model.tracking:g} m by which a {entry.vehicle} may stray"
+            f"{path}.sensors.position_std_m is {entry.sensors.position_std_m:g}, must be below "
+            f"{model.tracking / LIKELY:.3g}: {LIKELY:g} standard deviations must fit into the tracking_m of a "
+            f"{entry.vehicle}, {model.tracking:g} m"
         )
     yield from _sensor_problems(path, entry, model)
 
@@ -102,12 +109,13 @@ def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[s
     if sensors.delay_s >= DEADMAN_S:
         yield f"{path}.sensors.delay_s is {sensors.delay_s:g}, must be below {DEADMAN_S:g}: older odometry is not used"
     covered = min(model.localisation) if model.dims == 3 else model.localisation[0]  # the drift is the same in all axes
-    wrong = max(LIKELY * sensors.drift_std_m - covered, 0.0) + 0.5 * sensors.jump_m + speed * sensors.delay_s
-    if wrong > SPARE * model.tracking:
+    error = max(LIKELY * sensors.drift_std_m - covered, 0.0) + 0.5 * sensors.jump_m + speed * sensors.delay_s
+    if error > SPARE * model.tracking:
         yield (
-            f"{path}.sensors: {LIKELY:g} drift_std_m, half a jump_m and the way in delay_s are {wrong:.3g} m, must be "
-            f"at most {SPARE * model.tracking:.3g}, {SPARE:g} of the tracking_m of a {entry.vehicle}: describe a "
-            f"vehicle whose tracking_m is {wrong / SPARE:.3g} or more (docs/worlds.md#vehicles)"
+            f"{path}.sensors gives a position error of {error:.3g} m ({LIKELY:g} * drift_std_m + jump_m / 2 + "
+            f"speed * delay_s), must be at most {SPARE * model.tracking:.3g} m, {SPARE:.0%} of the tracking_m "
+            f"of a {entry.vehicle}; reduce these, or define a vehicle with a tracking_m of at least "
+            f"{error / SPARE:.3g} (docs/worlds.md#vehicles)"
         )
 
 
@@ -117,5 +125,5 @@ def namesake_problems(scenario: Scenario) -> Iterator[str]:
     for index, entry in enumerate(scenario.robots):
         for name in sure(names_of, entry):
             if name in owner:
-                yield f"robots[{index}] makes a robot {name!r}, as robots[{owner[name]}] does already"
+                yield f"robots[{index}] repeats the robot name {name!r} of robots[{owner[name]}]; rename one of them"
             owner.setdefault(name, index)

@@ -27,7 +27,7 @@ def _fence_problems(scenario: Scenario) -> Iterator[str]:
     if len(scenario.bounds_m) == 2:
         yield from _corner_problems("bounds_m", scenario.bounds_m)
     else:
-        yield from _polygon_problems("bounds_m", scenario.bounds_m, " (or 2 opposite ones)")
+        yield from _polygon_problems("bounds_m", scenario.bounds_m, " (or 2 opposite corners of a rectangle)")
 
 
 def _obstacle_problems(path: str, obstacle: Obstacle) -> Iterator[str]:
@@ -72,9 +72,9 @@ def _altitude_problems(scenario: Scenario) -> Iterator[str]:
     for name in names or ["multirotor"]:
         model = model_of(scenario, name)
         if round(high - low, 9) < 2 * model.headroom:
-            least = f"must be at least {2 * model.headroom:g} m"
-            strays = f"a {name} strays by up to {model.headroom:g} m either way"
-            yield f"altitude_m is {high - low:g} m high, {strays}: {least}"
+            least = f"must span at least {2 * model.headroom:g} m"
+            why = f"a {name} may be up to {model.headroom:g} m above or below its setpoint"
+            yield f"altitude_m spans {high - low:g} m, {least}: {why}"
         if low < model.radius:
             yield f"altitude_m begins at {low:g}, must be at least {model.radius:g}, the radius of a {name}"
 
@@ -110,12 +110,12 @@ def _goal_problems(scenario: Scenario, path: str, goal: Point) -> Iterator[str]:
         return
     point = shapely.Point(goal[:2])
     if not shapely.Polygon(fence_corners(scenario.bounds_m)).contains(point):
-        yield f"{path} is {goal}, outside the fence"
+        yield f"{path} is {goal}, outside the geofence; move it inside bounds_m"
     for index, obstacle in enumerate(scenario.obstacles):
         above = len(goal) == 3 and goal[2] > obstacle.height_m
         if not above and shapely.Polygon(obstacle.polygon_m).contains(point):
-            yield f"{path} is {goal}, inside obstacles[{index}]"
+            yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
     low, high = scenario.altitude_m
     grounded = len(goal) == 3 and not goal[2] and all(model.dims == 2 for model in models_of(scenario))
     if len(goal) == 3 and not (grounded or low <= goal[2] <= high):
-        yield f"{path} is {goal}, outside altitude_m [{low:g}, {high:g}]"
+        yield f"{path} is {goal}, outside altitude_m [{low:g}, {high:g}]; change its altitude"

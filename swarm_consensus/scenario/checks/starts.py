@@ -29,8 +29,8 @@ from swarm_consensus.scenario.placement import (
 from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.resilience import liar_problems
 
-_HAIR = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
-_TOLD = 20  # overlapping pairs that are listed; the rest are counted
+_TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
+_LISTED = 20  # overlapping pairs that are listed; the rest are counted
 
 
 def start_problems(scenario: Scenario) -> Iterator[str]:
@@ -44,11 +44,11 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
     whole = True
     for index, entry in enumerate(scenario.robots):
         path = f"robots[{index}]"
-        if not any(sure(_has_place, entry)):
+        if not any(sure(_has_position, entry)):
             whole = False  # the key with the position may be misspelt
             continue
         misplaced += sure(_altitude_problems, scenario, path, entry)
-        for robot in sure(_standing, scenario, entry):
+        for robot in sure(_placed, scenario, entry):
             singles.append(robot)
             misplaced += sure(_fence_problems, scenario, path, robot)
             for number, obstacle in enumerate(scenario.obstacles):
@@ -68,16 +68,16 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
         yield from error.problems
 
 
-def _has_place(entry: Robot) -> Iterator[bool]:
+def _has_position(entry: Robot) -> Iterator[bool]:
     yield entry.position_m is not None if entry.group is None else None not in (entry.count, entry.spawn)
 
 
-def _standing(scenario: Scenario, entry: Robot) -> list[PlacedRobot]:
+def _placed(scenario: Scenario, entry: Robot) -> list[PlacedRobot]:
     return [stand(scenario, entry)] if entry.group is None else []
 
 
 def _crowding_problems(scenario: Scenario, entry: Robot, singles: Sequence[PlacedRobot]) -> Iterator[str]:
-    if entry.group is not None and any(_has_place(entry)):
+    if entry.group is not None and any(_has_position(entry)):
         yield from crowding_problems(scenario, entry, singles)
 
 
@@ -91,9 +91,10 @@ def _altitude_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[
         field, altitude = "spawn.altitude_m", entry.spawn.altitude_m
     else:
         field, altitude = "position_m", (entry.position_m or [0.0, 0.0, 0.0])[2]
-    if not low - _HAIR <= altitude <= high + _HAIR:
+    if not low - _TOLERANCE <= altitude <= high + _TOLERANCE:
         yield (
-            f"{path}.{field} starts at {altitude:g} m, must be within altitude_m less tracking, {low:g} to {high:g} m"
+            f"{path}.{field} gives a start altitude of {altitude:g} m, must be between {low:g} and {high:g} m "
+            "(altitude_m minus the tracking error bound)"
         )
 
 
@@ -102,11 +103,11 @@ def _fence_problems(scenario: Scenario, path: str, robot: PlacedRobot) -> Iterat
     spots = (robot.position, robot.reference)
     needed = room(robot.model)
     if not fence.contains(shapely.Point(robot.position[:2])):
-        yield f"{path}: '{robot.name}' is outside the fence"
+        yield f"{path}: '{robot.name}' starts outside the geofence; move its position_m inside bounds_m"
         return
     distance = min(float(fence.exterior.distance(shapely.Point(spot[:2]))) for spot in spots)
-    if distance < needed - _HAIR:
-        yield f"{path}: '{robot.name}' is {distance:.2f} m from the fence, must be at least {needed:.2f} m"
+    if distance < needed - _TOLERANCE:
+        yield f"{path}: '{robot.name}' is {distance:.2f} m from the geofence, must be at least {needed:.2f} m"
 
 
 def _obstacle_problems(path: str, robot: PlacedRobot, number: int, obstacle: Obstacle) -> Iterator[str]:
@@ -114,8 +115,8 @@ def _obstacle_problems(path: str, robot: PlacedRobot, number: int, obstacle: Obs
     shape, needed = shapely.Polygon(obstacle.polygon_m), room(robot.model)
     distance = min(_distance(shape, obstacle.height_m, spot) for spot in (robot.position, robot.reference))
     if distance == 0:
-        yield f"{path}: '{robot.name}' is inside obstacles[{number}]"
-    elif distance < needed - _HAIR:
+        yield f"{path}: '{robot.name}' starts inside obstacles[{number}]; move its position_m into free space"
+    elif distance < needed - _TOLERANCE:
         yield f"{path}: '{robot.name}' is {distance:.2f} m from obstacles[{number}], must be at least {needed:.2f} m"
 
 
@@ -130,18 +131,21 @@ def _overlap_problems(robots: Sequence[PlacedRobot]) -> Iterator[str]:
     bodies = distances(np.array([robot.position for robot in robots]))
     apart = np.minimum(bodies, distances(np.array([robot.reference for robot in robots])))
     size = np.array([separation(robot.model, robot.model) / 2 for robot in robots])
-    near = np.argwhere(np.triu(apart < size[:, None] + size[None] - _HAIR, k=1))
-    for i, j in near[:_TOLD].tolist():
+    near = np.argwhere(np.triu(apart < size[:, None] + size[None] - _TOLERANCE, k=1))
+    for i, j in near[:_LISTED].tolist():
         first, second = robots[i], robots[j]
         pair = f"robots: '{first.name}' and '{second.name}'"
         touching = first.model.radius + second.model.radius
         least = separation(first.model, second.model)
         if bodies[i, j] < touching:
-            yield f"{pair} overlap: they are {bodies[i, j]:.2f} m apart and touch below {touching:.2f} m"
+            yield (
+                f"{pair} overlap: they are {bodies[i, j]:.2f} m apart and touch below {touching:.2f} m; start them "
+                f"at least {least:.2f} m apart"
+            )
         else:
-            yield f"{pair} are {apart[i, j]:.2f} m apart{_ahead(bodies, apart, i, j)}, must be at least {least:.2f} m"
-    if len(near) > _TOLD:
-        yield f"robots: {len(near) - _TOLD} more pairs are as near"
+            yield f"{pair} are {apart[i, j]:.2f} m apart{_remark(bodies, apart, i, j)}, must be at least {least:.2f} m"
+    if len(near) > _LISTED:
+        yield f"robots: {len(near) - _LISTED} more pairs are too close"
 
 
 def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterator[str]:
@@ -151,8 +155,9 @@ def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterat
         if scenario.control.redundancy > 1:
             for node in cut_nodes(links):
                 yield (
-                    f"robots: without '{robots[node].name}' the start falls apart, and control.redundancy is "
-                    "2: the network must survive the failure of any one robot"
+                    "robots: control.redundancy is 2, so the network must survive the failure of any one "
+                    f"robot, but it is disconnected at the start without '{robots[node].name}'; move the "
+                    "robots closer together, or set control.redundancy to 1"
                 )
         yield from liar_problems(scenario, links > 0.0)
         return
@@ -162,15 +167,18 @@ def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterat
     i, j = nearest_parted(part, excess)
     longest = float(link_lengths(scenario, robots)[i, j])
     why = (
-        f"{apart[i, j]:.2f} m apart{_ahead(position, apart, i, j)}, and a link holds up to "
-        f"radio.range_m - control.margin_m - tracking = {longest:.2f} m"
+        f"{apart[i, j]:.2f} m apart{_remark(position, apart, i, j)}, but the longest link is {longest:.2f} m "
+        "(radio.range_m - control.margin_m - tracking error); move them closer together or increase "
+        "radio.range_m"
         if excess[i, j] > 0
-        else f"near enough, but a wall is nearer than {sight_room(robots[i].model, robots[j].model):.2f} m to the "
-        "line between them and blocks the radio"
+        else (
+            f"in range, but a wall is within {sight_room(robots[i].model, robots[j].model):.2f} m of their line of "
+            "sight and blocks the radio; move one of them"
+        )
     )
     yield (
-        f"robots: the start is not connected but in {int(part.max()) + 1} parts; '{robots[i].name}' and "
-        f"'{robots[j].name}', the nearest to a link, are {why}"
+        f"robots: the network is disconnected at the start ({int(part.max()) + 1} components); "
+        f"'{robots[i].name}' and '{robots[j].name}', the pair closest to a link, are {why}"
     )
 
 
@@ -183,6 +191,6 @@ def nearest_parted(part: NDArray[np.intp], excess: Array) -> tuple[int, int]:
     return int(i), int(j)
 
 
-def _ahead(bodies: Array, measured: Array, i: int, j: int) -> str:
+def _remark(bodies: Array, measured: Array, i: int, j: int) -> str:
     """Return a remark if a distance is not the one between the positions in the file."""
-    return "" if bodies[i, j] == measured[i, j] else " (between the points ahead of their axles, which they steer)"
+    return "" if bodies[i, j] == measured[i, j] else " (measured between their lookahead points)"

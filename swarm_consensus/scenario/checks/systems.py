@@ -19,9 +19,11 @@ def system_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.use is {entry.use!r}, {fault}"
             continue
         if system.name in names:
-            yield f"{path}.name is {system.name!r}, as that of systems[{names[system.name]}]: give one another name"
+            yield (
+                f"{path}.name is {system.name!r}, which systems[{names[system.name]}] already uses; rename one of them"
+            )
         names.setdefault(system.name, index)
         try:
             yield from [str(problem) for problem in system.check(scenario)]
         except Exception as error:
-            yield f"{path} can't check this world: {where(error)}"
+            yield f"{path} raised an exception in its check(): {where(error)}"

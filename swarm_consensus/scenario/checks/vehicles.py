@@ -18,15 +18,15 @@ from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
 from swarm_consensus.scenario.placement import room
 from swarm_consensus.scenario.reading.partly import sure
 
-_SPIN = 20.0  # rad/s, about three turns per second: no real vehicle is faster
-_HAIR = 1e-9  # m, rounding tolerance
+_MAX_YAW_RATE = 20.0  # rad/s, about three turns per second: no real vehicle is faster
+_TOLERANCE = 1e-9  # m, rounding tolerance
 _ROVERS = ("lookahead_m",)  # fields that mean nothing for a multirotor
 
 
 def vehicle_problems(scenario: Scenario) -> Iterator[str]:
     for name in scenario.vehicles:
         yield from sure(_form_problems, f"vehicles.{name}", scenario.vehicles[name], scenario.vehicles)
-        yield from sure(_pace_problems, scenario, f"vehicles.{name}", name)
+        yield from sure(_speed_problems, scenario, f"vehicles.{name}", name)
     for index, entry in enumerate(scenario.robots):
         yield from sure(_name_problems, scenario, f"robots[{index}]", entry)
 
@@ -40,34 +40,34 @@ def _name_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]
 def _form_problems(path: str, vehicle: Vehicle, described: Mapping[str, Vehicle]) -> Iterator[str]:
     known = presets()
     if vehicle.like is not None and vehicle.like not in known:
-        hint = "; not another one of this file" if vehicle.like in described else nearest(vehicle.like, known)
+        hint = "; it cannot name a vehicle of this file" if vehicle.like in described else nearest(vehicle.like, known)
         yield f"{path}.like is {vehicle.like!r}, must be one of {', '.join(sorted(known))}{hint}"
     elif vehicle.like is not None and known[vehicle.like].kind != vehicle.kind:
         same = ", ".join(sorted(name for name, model in known.items() if model.kind == vehicle.kind))
         given = f"{path}.like is {vehicle.like!r}, which is a {known[vehicle.like].kind}"
-        yield f"{given}, and kind is {vehicle.kind}, must be one of {same}"
+        yield f"{given}, but kind is {vehicle.kind}; use one of {same}"
     if vehicle.kind == "multirotor":
         for field in _ROVERS:
             if getattr(vehicle, field) is not None:
-                yield f"{path}.{field} is given, but only a rover steers a point ahead of its axle; leave it out"
-    if vehicle.yaw_rate_rad_s is not None and vehicle.yaw_rate_rad_s > _SPIN:
+                yield f"{path}.{field} is given, but only a rover has a lookahead point; remove it"
+    if vehicle.yaw_rate_rad_s is not None and vehicle.yaw_rate_rad_s > _MAX_YAW_RATE:
         rate = vehicle.yaw_rate_rad_s
         yield (
-            f"{path}.yaw_rate_rad_s is {rate:g}, must be at most {_SPIN:g}; are these degrees? They would be "
-            f"{math.radians(rate):.3g} rad/s"
+            f"{path}.yaw_rate_rad_s is {rate:g}, must be at most {_MAX_YAW_RATE:g}; if you meant degrees per second, "
+            f"write {math.radians(rate):.3g}"
         )
 
 
-def _pace_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
+def _speed_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
     """In one tick, a setpoint may lead by only a share of the tracking error bound, which limits the speed."""
     model, rate = model_of(scenario, name), scenario.control.rate_hz
     reached = pace(model, model.speed, rate)
     if reached < model.speed:
         least = model.tracking * model.speed / reached
         yield (
-            f"{path}.speed_m_s is {model.speed:g}, but with tracking_m {model.tracking:g} at control.rate_hz {rate} "
-            f"it comes to {rounded_down(reached):g} m/s; set speed_m_s to that, or tracking_m to {rounded_up(least):g} "
-            "if that is so"
+            f"{path}.speed_m_s is {model.speed:g}, but tracking_m {model.tracking:g} at control.rate_hz {rate} "
+            f"limits the speed to {rounded_down(reached):g} m/s; set speed_m_s to that, or increase tracking_m "
+            f"to {rounded_up(least):g}"
         )
 
 
@@ -78,12 +78,12 @@ def stopping_problems(scenario: Scenario) -> Iterator[str]:
     long = float(length(np.diff(corners[:3], axis=0)).max())
     for name, speed in fastest(scenario).items():
         model = model_of(scenario, name)
-        way, free = model.stopping(speed), long - 2.0 * room(model)
-        if model.trails and 0.0 < free < way - _HAIR:
+        braking, free = model.stopping(speed), long - 2.0 * room(model)
+        if model.trails and 0.0 < free < braking - _TOLERANCE:
             yield (
-                f"bounds_m leaves a {name} {free:.2f} m to go, and from {speed:g} m/s it rests after {way:.2f} m: must "
-                f"be at least {rounded_up(long - free + way):g} m long, or its speed_m_s at most "
-                f"{rounded_down(speed_of_rest(model, free)):g}"
+                f"bounds_m leaves a {name} {free:.2f} m of travel, but its stopping distance from {speed:g} "
+                f"m/s is {braking:.2f} m; make the geofence at least {rounded_up(long - free + braking):g} m long, or "
+                f"set speed_m_s to at most {rounded_down(speed_of_rest(model, free)):g}"
             )
 
 

@@ -18,7 +18,7 @@ from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.devices import dock_device
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.scenario import Agreement, Battery, Claims, Dock, Permits, Scenario
-from swarm_consensus.scenario.checks.paths import leads_to, ways_of_robots
+from swarm_consensus.scenario.checks.paths import is_reachable, start_regions
 from swarm_consensus.scenario.checks.references import label_problems
 from swarm_consensus.scenario.configuration import battery_of
 from swarm_consensus.scenario.models import model_of, models_of, widest
@@ -30,7 +30,7 @@ from swarm_consensus.systems.charging.reserve import AWAY, SLACK, leave_s, reser
 
 MOST = 256  # docks with claims, since a reply identifies its dock in one byte
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
-_JUDGED = ("over_places", "stale_charges", "permit_back_s", "claim_back_s", "tours_done")
+_EXPECTATIONS = ("over_places", "stale_charges", "permit_back_s", "claim_back_s", "tours_done")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
@@ -40,7 +40,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if expect.patrol_within_s is not None and not scenario.mission.points_m:
         yield "expect.patrol_within_s is given, but mission.points_m is missing: there are no patrol points"
     if not docks:
-        for field in _JUDGED:
+        for field in _EXPECTATIONS:
             if getattr(expect, field) is not None:
                 yield f"expect.{field} is given, but docks is missing"
         if given is not None:
@@ -70,7 +70,9 @@ def _form_problems(docks: list[Dock]) -> Iterator[str]:
         if not _NAME.fullmatch(dock.name):
             yield f"{path}.name is {dock.name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         if names.index(dock.name) != index:
-            yield f"{path}.name is {dock.name!r}, which docks[{names.index(dock.name)}] has already"
+            yield (
+                f"{path}.name is {dock.name!r}, which docks[{names.index(dock.name)}] already uses; rename one of them"
+            )
         if len(dock.position_m) != 2:
             yield f"{path}.position_m has {len(dock.position_m)} numbers, must be [x, y]"
 
@@ -79,7 +81,9 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
     places = [dock.places for dock in scenario.docks]
     most = min(places) if given.per == "dock" else sum(places)
     if given.count is not None and given.count > most:
-        yield f"agreement.permits.count is {given.count}, must be at most {most}, the number of places"
+        yield (
+            f"agreement.permits.count is {given.count}, must be at most {most}, the number of charging slots (places)"
+        )
     rate = scenario.control.rate_hz
     try:
         lease = lease_of(given, agreement.clock_drift, rate)
@@ -101,7 +105,7 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
             if name not in queues:
                 yield f"{path} has {name!r}, there is no such dock{nearest(name, queues)}"
         if len(set(tour)) < len(tour):
-            yield f"{path} has a dock twice, must have each once"
+            yield f"{path} lists a dock twice, must list each at most once"
 
 
 def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
@@ -125,7 +129,10 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
     for index, dock in enumerate(scenario.docks):
         key = dock_device(dock.name)
         if key in others:
-            yield f"docks[{index}].name is {dock.name!r}, whose key {key!r} is a robot's or an operator's"
+            yield (
+                f"docks[{index}].name is {dock.name!r}, so its key is named {key!r}, like a robot or an operator; "
+                "rename one of them"
+            )
     if scenario.radio.walls == "block" and scenario.obstacles:
         yield "radio.walls is block, so obstacles may cut a robot off from a dock; with claims it must be pass"
 
@@ -135,8 +142,8 @@ def _range_problems(scenario: Scenario) -> Iterator[str]:
     corners = np.array(fence_corners(scenario.bounds_m))
     high = scenario.altitude_m[1] if any(model.dims == 3 for model in models_of(scenario)) else 0.0
     for index, dock in enumerate(scenario.docks):
-        away = float(np.hypot(*(corners - dock.position_m[:2]).T).max())
-        far = hypot(away, high)
+        farthest = float(np.hypot(*(corners - dock.position_m[:2]).T).max())
+        far = hypot(farthest, high)
         if far > scenario.radio.range_m:
             yield (
                 f"docks[{index}] is up to {far:.2f} m from a robot, farther than radio.range_m, "
@@ -153,8 +160,8 @@ def _leave_problems(scenario: Scenario, path: str, given: Permits | Claims, leas
     if lease.hold_ticks <= lease.renew_ticks + lease.delay_ticks + least * rate:
         used = lease.hold_ticks / rate
         yield (
-            f"{path}.lease_s is {given.lease_s:g}, of which a robot may use {used:.2f} s; that must be more "
-            f"than renew_s, delay_s, and the {least:.2f} s in which it leaves a dock"
+            f"{path}.lease_s is {given.lease_s:g}, of which a robot may use {used:.2f} s; that must exceed "
+            f"renew_s + delay_s + the {least:.2f} s needed to leave a dock, so increase lease_s"
         )
 
 
@@ -166,15 +173,18 @@ def place_problems(scenario: Scenario) -> Iterator[str]:
             entry.name or "" for entry in scenario.robots if entry.position_m and _is_on(dock, entry.position_m[:2])
         ]
         if len(there) > dock.places:
-            yield f"docks[{index}] has {dock.places} places, and {len(there)} robots start there: {', '.join(there)}"
+            yield (
+                f"docks[{index}] has places: {dock.places}, but {len(there)} robots start on it "
+                f"({', '.join(there)}); increase places or move a robot"
+            )
     reach = _reach(scenario)
     for (i, first), (j, second) in combinations(enumerate(scenario.docks), 2):
         gap = hypot(*(a - b for a, b in zip(first.position_m, second.position_m, strict=True)))
         least = first.reach_m + second.reach_m + 2.0 * (reach + SLACK + AWAY)
         if gap < least:
             yield (
-                f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be {least:.2f}: a robot that leaves one would "
-                "enter the other"
+                f"docks[{i}] and [{j}] are {gap:.2f} m apart, must be at least {least:.2f} m: a robot that "
+                "leaves one would enter the other"
             )
     if scenario.claims is not None:
         yield from _range_problems(scenario)
@@ -193,13 +203,13 @@ def _reach(scenario: Scenario) -> float:
 def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
     """Check that a dock is clear of walls, fits its robots, and has an exit."""
     fence = shapely.Polygon(fence_corners(scenario.bounds_m))
-    middle, walls = shapely.Point(dock.position_m), [shapely.Polygon(each.polygon_m) for each in scenario.obstacles]
-    if not fence.contains(middle):
-        yield f"{path}.position_m is {dock.position_m}, outside the fence"
+    centre, walls = shapely.Point(dock.position_m), [shapely.Polygon(each.polygon_m) for each in scenario.obstacles]
+    if not fence.contains(centre):
+        yield f"{path}.position_m is {dock.position_m}, outside the geofence; move it inside bounds_m"
         return
-    inside = next((number for number, wall in enumerate(walls) if wall.intersects(middle)), None)
+    inside = next((number for number, wall in enumerate(walls) if wall.intersects(centre)), None)
     if inside is not None:
-        yield f"{path}.position_m is {dock.position_m}, inside obstacles[{inside}]"
+        yield f"{path}.position_m is {dock.position_m}, inside obstacles[{inside}]; move it into free space"
         return
     apart, reach = widest(scenario) + 0.1, _reach(scenario)
     radius, clear = ring(dock.places, apart), max(map(room, models_of(scenario)))
@@ -210,33 +220,39 @@ def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
             f"that keep {apart:.2f} m apart"
         )
     radius = max(radius, 0.0 if dock.places == 1 else dock.reach_m - reach - SLACK)
-    gap = min([fence.exterior.distance(middle), *(wall.distance(middle) for wall in walls)])
+    gap = min([fence.exterior.distance(centre), *(wall.distance(centre) for wall in walls)])
     if gap < radius + clear:
-        yield f"{path} is {gap:.2f} m from a wall or the fence, must be {radius + clear:.2f} to keep its places clear"
+        yield (
+            f"{path} is {gap:.2f} m from a wall or the geofence, must be at least {radius + clear:.2f} m so that "
+            "robots can reach its charging slots"
+        )
         return
     free = fence.buffer(-clear).difference(shapely.union_all([wall.buffer(clear) for wall in walls]))
-    edge = middle.buffer(dock.reach_m + reach + SLACK + AWAY).exterior
+    edge = centre.buffer(dock.reach_m + reach + SLACK + AWAY).exterior
     if edge.intersection(free).length <= 0.0:
-        yield f"{path} has no exit: walls or the fence are too close on all sides"
+        yield f"{path} has no exit: walls or the geofence are too close on all sides; move it or reduce its reach_m"
 
 
 def _reserve_problems(scenario: Scenario, battery: Battery) -> Iterator[str]:
     """Check that the charge at which a robot requests a permit is below the charge at which it leaves a dock."""
-    orders, battery_model = permits_of(scenario) or claims_of(scenario), battery_of(scenario)
-    assert orders is not None
+    config, battery_model = permits_of(scenario) or claims_of(scenario), battery_of(scenario)
+    assert config is not None
     assert battery_model is not None
     weakest = min(min(dock.power_w, battery.charge_w) for dock in scenario.docks)
     if weakest <= battery.idle_w:
-        yield f"docks give {weakest:g} W to a robot that drains {battery.idle_w:g} W (battery.idle_w), must give more"
+        yield (
+            f"docks charge at only {weakest:g} W, must exceed battery.idle_w, which is {battery.idle_w:g}; "
+            "increase the docks' power_w or battery.charge_w"
+        )
         return
     corners = np.array(fence_corners(scenario.bounds_m))
-    away = max(float(np.hypot(*(corners - dock.position).T).max()) for dock in orders.docks)
+    farthest = max(float(np.hypot(*(corners - dock.position).T).max()) for dock in config.docks)
     control = scenario.control
-    frozen = control.lost_after_s + control.max_age_s + orders.lease.lease_ticks / control.rate_hz
+    frozen = control.lost_after_s + control.max_age_s + config.lease.lease_ticks / control.rate_hz
     kinds = [(model_of(scenario, entry.vehicle), entry.speed_m_s) for entry in scenario.robots]
     speed = min(pace(model, speed or model.speed, control.rate_hz) for model, speed in kinds)
-    permits = sum(orders.counts.values())
-    least = reserve(battery_model, orders.docks, len(robot_names(scenario)), speed, away, frozen, permits=permits)
+    permits = sum(config.counts.values())
+    least = reserve(battery_model, config.docks, len(robot_names(scenario)), speed, farthest, frozen, permits=permits)
     if least >= FULL * battery.capacity_j:
         yield (
             f"battery.capacity_j is {battery.capacity_j:g}: a robot needs a reserve of {least:.0f} J to reach "
@@ -249,24 +265,27 @@ def battery_problems(scenario: Scenario) -> Iterator[str]:
     battery = scenario.battery
     if battery is None:
         if scenario.expect.run_dry is not None:
-            yield "expect.run_dry is given, but battery, of which it judges the end, is missing"
+            yield "expect.run_dry is given, but battery is missing: there is no battery that could run empty"
         return
     names = robot_names(scenario)
     for label, share in battery.start.items():
         yield from label_problems("battery.start", label, names)
         if share <= 0.0:
-            yield f"battery.start.{label} is {share:g}, must be above 0: an empty battery is empty for good"
+            yield f"battery.start.{label} is {share:g}, must be above 0: a robot with an empty battery never starts"
 
 
-def way_problems(scenario: Scenario) -> Iterator[str]:
+def path_problems(scenario: Scenario) -> Iterator[str]:
     """Check that every robot has a path to every dock; otherwise its battery could run empty on the trip."""
-    ways = ways_of_robots(scenario) if scenario.docks else []
+    regions = start_regions(scenario) if scenario.docks else []
     for number, dock in enumerate(scenario.docks):
         place = shapely.Point(dock.position_m)
-        for index, (divided, parts) in enumerate(ways):
-            if not leads_to(place, dock.reach_m, divided, parts):
-                where = "a part of the area in which" if divided else "where"
-                yield f"docks[{number}] is behind walls: no way leads there from {where} robots[{index}] starts"
+        for index, (divided, parts) in enumerate(regions):
+            if not is_reachable(place, dock.reach_m, divided, parts):
+                where = "part of the spawn area" if divided else "the start"
+                yield (
+                    f"docks[{number}] is unreachable from {where} of robots[{index}]: walls block every path; move "
+                    "the dock or widen a passage"
+                )
                 break
 
 
@@ -274,12 +293,13 @@ def patrol_problems(scenario: Scenario) -> Iterator[str]:
     """Check that every patrol point is reachable, if the scenario expects visits."""
     if scenario.expect.patrol_within_s is None:
         return
-    ways = ways_of_robots(scenario)
+    regions = start_regions(scenario)
     for index, point in enumerate(scenario.mission.points_m):
-        if not any(leads_to(shapely.Point(point[:2]), NEAR, *each) for each in ways):
+        if not any(is_reachable(shapely.Point(point[:2]), NEAR, *each) for each in regions):
             yield (
-                f"mission.points_m[{index}] is [{point[0]:g}, {point[1]:g}], and expect.patrol_within_s is given, but "
-                f"no robot surely comes within {NEAR:g} m of it: it is behind walls, or too near to them or the fence"
+                f"mission.points_m[{index}] is [{point[0]:g}, {point[1]:g}], but no robot is certain to get "
+                f"within {NEAR:g} m of it, as expect.patrol_within_s requires: it is behind walls, or too "
+                "close to a wall or the geofence; move it"
             )
 
 
@@ -292,4 +312,4 @@ def number_problems(scenario: Scenario) -> Iterator[str]:
 
 PROBLEMS = (battery_problems, problems, number_problems)
 PLACE_PROBLEMS = (place_problems,)
-WAY_PROBLEMS = (patrol_problems, way_problems)
+WAY_PROBLEMS = (patrol_problems, path_problems)

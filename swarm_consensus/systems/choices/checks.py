@@ -35,7 +35,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
         if not _NAME.fullmatch(choice.name):
             yield f"{path}.name is {choice.name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         if choice.name in seen:
-            yield f"{path}.name is {choice.name!r}, which {seen[choice.name]} has already"
+            yield f"{path}.name is {choice.name!r}, which {seen[choice.name]} already uses; rename one of them"
         seen.setdefault(choice.name, path)
         yield from _field_problems(path, choice)
         yield from _PROBLEMS[choice.kind](path, choice, scenario)
@@ -49,7 +49,9 @@ def _field_problems(path: str, choice: Choice) -> Iterator[str]:
         value = getattr(choice, field.name)
         default = field.default if field.default_factory is msgspec.NODEFAULT else field.default_factory()
         if readers and choice.kind not in readers and value != default:
-            yield f"{path}.{field.name} is given, but kind is {choice.kind}; {' or '.join(readers)} would read it"
+            yield (
+                f"{path}.{field.name} is given, but kind is {choice.kind}; it applies only to {' or '.join(readers)}"
+            )
 
 
 def _policy_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str]:
@@ -67,8 +69,8 @@ def _policy_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[
             interest = interest_of(choice, name)
             if speed < low:
                 yield (
-                    f"{path}.limits_m_s begins at {low:g}, must be at most {speed:g}, the speed limit of '{name}': "
-                    "no speed suits all"
+                    f"{path}.limits_m_s begins at {low:g}, must be at most {speed:g}, the speed limit of "
+                    f"'{name}': no speed is feasible for all robots"
                 )
                 return
             problems = [] if interest.weight > 0.0 else [f"weight is {interest.weight:g}, must be above 0"]
@@ -94,13 +96,13 @@ def _map_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[str
             yield f"{path}.field.peaks[{number}].at_m has {len(peak.at_m)} numbers, must be [x, y]"
     if choice.bump_m is None:
         return
-    most = _most_shapes(len(scenario.choices))
+    most = _max_basis_size(len(scenario.choices))
     bumps = bumps_in(choice, scenario.bounds_m)
     # the basis is smaller than the number of bumps, but slow to compute for very many
-    shapes = bumps if bumps > _MANY * most else basis_of(choice, scenario.bounds_m).size
-    if shapes > most:
+    functions = bumps if bumps > _MANY * most else basis_of(choice, scenario.bounds_m).size
+    if functions > most:
         yield (
-            f"{path}.bump_m is {choice.bump_m:g}, which gives {shapes} basis functions within bounds_m, must "
+            f"{path}.bump_m is {choice.bump_m:g}, which gives {functions} basis functions within bounds_m, must "
             f"give at most {most}: no more fit into a frame"
         )
 
@@ -115,7 +117,8 @@ def _power_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[s
         yield f"{given}, must be above 0: the gain is not strictly concave"
     if choice.reach_m <= NEAR:
         yield (
-            f"{path}.reach_m is {choice.reach_m:g}, must be above {NEAR:g}: a robot draws power only that far inside it"
+            f"{path}.reach_m is {choice.reach_m:g}, must be above {NEAR:g}: a robot draws power only when it "
+            f"is {NEAR:g} m inside this radius"
         )
     ticks = choice.loan_s * scenario.control.rate_hz
     if ticks < 3 * RENEW:
@@ -128,10 +131,10 @@ def _power_problems(path: str, choice: Choice, scenario: Scenario) -> Iterator[s
 _PROBLEMS = {"policy": _policy_problems, "map": _map_problems, "power": _power_problems}
 
 
-def _most_shapes(count: int) -> int:
+def _max_basis_size(count: int) -> int:
     """Return the largest basis of a map that fits into a frame shared by `count` choices."""
-    room = room_for(count)
-    return max(size for size in range(1, room) if offers_in(room, size, MAPPING) >= 1)
+    budget = room_for(count)
+    return max(size for size in range(1, budget) if offers_in(budget, size, MAPPING) >= 1)
 
 
 def _reference_problems(scenario: Scenario) -> Iterator[str]:
@@ -153,7 +156,10 @@ def _reference_problems(scenario: Scenario) -> Iterator[str]:
     for name in expect.mapped_within:
         yield from _named("expect.mapped_within", name, maps, "map")
     if expect.flown_within_m_s is not None and mission.agreed_speed is None:
-        yield "expect.flown_within_m_s is given, but mission.agreed_speed, the speed to fly, is missing"
+        yield (
+            "expect.flown_within_m_s is given, but mission.agreed_speed is missing: there is no agreed speed to "
+            "compare with"
+        )
     if expect.chosen_after_s is not None and not expect.chosen_within and expect.flown_within_m_s is None:
         yield "expect.chosen_after_s is given, but expect.chosen_within is missing"
     if expect.chosen_after_s is not None and expect.chosen_after_s > scenario.duration_s:

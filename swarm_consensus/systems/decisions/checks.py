@@ -27,7 +27,10 @@ def problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.name is {decision.name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         for field, value in (("name", decision.name), ("about", decision.about)):
             if seen.setdefault(f"{field} {value}", index) != index:
-                yield f"{path}.{field} is {value!r}, which decisions[{seen[f'{field} {value}']}] has already"
+                yield (
+                    f"{path}.{field} is {value!r}, which decisions[{seen[f'{field} {value}']}] already uses; it "
+                    "must be unique"
+                )
         problems = [*_label_problems(path, decision, names)]
         yield from problems or _member_problems(path, decision, names)
         yield from _field_problems(path, decision, scenario)
@@ -52,12 +55,15 @@ def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) ->
     count, tolerated = len(members), max_byzantine_faults(len(members))
     if count > MOST:
         yield (
-            f"{path}.members are {count} robots, must be at most {MOST}; other robots learn the result without voting"
+            f"{path}.members names {count} robots, must be at most {MOST}; other robots learn the result without voting"
         )
     for field in ("abort", "captured"):
         for name in named(getattr(decision, field), names):
             if name not in members:
-                yield f"{path}.{field} has '{name}', which is no member: it has no vote"
+                yield (
+                    f"{path}.{field} has '{name}', which is not a member and has no vote; remove it or add it to "
+                    "members"
+                )
     if decision.liars is not None and decision.liars > tolerated:
         yield (
             f"{path}.liars is {decision.liars}, but {count} members tolerate f = {tolerated} Byzantine faults, "
@@ -72,7 +78,10 @@ def _member_problems(path: str, decision: DecisionSpec, names: Sequence[str]) ->
             f"{why}; unsafe: true runs it anyway, without a guarantee"
         )
     if captured <= configured and decision.unsafe:
-        yield f"{path}.unsafe is given, but no more robots are captured than the {configured} that are tolerated"
+        yield (
+            f"{path}.unsafe is given, but no more robots are captured than the {configured} that are tolerated; "
+            "remove it"
+        )
 
 
 def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> Iterator[str]:
@@ -80,29 +89,33 @@ def _field_problems(path: str, decision: DecisionSpec, scenario: Scenario) -> It
     if decision.about == "mission":
         if decision.lures_m:
             yield (
-                f"{path}.lures_m is given, but the decision is about the mission, where the values are commit and abort"
+                f"{path}.lures_m is given, but the decision is about the mission, where the values are commit "
+                "and abort; remove it"
             )
         return
     if decision.abort:
-        yield f"{path}.abort is given, but the decision is about a meeting_point"
+        yield f"{path}.abort is given, but the decision is about a meeting_point; remove it"
     mission = scenario.mission
     if mission.behaviour != "rendezvous" or mission.goal_m is not None or mission.agreed_goal is not None:
         yield (
-            f"{path}.about is meeting_point, so mission must be rendezvous without goal_m and agreed_goal: "
-            "the goal is what is decided"
+            f"{path}.about is meeting_point, so mission must be rendezvous without goal_m and agreed_goal: the "
+            "decision sets the goal"
         )
     if not decision.captured:
         if decision.lures_m:
-            yield f"{path}.lures_m is given, but captured is empty: no robot would propose these places"
+            yield f"{path}.lures_m is given, but captured is empty: only captured robots propose these points"
         return
     if len(decision.lures_m) != 2 or decision.lures_m[0] == decision.lures_m[1]:
-        yield f"{path}.lures_m has {len(decision.lures_m)} places, must have two that differ: one for each half"
+        yield (
+            f"{path}.lures_m has {len(decision.lures_m)} points, must have two different ones: captured robots "
+            "send one to each half of the members"
+        )
     corners = fence_corners(scenario.bounds_m)
-    for number, place in enumerate(decision.lures_m):
-        if len(place) != 2:
-            yield f"{path}.lures_m[{number}] has {len(place)} numbers, must be [x, y]"
-        elif not shapely.Polygon(corners).contains(shapely.Point(place)):
-            yield f"{path}.lures_m[{number}] is {place}, outside of the fence: no honest robot would vote for it"
+    for number, point in enumerate(decision.lures_m):
+        if len(point) != 2:
+            yield f"{path}.lures_m[{number}] has {len(point)} numbers, must be [x, y]"
+        elif not shapely.Polygon(corners).contains(shapely.Point(point)):
+            yield f"{path}.lures_m[{number}] is {point}, outside the geofence: no honest robot would vote for it"
 
 
 def notes(scenario: Scenario) -> Iterator[str]:

@@ -41,7 +41,10 @@ def problems(scenario: Scenario) -> Iterator[str]:
         if not _NAME.fullmatch(quantity.name):
             yield f"{path}.name is {quantity.name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         if quantity.name in seen:
-            yield f"{path}.name is {quantity.name!r}, which quantities[{seen[quantity.name]}] has already"
+            yield (
+                f"{path}.name is {quantity.name!r}, which quantities[{seen[quantity.name]}] already uses; rename "
+                "one of them"
+            )
         seen.setdefault(quantity.name, index)
         yield from _field_problems(path, quantity)
         yield from _label_problems(path, quantity, names)
@@ -52,7 +55,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
         if any(each.name == goal and each.source != "position" for each in scenario.quantities):
             yield f"mission.agreed_goal is {goal!r}, whose source must be position"
         if scenario.mission.goal_m is not None:
-            yield "mission.agreed_goal is given beside goal_m, must be one of the two"
+            yield "mission.agreed_goal and goal_m are both given; remove one of them"
 
 
 def _expect_problems(scenario: Scenario) -> Iterator[str]:
@@ -63,7 +66,10 @@ def _expect_problems(scenario: Scenario) -> Iterator[str]:
             yield from named_problems(f"expect.{field}", name, scenario)
     for quantity in scenario.quantities:
         if quantity.name in expect.mean_within and quantity.law in EXTREMES:
-            yield f"expect.mean_within has {quantity.name!r}, whose law {quantity.law} does not compute a mean"
+            yield (
+                f"expect.mean_within has {quantity.name!r}, whose law, {quantity.law}, does not compute a mean; "
+                "use expect.agreed_within"
+            )
 
 
 def _field_problems(path: str, quantity: Quantity) -> Iterator[str]:
@@ -72,8 +78,8 @@ def _field_problems(path: str, quantity: Quantity) -> Iterator[str]:
         readers = _READERS.get(field.name)
         default = {} if field.default is msgspec.NODEFAULT else field.default
         if readers and getattr(quantity, field.name) != default and not {quantity.law, quantity.source} & {*readers}:
-            given = f"law is {quantity.law} and source {quantity.source}"
-            yield f"{path}.{field.name} is given, but {given}; {' or '.join(readers)} would read it"
+            given = f"law is {quantity.law} and source is {quantity.source}"
+            yield f"{path}.{field.name} is given, but {given}; it applies only to {' or '.join(readers)}"
     if quantity.source == "field" and quantity.field is None:
         yield f"{path}.field is missing: source is field, and it defines the field to be measured"
     for number, peak in enumerate(quantity.field.peaks if quantity.field else ()):
@@ -89,7 +95,7 @@ def _label_problems(path: str, quantity: Quantity, names: Sequence[str]) -> Iter
         known = {name for label in quantity.values for name in members(label, names)}
         missing = [name for name in names if name not in known]
         if missing:
-            yield f"{path}.values has none for '{missing[0]}', must have one for each robot or its group"
+            yield f"{path}.values has no value for '{missing[0]}', must have one for each robot or its group"
 
 
 def _law_problems(path: str, quantity: Quantity, scenario: Scenario) -> Iterator[str]:

@@ -42,7 +42,10 @@ def lie_problems(scenario: Scenario) -> Iterator[str]:
     for index, quantity in enumerate(scenario.quantities):
         liars = [lie.robot for lie in scenario.lies if lie.quantity == quantity.name]
         if quantity.liars is not None and len(liars) > quantity.liars:
-            yield f"quantities[{index}].liars is {quantity.liars}, but {len(liars)} robots lie about '{quantity.name}'"
+            yield (
+                f"quantities[{index}].liars is {quantity.liars}, but {len(liars)} robots lie about "
+                f"'{quantity.name}'; increase liars or remove entries of lies"
+            )
 
 
 def _lie_problems(path: str, lie: Lie, quantity: Quantity) -> Iterator[str]:
@@ -52,13 +55,18 @@ def _lie_problems(path: str, lie: Lie, quantity: Quantity) -> Iterator[str]:
             continue
         given = getattr(lie, field.name)
         if field.name in needs and not given:
-            yield f"{path}.{field.name} is missing: kind is {lie.kind}"
+            yield f"{path}.{field.name} is missing: kind {lie.kind} needs it"
         elif field.name not in needs and given:
-            yield f"{path}.{field.name} is given, but kind {lie.kind} does not read it"
+            yield f"{path}.{field.name} is given, but kind {lie.kind} does not use it; remove it"
         elif isinstance(given, list) and given and len(given) != length:
-            yield f"{path}.{field.name} has {len(given)} numbers, must have {length}, as '{quantity.name}' has"
+            yield (
+                f"{path}.{field.name} has {len(given)} numbers, must have {length}, the dimension of '{quantity.name}'"
+            )
     if quantity.law == "mean":
-        yield f"{path}.quantity is '{lie.quantity}', whose law is mean, which ignores the values that a lie changes"
+        yield (
+            f"{path}.quantity is '{lie.quantity}', whose law is mean, which ignores the values that a lie changes; "
+            "choose another law"
+        )
     if quantity.law == "resilient" and quantity.among == "all" and lie.kind not in SAME_TO_ALL:
         yield (
             f"{path}.kind is {lie.kind}, which sends each robot a different value: the F-total model covers "

@@ -17,7 +17,7 @@ from swarm_consensus.systems.files.configuration import AROUND, SIGNING
 from swarm_consensus.systems.files.distribution import TOPIC
 from swarm_consensus.systems.shared_log.log_node import SESSION
 
-ROOM = 1000  # maximum bytes of a chunk message; the rest of a frame is for the beacon
+_MAX_CHUNK_MESSAGE = 1000  # maximum bytes of a chunk message; the rest of a frame is for the beacon
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
 
 
@@ -55,10 +55,10 @@ def problems(scenario: Scenario) -> Iterator[str]:
     chunks = -(-bundle.bytes // bundle.chunk_bytes)
     hashes = (chunks - 1).bit_length()
     needs = bundle.chunk_bytes + hashes * HASH + AROUND
-    if needs > ROOM:
+    if needs > _MAX_CHUNK_MESSAGE:
         yield (
             f"bundle.chunk_bytes is {bundle.chunk_bytes}: each of {chunks} chunks needs up to {hashes} proof "
-            f"hashes, {needs} bytes in all, must be at most {ROOM} to fit into a frame"
+            f"hashes, {needs} bytes in all, must be at most {_MAX_CHUNK_MESSAGE} to fit into a frame"
         )
 
 

@@ -51,7 +51,10 @@ def _command_problems(scenario: Scenario) -> Iterator[str]:
         for label in command.to:
             yield from label_problems(f"{path}.to", label, robot_names(scenario))
         if command.to and command.order not in TO_SOME:
-            yield f"{path}.to is given, but {command.order} is for all robots; {', '.join(TO_SOME)} can be for some"
+            yield (
+                f"{path}.to is given, but {command.order} always applies to all robots; only {', '.join(TO_SOME)} "
+                "can address individual robots"
+            )
         yield from _time_problems(path, command, scenario)
         yield from _argument_problems(path, command, scenario)
 
@@ -71,7 +74,7 @@ def _argument_problems(path: str, command: CommandSpec, scenario: Scenario) -> I
         if field in needs and not given:
             yield f"{path}.{field} is missing: {command.order} needs it"
         elif given and field not in (*needs, *_OPTIONAL.get(command.order, ())):
-            yield f"{path}.{field} is given, but {command.order} does not read it"
+            yield f"{path}.{field} is given, but {command.order} does not use it; remove it"
     points = [command.goal_m] if command.goal_m is not None else command.slots_m
     if any(len(point) not in (2, 3) for point in points):
         yield f"{path} has a point that is not [x, y] or [x, y, z]"
@@ -119,7 +122,10 @@ def _operator_problems(scenario: Scenario) -> Iterator[str]:
     if scenario.agreement is None:
         yield "operators is given, but agreement is missing: orders and roles need the replicated log"
     if all(operator.role != "administrator" or operator.expires_s is not None for operator in scenario.operators):
-        yield "operators has no administrator whose key never expires: nobody could ever change a role"
+        yield (
+            "operators has no administrator whose key never expires, so roles could become unchangeable; add one "
+            "with role: administrator and no expires_s"
+        )
 
 
 PROBLEMS = (problems,)

@@ -18,13 +18,13 @@ from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh
 MOST = 7  # voters: each one costs messages, and 7 already tolerate three crashes
 LEAST = 96  # bytes that a job or permit entry needs with the longest names and largest numbers
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
-_JUDGED = ("jobs_within_s", "job_effects", "one_log", "minority_commits", "commits_at_least", "resumes_within_s")
+_EXPECTATIONS = ("jobs_within_s", "job_effects", "one_log", "minority_commits", "commits_at_least", "resumes_within_s")
 
 
 def problems(scenario: Scenario) -> Iterator[str]:
     agreement, expect = scenario.agreement, scenario.expect
     if agreement is None:
-        for field in _JUDGED:
+        for field in _EXPECTATIONS:
             if getattr(expect, field) not in (None, {}):
                 yield f"expect.{field} is given, but agreement is missing: there is no log to evaluate"
         return
@@ -50,14 +50,17 @@ def problems(scenario: Scenario) -> Iterator[str]:
 def _voter_problems(agreement: Agreement, names: list[str]) -> Iterator[str]:
     voters: list[str] = []
     if agreement.voters == []:
-        yield "agreement.voters is empty, must name at least 1 robot; left out, the first five of the roster decide"
+        yield ("agreement.voters is empty, must name at least 1 robot; omit it for the default of up to five voters")
     for label in agreement.voters or ():
         yield from label_problems("agreement.voters", label, names)
         voters += members(label, names)
     for name in sorted({name for name in voters if voters.count(name) > 1}):
-        yield f"agreement.voters has '{name}' {voters.count(name)} times, must be once"
+        yield f"agreement.voters has '{name}' {voters.count(name)} times, must list each robot once"
     if len(voters) > MOST:
-        yield f"agreement.voters names {len(voters)} robots, must be at most {MOST}; the others learn all the same"
+        yield (
+            f"agreement.voters names {len(voters)} robots, must be at most {MOST}; the other robots receive the "
+            "log as learners"
+        )
 
 
 def _replacement_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
@@ -86,7 +89,10 @@ def _job_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
         if not _NAME.fullmatch(job.name):
             yield f"{path}.name is {job.name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         if names.index(job.name) != index:
-            yield f"{path}.name is {job.name!r}, which agreement.jobs[{names.index(job.name)}] has already"
+            yield (
+                f"{path}.name is {job.name!r}, which agreement.jobs[{names.index(job.name)}] already uses; rename "
+                "one of them"
+            )
         if sum(each is not None for each in (job.every_s, job.schedule, job.when)) != 1:
             yield f"{path} must have exactly one of every_s, schedule and when"
         elif job.when is not None:
@@ -111,7 +117,7 @@ def _lock_problems(agreement: Agreement) -> Iterator[str]:
         if not _NAME.fullmatch(name):
             yield f"{path} is {name!r}, must be up to 32 lower-case letters, digits and _, a letter first"
         if first != index:
-            yield f"{path} is {name!r}, which agreement.locks[{first}] has already"
+            yield f"{path} is {name!r}, which agreement.locks[{first}] already uses; rename one of them"
 
 
 def _condition_problems(scenario: Scenario, when: When, path: str) -> Iterator[str]:
@@ -147,7 +153,7 @@ def notes(scenario: Scenario) -> Iterator[str]:
     count = len(config.voters)
     begins = sorted(joins[voter] for voter in config.voters)[founding_quorum(count) - 1]
     if begins > 0:
-        yield f"the log begins at {begins:g} s: that takes {founding_quorum(count)} of its {count} voters"
+        yield f"the log starts at {begins:g} s, once {founding_quorum(count)} of its {count} voters have joined"
     end = end_of_majority(deaths_of(scenario), config.voters)
     if end is not None and scenario.agreement.replace_s is None:
         yield (

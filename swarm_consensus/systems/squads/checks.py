@@ -29,8 +29,8 @@ def problems(scenario: Scenario) -> Iterator[str]:
     count = len(robot_names(scenario))
     if count < LEAST * given.size:
         most = count // LEAST
-        words = f"must be at most {most}" if most >= 4 else f"which takes at least {LEAST * given.size} robots"
-        yield f"squads.size is {given.size}, of {count} robots: that makes fewer than {LEAST} squads; {words}"
+        repair = f"it must be at most {most}" if most >= 4 else f"this size needs at least {LEAST * given.size} robots"
+        yield f"squads.size is {given.size}, which divides {count} robots into fewer than {LEAST} squads; {repair}"
     yield from _time_problems(scenario, given, agreement)
     yield from _expiry_problems(scenario, given)
     yield from _single_log_problems(scenario, agreement)
@@ -89,7 +89,10 @@ def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
         if places != sorted(places):
             order = ", ".join(sorted(tour, key=names.index))
             why = "no log could detect a deadlock across squads"
-            yield f"agreement.permits.tours.{robot} must follow the order of docks with squads, {order}: {why}"
+            yield (
+                f"agreement.permits.tours.{robot} must list its docks in the order of the docks section ({order}) "
+                f"with squads: {why}"
+            )
 
 
 def _state_size(scenario: Scenario, count: int) -> int:
@@ -97,12 +100,12 @@ def _state_size(scenario: Scenario, count: int) -> int:
     log, large = log_config_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
     if log is None:
         return 0
-    things = (
+    resources = (
         len(log.locks) + len(log.jobs) + len(log.conditions) + (0 if log.permits is None else len(log.permits.queues))
     )
-    titles = (Title(255, large, large),) * things
+    titles = (Title(255, large, large),) * resources
     here = tuple(range(count // 4))
-    state = GlobalState(large, large, bytes(count), titles, (large,) * things, here, bytes(32))
+    state = GlobalState(large, large, bytes(count), titles, (large,) * resources, here, bytes(32))
     return len(pack(Adopt(state))) + len(SQUAD) + SESSION
 
 
@@ -110,9 +113,9 @@ def notes(scenario: Scenario) -> Iterator[str]:
     """Yield a warning if the number of squads gives the root log poor fault tolerance."""
     if scenario.squads is not None:
         squads = len(robot_names(scenario)) // scenario.squads.size
-        words = advice(members(range(max(squads, 1))))
-        if words:
-            yield f"one delegate of each squad decides at barriers: {words}"
+        warning = advice(members(range(max(squads, 1))))
+        if warning:
+            yield f"the root log has one voter per squad: {warning}"
 
 
 PROBLEMS = (problems,)
