@@ -16,7 +16,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.motion.behaviours.go_to import go_to
-from swarm_consensus.motion.laws import asked, made, topic_of
+from swarm_consensus.motion.behaviours.loading import asked, made, topic_of
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.component import Override

@@ -15,7 +15,7 @@ from msgspec import Raw
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Situation
-from swarm_consensus.motion.laws import checked, topic_of
+from swarm_consensus.motion.behaviours.loading import checked, topic_of
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message, Note, packed
 from swarm_consensus.plugins import PluginError, where

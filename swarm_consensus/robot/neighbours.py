@@ -19,7 +19,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, Numbers, Truths, Vector, spatial
 from swarm_consensus.motion.potential import Repulsion
 from swarm_consensus.motion.safety.cylinder import Gap
-from swarm_consensus.motion.topology.link_obstruction import sight_margin
+from swarm_consensus.motion.topology.link_obstruction import escape_velocity, sight_margin
 from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, RelayedState
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
@@ -292,7 +292,7 @@ class Neighbours:
             heard += last >= tick - self._max_age
         if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
             return None
-        return walls.escape_velocity(reference, self._widest)
+        return escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.

@@ -28,6 +28,7 @@ SHIPPED = {
     "shared_log": "agreement expect.one_log expect.minority_commits expect.commits_at_least expect.jobs_within_s "
     "expect.job_effects expect.resumes_within_s",
     "squads": "squads expect.barriers_at_least",
+    "jobs": "agreement",
     "operators": "operators commands attackers security armed expect.dismissed_obeyed_s expect.orders_agree "
     "expect.fenced_within_s expect.disarmed_within_s",
     "decisions": "decisions expect.decided_alike expect.met_within_m",

@@ -103,7 +103,7 @@ def test_motion_of_a_world_is_the_same_with_batteries_and_without() -> None:
 WRONG = [
     (
         {"battery": None, "expect": Expect(run_dry=0)},
-        "expect.run_dry is given, but battery, of which it judges the end, is missing",
+        "expect.run_dry is given, but battery is missing: there is no battery that could run empty",
     ),
     (
         {"battery": Battery(capacity_j=5.0, start={"s": 1.0})},
@@ -111,7 +111,7 @@ WRONG = [
     ),
     (
         {"battery": Battery(capacity_j=5.0, start={"r": 0.0})},
-        "battery.start.r is 0, must be above 0: an empty battery is empty for good",
+        "battery.start.r is 0, must be above 0: a robot with an empty battery never starts",
     ),
 ]
 

@@ -33,9 +33,13 @@ def test_sound_ones_have_no_problem() -> None:
 WRONG = [
     ([POLICY, MAP, POWER], {}, "choices has 3 entries, must have at most 2: no more fit into a frame"),
     ([POLICY | {"name": "Cruise"}], {}, "choices[0].name is 'Cruise', must be up to 32 lower-case letters"),
-    ([POLICY, POLICY], {}, "choices[1].name is 'cruise', which choices[0] has already"),
-    ([POLICY | {"bump_m": 1}], {}, "choices[0].bump_m is given, but kind is policy; map would read it"),
-    ([POWER | {"interests": {"a": {}}}], {}, "choices[0].interests is given, but kind is power; policy would read it"),
+    ([POLICY, POLICY], {}, "choices[1].name is 'cruise', which choices[0] already uses"),
+    ([POLICY | {"bump_m": 1}], {}, "choices[0].bump_m is given, but kind is policy; it applies only to map"),
+    (
+        [POWER | {"interests": {"a": {}}}],
+        {},
+        "choices[0].interests is given, but kind is power; it applies only to policy",
+    ),
     # not convex
     (
         [POLICY | {"interests": {"b": {"hurry": -1}}}],
@@ -56,7 +60,7 @@ WRONG = [
     (
         [POLICY | {"limits_m_s": [0.8, 0.9]}],
         {},
-        "choices[0].limits_m_s begins at 0.8, must be at most 0.6, the speed limit of 'a': no speed suits all",
+        "choices[0].limits_m_s begins at 0.8, must be at most 0.6, the speed limit of 'a': no speed is feasible",
     ),
     ([POLICY | {"interests": {"d": {}}}], {}, "choices[0].interests has 'd'"),
     # sizes

@@ -85,14 +85,17 @@ WRONG: list[tuple[dict[str, Any], str]] = [
     ({"name": "Meeting"}, "decisions[0].name is 'Meeting', must be up to 32 lower-case letters"),
     ({"members": ["r_99"]}, "decisions[0].members has 'r_99', there is no such robot or group"),
     ({"captured": ["q"]}, "decisions[0].captured has 'q', there is no such robot or group"),
-    ({"members": ["r_2", "r_3", "r_4", "r_5"], "captured": ["r_1"]}, "has 'r_1', which is no member: it has no vote"),
+    (
+        {"members": ["r_2", "r_3", "r_4", "r_5"], "captured": ["r_1"]},
+        "has 'r_1', which is not a member and has no vote",
+    ),
     ({"liars": 1}, "captured names 2 of 7 members, which is too many Byzantine faults; liars is 1"),
     ({"unsafe": True}, "unsafe is given, but no more robots are captured than the 2 that are tolerated"),
-    ({"lures_m": []}, "decisions[0].lures_m has 0 places, must have two that differ"),
-    ({"lures_m": [[1, 1], [1, 1]]}, "decisions[0].lures_m has 2 places, must have two that differ"),
-    ({"lures_m": [[1, 1], [99, 1]]}, "lures_m[1] is [99.0, 1.0], outside of the fence"),
+    ({"lures_m": []}, "decisions[0].lures_m has 0 points, must have two different ones"),
+    ({"lures_m": [[1, 1], [1, 1]]}, "decisions[0].lures_m has 2 points, must have two different ones"),
+    ({"lures_m": [[1, 1], [99, 1]]}, "lures_m[1] is [99.0, 1.0], outside the geofence"),
     ({"lures_m": [[1, 1], [1]]}, "decisions[0].lures_m[1] has 1 numbers, must be [x, y]"),
-    ({"captured": []}, "lures_m is given, but captured is empty: no robot would propose these places"),
+    ({"captured": []}, "lures_m is given, but captured is empty: only captured robots propose these points"),
     ({"abort": ["r_2"]}, "decisions[0].abort is given, but the decision is about a meeting_point"),
     (
         {"about": "mission"},
@@ -133,7 +136,7 @@ def test_what_a_decision_needs_around_it_is_reported(parts: dict[str, Any], said
 
 def test_eleven_members_are_refused_and_ten_of_eleven_are_not() -> None:
     (problem,) = check(scenario(11, decisions=[MEETING]))
-    assert "decisions[0].members are 11 robots, must be at most 10" in problem
+    assert "decisions[0].members names 11 robots, must be at most 10" in problem
     members = [f"r_{number}" for number in range(2, 12)]
     assert check(scenario(11, decisions=[{**MEETING, "members": members}])) == []
 

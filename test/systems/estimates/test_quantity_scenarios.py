@@ -67,19 +67,22 @@ def test_schema_errors_are_reported(parts: dict[str, Any], sentence: str) -> Non
 
 PROBLEMS = [
     (both(HEAT, name="Heat!"), "quantities[0].name is 'Heat!', must be up to 32 lower-case letters"),
-    ({"quantities": [HEAT, HEAT]}, "quantities[1].name is 'heat', which quantities[0] has already"),
+    ({"quantities": [HEAT, HEAT]}, "quantities[1].name is 'heat', which quantities[0] already uses"),
     (
         {"quantities": [HEAT | {"name": f"q{i}"} for i in range(4)]},
         "quantities has 4 entries, must have at most 3: no more fit into a frame",
     ),
     (both(HEAT, field=None), "quantities[0].field is missing: source is field"),
-    (both(HEAT, liars=1), "quantities[0].liars is given, but law is mean and source field; resilient would"),
-    (both(HEAT, source="altitude"), "quantities[0].field is given, but law is mean and source altitude"),
+    (
+        both(HEAT, liars=1),
+        "quantities[0].liars is given, but law is mean and source is field; it applies only to resilient",
+    ),
+    (both(HEAT, source="altitude"), "quantities[0].field is given, but law is mean and source is altitude"),
     (both(MEETING, liars=None), "quantities[0].liars is missing: law is resilient"),
     (both(HEAT, biases={"z": 1}), "quantities[0].biases has 'z', there is no such robot or group"),
     (
         both({"name": "load", "source": "values", "values": {"a": 1}}),
-        "quantities[0].values has none for 'b', must have one for each robot or its group",
+        "quantities[0].values has no value for 'b', must have one for each robot or its group",
     ),
     (
         both(HEAT, law="integral", proportional_1_s=9),
@@ -91,9 +94,9 @@ PROBLEMS = [
     (both(HEAT, law="tracking", leak_1_s=20), "quantities[0].leak_1_s is 20, must be below control.rate_hz"),
     (lying(robot="z"), "lies[0].robot is 'z', there is no such robot"),
     (lying(quantity="meting"), "lies[0].quantity has 'meting', there is no such quantity; did you mean 'meeting'?"),
-    (lying(value=[1]), "lies[0].value has 1 numbers, must have 2, as 'meeting' has"),
-    (lying(kind="ramp"), "lies[0].rate_per_s is missing: kind is ramp"),
-    (lying(period_s=1), "lies[0].period_s is given, but kind constant does not read it"),
+    (lying(value=[1]), "lies[0].value has 1 numbers, must have 2, the dimension of 'meeting'"),
+    (lying(kind="ramp"), "lies[0].rate_per_s is missing: kind ramp needs it"),
+    (lying(period_s=1), "lies[0].period_s is given, but kind constant does not use it"),
     (lying(quantity="heat", value=[1]), "lies[0].quantity is 'heat', whose law is mean"),
     (lying(kind="two_faced", amplitude=[1, 1]), "lies[0].kind is two_faced, which sends each robot a different value"),
     ({"quantities": [MEETING], "lies": [LIE, LIE]}, "lies[1] repeats robot 'a' and quantity 'meeting' of lies[0]"),
@@ -108,12 +111,12 @@ PROBLEMS = [
     ),
     (
         {"mission": {"agreed_goal": "meeting", "goal_m": [0, 0]}, **both(MEETING)},
-        "mission.agreed_goal is given beside goal_m",
+        "mission.agreed_goal and goal_m are both given",
     ),
     ({"expect": {"agreed_within": {"het": 1}}, **both(HEAT)}, "expect.agreed_within has 'het', there is no such"),
     (
         {"expect": {"mean_within": {"heat": 1}}, **both(HEAT, law="maximum")},
-        "expect.mean_within has 'heat', whose law maximum does not compute a mean",
+        "expect.mean_within has 'heat', whose law, maximum, does not compute a mean",
     ),
     # the complete graph of five is (3,5)-robust and no more: floor((5 + 1) / 2)
     (

@@ -48,11 +48,11 @@ def test_a_route_that_repeats_has_no_last_place() -> None:
     ("old", "new", "words"),
     [
         ("guard: [[", "gaurd: [[", "did you mean 'guard'?"),
-        ("[-2, 1]", "[-9, 1]", "mission.routes_m.guard[1] is [-9.0, 1.0], outside the fence"),
+        ("[-2, 1]", "[-9, 1]", "mission.routes_m.guard[1] is [-9.0, 1.0], outside the geofence"),
         ("[[-1, 1], [-2, 1]]", "[]", "mission.routes_m.guard is empty"),
         ("expect:", "  repeat: true\nexpect:", "routes that repeat have no end"),
-        ("expect:", "  goals_m: {guard: [1, 1]}\nexpect:", "make the goal its last place"),
-        ("go_to", "rendezvous", "rendezvous does not read it; formation and go_to would"),
+        ("expect:", "  goals_m: {guard: [1, 1]}\nexpect:", "make the goal its last waypoint"),
+        ("go_to", "rendezvous", "rendezvous does not use it; remove it, or set behaviour to formation or go_to"),
     ],
 )
 def test_what_is_wrong_with_a_route_is_said(old: str, new: str, words: str) -> None:
