@@ -40,7 +40,7 @@ def lacking(ros: bool) -> str:
     except ImportError as error:  # the sourced ROS distribution was built for another Python version
         version = f"{sys.version_info.major}.{sys.version_info.minor}"
         why = str(error).partition("\n")[0]
-        return f"ROS 2 is not for Python {version}, {sys.executable}: take the distribution's own python3 ({why})"
+        return f"ROS 2 was not built for Python {version}, {sys.executable}: use its distribution's python3 ({why})"
     return outdated_rclpy()
 
 

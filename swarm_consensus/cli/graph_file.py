@@ -64,16 +64,16 @@ def parse_edges(text: str, source: str) -> tuple[tuple[str, ...], dict[tuple[str
     weights: dict[tuple[str, str], float] = {}
     problems = []
     for number, line in enumerate(text.splitlines(), start=1):
-        words = [word for word in re.split(r'[\s,;"]+', line.partition("#")[0]) if word]
-        if not words:
+        fields = [field for field in re.split(r'[\s,;"]+', line.partition("#")[0]) if field]
+        if not fields:
             continue
-        problem = _problem(words, weights)
+        problem = _problem(fields, weights)
         if problem:
             problems.append(f"{source}: {problem} (line {number})")
             continue
-        nodes.update(dict.fromkeys(words[:2]))
-        if len(words) > 1:
-            weights[words[0], words[1]] = float(words[2]) if len(words) > 2 else 1.0
+        nodes.update(dict.fromkeys(fields[:2]))
+        if len(fields) > 1:
+            weights[fields[0], fields[1]] = float(fields[2]) if len(fields) > 2 else 1.0
     if not problems and not 1 <= len(nodes) <= MOST_NODES:
         problems = [f"{source}: has {len(nodes)} nodes, must have 1 to {MOST_NODES}"]
     if problems:
@@ -82,23 +82,23 @@ def parse_edges(text: str, source: str) -> tuple[tuple[str, ...], dict[tuple[str
     return tuple(names), weights
 
 
-def _problem(words: list[str], weights: dict[tuple[str, str], float]) -> str:
+def _problem(fields: list[str], weights: dict[tuple[str, str], float]) -> str:
     """Return the error in a line, or an empty string if it is valid."""
-    if len(words) > 3:
-        return f"has {len(words)} fields, must be 'a b' or 'a b weight'"
-    if len(words) == 1:
+    if len(fields) > 3:
+        return f"has {len(fields)} fields, must be 'a b' or 'a b weight'"
+    if len(fields) == 1:
         return ""
-    first, second = words[:2]
+    first, second = fields[:2]
     if first == second:
         return f"links '{first}' to itself"
     if (first, second) in weights or (second, first) in weights:
         return f"links '{first}' and '{second}' a second time; links are undirected"
-    return _weight_problem(words[2]) if len(words) > 2 else ""
+    return _weight_problem(fields[2]) if len(fields) > 2 else ""
 
 
-def _weight_problem(word: str) -> str:
+def _weight_problem(text: str) -> str:
     try:
-        weight = float(word)
+        weight = float(text)
     except ValueError:
-        return f"weight is '{word}', must be a number"
-    return "" if weight > 0.0 and math.isfinite(weight) else f"weight is {word}, must be positive and finite"
+        return f"weight is '{text}', must be a number"
+    return "" if weight > 0.0 and math.isfinite(weight) else f"weight is {text}, must be positive and finite"

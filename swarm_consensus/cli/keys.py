@@ -64,7 +64,7 @@ def show_all(folder: Path) -> str:
 
 
 def _check_unused(folder: Path, names: Sequence[str], ending: str) -> None:
-    problems = [f"{folder / (name + ending)}: exists; a key is never written over" for name in names
+    problems = [f"{folder / (name + ending)}: exists; a key is never overwritten" for name in names
                 if (folder / (name + ending)).exists()]  # fmt: skip
     problems += [f"'{name}' is given twice" for name in sorted(set(names)) if names.count(name) > 1]
     if problems:

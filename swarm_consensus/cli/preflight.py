@@ -27,8 +27,8 @@ def _preflight(args: argparse.Namespace) -> int:
     import numpy as np  # noqa: PLC0415 - lazy imports keep --help fast
 
     from swarm_consensus.preflight.checks import digest  # noqa: PLC0415
-    from swarm_consensus.preflight.page import page  # noqa: PLC0415
-    from swarm_consensus.preflight.together import judged  # noqa: PLC0415
+    from swarm_consensus.preflight.report import page  # noqa: PLC0415
+    from swarm_consensus.preflight.swarm_checks import swarm_problems  # noqa: PLC0415
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
@@ -47,7 +47,7 @@ def _preflight(args: argparse.Namespace) -> int:
         f"no reply within {args.wait:g} s: start its node in ROS_DOMAIN_ID {domain}; if the node has exited, its"
         " log says why ('journalctl -u swarm.service' on it)"
     )
-    found = judged(reports, configs, digest(path.read_bytes()), silent)
+    found = swarm_problems(reports, configs, digest(path.read_bytes()), silent)
     table, sentences = page(reports, found, modes)
     console = terminal(highlight=False)
     console.print(table)

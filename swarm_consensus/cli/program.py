@@ -361,7 +361,7 @@ def _calibrate(args: argparse.Namespace) -> int:
 
     ended = calibrate(plan, report_step, args.wait)
     if ended.data is None:
-        sys.stderr.write(f"swarm: {plan.robot} was not calibrated: {ended.words}\n")
+        sys.stderr.write(f"swarm: {plan.robot} was not calibrated: {ended.reason}\n")
         return FAILED
     section = written(plan, ended.data)
     sys.stdout.write(section)

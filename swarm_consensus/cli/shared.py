@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from swarm_consensus.cli.over_ros import add_live, is_live, live_jobs, live_journal, live_locks, live_log
+from swarm_consensus.cli.live import add_live, is_live, live_jobs, live_journal, live_locks, live_log
 from swarm_consensus.cli.parser import FAILED, HELD, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
 
@@ -187,7 +187,7 @@ def _journal(args: argparse.Namespace) -> int:
     keys = None if args.keys is None else Path(args.keys)
     found = check([Path(file) for file in args.what[1:]], keys, args.swarm or "")
     for file, lines, wrong in found:
-        sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all as they were signed'}\n")
+        sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all signatures valid'}\n")
     if keys is None and any("not signed by" in wrong for _, _, wrong in found):
         sys.stdout.write("note: used the keys of simulated robots; real robots need a key folder for --keys\n")
     return FAILED if any(wrong for _, _, wrong in found) else HELD

@@ -21,7 +21,7 @@ from swarm_consensus.consensus.checks import (
     checked_weights,
     product,
 )
-from swarm_consensus.consensus.neighbourhood import heard
+from swarm_consensus.consensus.neighbourhood import usable_neighbours
 
 
 def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_]) -> Array:
@@ -50,7 +50,7 @@ def pull(own: Array, neighbours: Array, weights: Array, mask: NDArray[np.bool_])
     ConsensusError
         If the shapes do not match.
     """
-    usable = heard(own, neighbours, mask)
+    usable = usable_neighbours(own, neighbours, mask)
     offset = np.where(usable[..., None], neighbours - own[..., None, :], 0.0)
     return np.asarray((weights[..., None, :] @ offset)[..., 0, :])
 

@@ -10,7 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.consensus.neighbourhood import heard
+from swarm_consensus.consensus.neighbourhood import usable_neighbours
 
 
 def maximum(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> Array:
@@ -18,7 +18,7 @@ def maximum(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> Array:
 
     Raises `ConsensusError` if the shapes do not match.
     """
-    usable = heard(own, neighbours, mask)
+    usable = usable_neighbours(own, neighbours, mask)
     received = np.where(usable[..., None], neighbours, own[..., None, :])
     return np.maximum(own, np.maximum.reduce(received, axis=-2, initial=-np.inf))
 

@@ -52,7 +52,7 @@ def neighbourhoods(weights: ArrayLike | Matrix) -> Neighbourhoods:
     return Neighbourhoods(index=index, mask=mask, weight=padded)
 
 
-def heard(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> NDArray[np.bool_]:
+def usable_neighbours(own: Array, neighbours: Array, mask: NDArray[np.bool_]) -> NDArray[np.bool_]:
     """Return which neighbours are in the mask and sent only finite numbers, shape (..., k).
 
     Raises `ConsensusError` unless the shapes are own (..., d), neighbours (..., k, d) and mask (..., k).

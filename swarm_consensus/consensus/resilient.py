@@ -33,7 +33,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.checks import checked_count
-from swarm_consensus.consensus.neighbourhood import heard
+from swarm_consensus.consensus.neighbourhood import usable_neighbours
 
 
 def step(own: Array, neighbours: Array, mask: NDArray[np.bool_], liars: int) -> Array:
@@ -61,7 +61,7 @@ def step(own: Array, neighbours: Array, mask: NDArray[np.bool_], liars: int) -> 
         If F is negative or the shapes do not match.
     """
     checked_count("the number of Byzantine neighbours F", liars)
-    usable = heard(own, neighbours, mask)
+    usable = usable_neighbours(own, neighbours, mask)
     if np.logical_and.reduce(usable, axis=None):
         return _trimmed(own, neighbours, usable.shape[-1], liars)
     received = np.where(usable[..., None], neighbours, own[..., None, :])

@@ -310,7 +310,7 @@ Wish = PreferredVelocity  # the name in version 0.1
 Law: TypeAlias = Callable[[Situation], PreferredVelocity]
 Maker: TypeAlias = Callable[[Briefing], Law]
 MAKERS: dict[str, Maker] = {}  # registered behaviour factories, by name
-OURS = "swarm_consensus.motion.behaviours"
+_SHIPPED_PACKAGE = "swarm_consensus.motion.behaviours"
 
 
 def behaviour(name: str) -> Callable[[Maker], Maker]:
@@ -323,8 +323,8 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
     """
 
     def register(maker: Maker) -> Maker:
-        if not maker.__module__.startswith(OURS):
-            import_module(OURS)  # register the built-in names first, so that a plugin cannot take one
+        if not maker.__module__.startswith(_SHIPPED_PACKAGE):
+            import_module(_SHIPPED_PACKAGE)  # register the built-in names first, so that a plugin cannot take one
         if name in MAKERS:
             raise ValueError(f"behaviour '{name}' is registered already, by {MAKERS[name].__module__}")
         MAKERS[name] = maker

@@ -25,7 +25,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.manifest import LARGEST_CHUNK, BundleFault, Manifest, Nodes, split
 from swarm_consensus.network.merkle import MerkleTree
 
-NEWS = 4  # offers are this many times more frequent while new chunks arrive
+OFFER_BOOST = 4  # offers are this many times more frequent while new chunks arrive
 MAP = 32  # maximum size of a chunk bitmap, bytes
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
 Identifier: TypeAlias = Annotated[bytes, Meta(min_length=8, max_length=8)]
@@ -90,7 +90,7 @@ class FilePeer:
     upto: int = 0
     beyond: frozenset[int] = frozenset()  # chunks that it has beyond `upto`
     strikes: int = 0  # consecutive requests that timed out
-    heard: int = 0  # tick of its last chunk
+    last_chunk: int = 0  # tick of its last chunk
 
     def has(self, index: int) -> bool:
         return index < self.upto or index in self.beyond
@@ -223,7 +223,7 @@ class Transfer:
         """
         self._now += 1
         out: list[Message] = []
-        often = 1 if self._offered == len(self._chunks) else NEWS
+        often = 1 if self._offered == len(self._chunks) else OFFER_BOOST
         if self._chunks and (self._now + self._own) % max(self._pace.offer // often, 1) == 0:
             self._offered = len(self._chunks)
             out.append(FileOffer(self.manifest, self.upto, self._beyond()))
@@ -264,7 +264,7 @@ class Transfer:
         """Drop requests that have timed out."""
         for index, request in list(self._requests.items()):
             waited, peer = self._now - request.since, self._peers.get(request.peer)
-            silent = peer is not None and self._now - max(request.since, peer.heard) > self._pace.quiet
+            silent = peer is not None and self._now - max(request.since, peer.last_chunk) > self._pace.quiet
             # Allow for the time that it takes to serve a full window.
             if silent or waited > self._pace.patience + self._pace.window // self._pace.serve:
                 del self._requests[index]
@@ -304,7 +304,7 @@ class Transfer:
         """Treat earlier requests to this neighbour as lost, because it serves requests in order."""
         if peer not in self._peers:
             return
-        self._peers[peer].heard = self._now
+        self._peers[peer].last_chunk = self._now
         asked = [each for each, request in self._requests.items() if request.peer == peer]
         for each in asked[: asked.index(index)] if index in asked else ():
             del self._requests[each]

@@ -48,7 +48,7 @@ def new_key(folder: Path, name: str, expires: int = 0) -> PublicKey:
     _make(folder)
     for path in (folder / (name + ending) for ending in (PRIVATE, EPOCH, PUBLIC)):
         if path.exists():  # check all three first, so that files of two keys are never mixed
-            raise KeyFault(f"{path}: exists; a key is never written over")
+            raise KeyFault(f"{path}: exists; a key is never overwritten")
     seed = os.urandom(SEED)
     public = PrivateKey(seed).public
     _create(folder / (name + PRIVATE), "private key", {"name": name, "seed": seed.hex()}, 0o600)
@@ -143,7 +143,7 @@ class MarkFile:
 
     def save(self, marks: Mapping[bytes, Mark]) -> None:
         """Store the marks atomically."""
-        fields = {who.hex(): f"{epoch} {counter}" for who, (epoch, counter) in sorted(marks.items())}
+        fields = {sender.hex(): f"{epoch} {counter}" for sender, (epoch, counter) in sorted(marks.items())}
         _replace(self._path, _text("replay marks", fields))
 
 
@@ -168,7 +168,7 @@ def _make(folder: Path) -> None:
     try:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     except OSError as error:
-        raise KeyFault(f"{folder}: can't be made: {error.strerror}") from None
+        raise KeyFault(f"{folder}: cannot be created: {error.strerror}") from None
 
 
 def _text(what: str, fields: Mapping[str, str]) -> bytes:
@@ -184,9 +184,9 @@ def _create(path: Path, what: str, fields: Mapping[str, str], mode: int) -> None
     try:
         handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, mode)
     except FileExistsError:
-        raise KeyFault(f"{path}: exists; a key is never written over") from None
+        raise KeyFault(f"{path}: exists; a key is never overwritten") from None
     except OSError as error:
-        raise KeyFault(f"{path}: can't be made: {error.strerror}") from None
+        raise KeyFault(f"{path}: cannot be created: {error.strerror}") from None
     with os.fdopen(handle, "wb") as file:
         os.fchmod(file.fileno(), mode)  # regardless of the umask
         file.write(_text(what, fields))

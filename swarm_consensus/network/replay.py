@@ -55,20 +55,20 @@ class Marks:
         self._stored = dict(shelf.load())
         self._last = dict(self._stored)
 
-    def is_new(self, who: bytes, mark: Mark) -> bool:
+    def is_new(self, sender: bytes, mark: Mark) -> bool:
         """Return whether `mark` is above the sender's high-water mark, without changing it."""
-        return mark > self._last.get(who, NOTHING)
+        return mark > self._last.get(sender, NOTHING)
 
-    def take(self, who: bytes, mark: Mark) -> None:
+    def take(self, sender: bytes, mark: Mark) -> None:
         """Accept a new, authentic frame, saving the marks first if needed.
 
         If saving fails, this raises `KeyFault` and the frame is not accepted.
         """
-        if mark > self._stored.get(who, NOTHING):
+        if mark > self._stored.get(sender, NOTHING):
             # Advance all senders at once: they send at the same rate, and one write costs the same for fifty.
             ahead = {each: (epoch, counter + self._reserve) for each, (epoch, counter) in self._last.items()}
-            ahead[who] = (mark[0], mark[1] + self._reserve)
+            ahead[sender] = (mark[0], mark[1] + self._reserve)
             stored = {each: max(new, self._stored.get(each, NOTHING)) for each, new in ahead.items()}
             self._shelf.save(stored)
             self._stored = stored
-        self._last[who] = mark
+        self._last[sender] = mark

@@ -40,8 +40,8 @@ _TAIL = {"identity": SIGNATURE, "group": MAC}
 ROOM = {kind: MTU - _HEADER.size - tail for kind, tail in _TAIL.items()}  # maximum payload per mode, bytes
 WEAKNESS = {
     "identity": "",
-    "group": "frames are authenticated by a key that all members share: any of them can speak for any other",
-    "none": "frames are not authenticated: anybody in radio range can speak for any robot",
+    "group": "frames are authenticated by a key that all members share: any member can impersonate another",
+    "none": "frames are not authenticated: anyone in radio range can impersonate a robot",
 }  # the warning in a verdict for each mode
 
 

@@ -190,11 +190,11 @@ class Smooth:
             slack = _SLACK * (steep + abs(rise) + 1e-12)
             if (ends[1] - ends[0]) @ move < -slack:
                 raise OptimizationError(
-                    f"the slope from {first.tolist()} to {second.tolist()} falls by {(ends[0] - ends[1]) @ move:g}, "
-                    "must not fall: the term is not convex"
+                    f"the directional derivative from {first.tolist()} to {second.tolist()} falls by "
+                    f"{(ends[0] - ends[1]) @ move:g}, must not fall: the term is not convex"
                 )
             if not ends[0] @ move - slack <= rise <= ends[1] @ move + slack:
                 raise OptimizationError(
                     f"function rises by {rise:g} from {first.tolist()} to {second.tolist()}, must be from "
-                    f"{ends[0] @ move:g} to {ends[1] @ move:g} by its slope at both: slope is not the gradient"
+                    f"{ends[0] @ move:g} to {ends[1] @ move:g} by slope at both ends: slope is not the gradient"
                 )

@@ -50,7 +50,9 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         yield Problem("odometry", measured.blind)
         return
     if odometry is None:
-        yield Problem("odometry", "tells no odometry: start the vehicle's driver, or set the topic (odom:=...)")
+        yield Problem(
+            "odometry", "tells no odometry (none received): start the vehicle's driver, or set the topic (odom:=...)"
+        )
         return
     oldest = max(odometry.age or 0.0, 0.0) + 1.0 / max(odometry.rate, 1e-3)
     bound = vehicle.reach / config.roster[config.index].speed  # s
@@ -58,7 +60,9 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         words = f"odometry comes at {odometry.rate:.1f} Hz, must be at least {SLOWEST_HZ:g}: raise the driver's rate"
         yield Problem("odometry", words)
     elif measured.blind:
-        yield Problem("odometry", "its driver says the same again and again: check its link to the vehicle")
+        yield Problem(
+            "odometry", "its driver says the same again and again (frozen odometry): check its link to the vehicle"
+        )
     elif oldest > bound:
         words = f"odometry age reaches {oldest:.2f} s; above {bound:.2f} s the tracking error bound can be exceeded"
         yield Problem("odometry", words, red=False)
@@ -77,7 +81,9 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
 
 def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if not measured.takers:
-        words = "nothing takes its commands: start the vehicle's driver, or set the topic (cmd_vel:=...)"
+        words = (
+            "nothing takes its commands (no subscriber): start the vehicle's driver, or set the topic (cmd_vel:=...)"
+        )
         yield Problem("commands", words)
     elif measured.commands not in measured.takers:
         given, taken = measured.commands.rpartition("/")[2], measured.takers[0].rpartition("/")[2]

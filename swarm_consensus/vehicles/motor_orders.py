@@ -8,39 +8,39 @@ from collections.abc import Iterator
 FRESH_S = 0.25  # maximum age of a velocity command
 CONFIRM_S = 2.0  # for which `armed` must persist: a node that has just started may not know of a later order
 STATUS_TIMEOUT_S = 3.0  # timeout of the node's status, which comes at 2 Hz
-_STANDING = "on the ground, disarmed"
+_GROUNDED = "on the ground, disarmed"
 
 
 class MotorOrders:
     """The latest arming order and its timing."""
 
     def __init__(self) -> None:
-        self.word = ""  # `armed`, `disarming`, `disarmed`, or empty
+        self.order = ""  # `armed`, `disarming`, `disarmed`, or empty
         self.commanded = -math.inf  # s, arrival of the last velocity command
         self.spent = False  # this order has been used for a flight, and no new one has arrived
         self._received = self._changed = -math.inf  # when the order was last received, and when it last changed
 
-    def hear(self, word: str, now: float) -> None:
+    def receive(self, order: str, now: float) -> None:
         """Receive the order at a time, s."""
-        if word != self.word:
+        if order != self.order:
             self._changed = now
-        self.word, self._received = word, now
-        if word in ("disarming", "disarmed"):
+        self.order, self._received = order, now
+        if order in ("disarming", "disarmed"):
             self.spent = False
 
-    def stands(self, now: float) -> bool:
+    def is_armed(self, now: float) -> bool:
         """Return whether the order is ``armed`` and the robot's node has repeated it recently."""
-        return self.word == "armed" and now - self._received <= STATUS_TIMEOUT_S
+        return self.order == "armed" and now - self._received <= STATUS_TIMEOUT_S
 
     def missing(self, now: float) -> Iterator[str]:
         """Yield the unmet conditions for a take-off."""
         if now - self._received > STATUS_TIMEOUT_S:
-            yield f"{_STANDING}: waits for the robot's node"
-        if not self.word:
-            yield f"{_STANDING}: waits for an order, and the world file names no operators who could give one"
-        if self.word != "armed" or now - self._changed < CONFIRM_S:
-            yield f"{_STANDING}: waits for an order"
+            yield f"{_GROUNDED}: waits for the robot's node"
+        if not self.order:
+            yield f"{_GROUNDED}: waits for an order, and the world file names no operators who could give one"
+        if self.order != "armed" or now - self._changed < CONFIRM_S:
+            yield f"{_GROUNDED}: waits for an order"
         if self.spent:
-            yield f"{_STANDING}: to fly again it must be ordered to disarm, then to arm"
+            yield f"{_GROUNDED}: to fly again it must be ordered to disarm, then to arm"
         if now - self.commanded > FRESH_S:
-            yield f"{_STANDING}: waits for velocities of the robot's node"
+            yield f"{_GROUNDED}: waits for velocity commands from the robot's node"

@@ -356,7 +356,7 @@ def test_keys_are_where_the_environment_says(
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        (("new", "scout"), "exists; a key is never written over"),
+        (("new", "scout"), "exists; a key is never overwritten"),
         (("new", "a", "a"), "'a' is given twice"),
         (("new", "../a"), "letters, digits"),
         (("new", "a", "--expires", "31.1.2999"), "not a date such as"),

@@ -120,7 +120,7 @@ def test_an_invalid_tolerance_is_rejected(tolerance: float) -> None:
 
 
 def test_a_disconnected_graph_is_rejected() -> None:
-    with pytest.raises(GraphError, match="2 parts"):
+    with pytest.raises(GraphError, match="2 components"):
         spectrum(np.zeros((2, 2)))
 
 

@@ -85,8 +85,8 @@ def test_link_weights_are_ignored(links: np.ndarray, strength: float) -> None:
 @pytest.mark.parametrize(
     ("links", "words"),
     [
-        (np.zeros((3, 3)), "3 parts .* node 0 to node 1"),
-        (np.kron(np.eye(2), path(2)), "2 parts .* node 0 to node 2"),
+        (np.zeros((3, 3)), "3 components .* node 0 to node 1"),
+        (np.kron(np.eye(2), path(2)), "2 components .* node 0 to node 2"),
         (np.array([[0.0, 1.0], [0.0, 0.0]]), "not symmetric"),
         (np.zeros((2, 3)), "must be square"),
         (np.zeros((2, 2, 2)), r"must be \(n, n\)"),

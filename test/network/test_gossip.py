@@ -145,7 +145,7 @@ class Blind(Transfer):
 
     def _note_served(self, peer: int, index: int) -> None:
         if peer in self._peers:
-            self._peers[peer].heard = self._now
+            self._peers[peer].last_chunk = self._now
 
 
 def crossing(kind: type[Transfer], loss: float, hops: int, seed: int) -> int:

@@ -111,7 +111,7 @@ def test_a_group_key_proves_membership_only() -> None:
     """This is why `group` is the weaker mode, and why the verdict warns about it."""
     assert opener("group").open(sealer(1, "group", claimed=2).seal(b""), 0).sender == 2
     assert seal.WEAKNESS["identity"] == ""
-    assert "any of them can speak for any other" in seal.WEAKNESS["group"]
+    assert "any member can impersonate another" in seal.WEAKNESS["group"]
 
 
 def test_an_unknown_sender_is_rejected() -> None:

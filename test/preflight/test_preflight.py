@@ -15,10 +15,10 @@ from swarm_consensus.network.frame import Frame, encode
 from swarm_consensus.preflight.checks import BLOCKING, agreed, allowed_offset, problems, reason_to_wait
 from swarm_consensus.preflight.computer import free_bytes, store_time
 from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
-from swarm_consensus.preflight.page import page
 from swarm_consensus.preflight.readiness import LinkStats, OdometryStats, Readiness, decode
 from swarm_consensus.preflight.readiness import encode as told
-from swarm_consensus.preflight.together import clock_offsets, judged
+from swarm_consensus.preflight.report import page
+from swarm_consensus.preflight.swarm_checks import clock_offsets, swarm_problems
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry, TickInput
@@ -204,13 +204,13 @@ def test_clocks_are_compared_over_both_directions(ahead: float) -> None:
         for index, name in enumerate(NAMES)
     }
     assert clock_offsets(measured)["b"] == pytest.approx(ahead)
-    found = judged(measured, orders(), "t", "silent")
+    found = swarm_problems(measured, orders(), "t", "silent")
     assert ("clock" in {each.check for each in found["b"]}) == (abs(ahead) > allowed_offset(orders()[0]))
 
 
 def test_report_names_silent_robots_and_differing_worlds() -> None:
     measured = {"a": healthy(), "b": healthy(1, text="other", world="other", version="2")}
-    found = judged(measured, orders(), "t", "told nothing")
+    found = swarm_problems(measured, orders(), "t", "told nothing")
     assert [each.words for each in found["c"]] == ["told nothing"]
     assert "world file differs from the local one" in " ".join(each.words for each in found["b"] if each.red)
     assert not found["a"] or not found["a"][0].red
@@ -227,7 +227,7 @@ def test_report_names_the_worst_link() -> None:
     """With a's clock 20 ms ahead, b -> a takes 60 ms and a -> b 20 ms: the latency is 40 ms."""
     measured = {"a": healthy(air=ear(oldest=0.4, lost=20, late=0.06)), "b": healthy(1)}
     measured["b"].air["a"] = msgspec.structs.replace(measured["b"].air["a"], late=0.02)
-    _, sentences = page(measured, judged(measured, orders()[:2], "t", ""), {})
+    _, sentences = page(measured, swarm_problems(measured, orders()[:2], "t", ""), {})
     assert "Worst: b -> a, data age 0.40 s, loss 25%, latency 40 ms" in str(sentences[-1])
 
 

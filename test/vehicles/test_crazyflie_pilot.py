@@ -215,7 +215,7 @@ def test_unmet_preconditions_are_reported() -> None:
     assert flight.why == "waits"
     flight.pilot.tick(0.0)
     assert flight.why == "no status comes from Crazyswarm2"
-    flight.until("its take-off altitude is 0.2 m, must be 0.3 m or more above where it stands")
+    flight.until("its take-off altitude is 0.2 m, must be 0.3 m or more above the ground")
 
 
 def test_it_does_not_start_with_a_controller_that_would_drop_it() -> None:

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from swarm_consensus.vehicles.mavlink.clock_sync import ClockSync
 from swarm_consensus.vehicles.mavlink.frames import (
     ARDUPILOT_DEGREE,
     GeoPlace,
@@ -19,7 +20,6 @@ from swarm_consensus.vehicles.mavlink.frames import (
     px4_projection,
     to_world,
 )
-from swarm_consensus.vehicles.mavlink.measured import Measured
 
 ORIGIN = GeoPlace(52.0, 4.0, 0.0)
 
@@ -86,7 +86,7 @@ def test_attitude_and_velocity_agree_in_both_frames(
 
 
 def test_measurement_time_is_independent_of_latency() -> None:
-    clock, random = Measured(), np.random.default_rng(3)
+    clock, random = ClockSync(), np.random.default_rng(3)
     boot = np.arange(0.0, 20.0, 0.03)
     late = random.exponential(0.02, boot.size)
     late[::7] += 0.3  # a busy computer
@@ -96,7 +96,7 @@ def test_measurement_time_is_independent_of_latency() -> None:
 
 
 def test_a_queue_that_grows_shows_as_age_and_a_clock_that_stood_still_does_not() -> None:
-    clock = Measured()
+    clock = ClockSync()
     for step in range(200):
         now, behind = 0.05 * step, 0.0 if step < 100 else 3.0  # as when a simulated autopilot stalls
         delay = 0.01 if step < 50 or step > 150 else 0.5
@@ -107,7 +107,7 @@ def test_a_queue_that_grows_shows_as_age_and_a_clock_that_stood_still_does_not()
 
 
 def test_a_reboot_resets_the_clock_offset() -> None:
-    clock = Measured()
+    clock = ClockSync()
     assert clock.at(500.0, 10.0) == 10.0
     assert clock.restarted(0.1)
     assert clock.at(0.1, 20.0) == pytest.approx(20.0)

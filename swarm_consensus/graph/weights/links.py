@@ -61,7 +61,7 @@ def connected_links(adjacency: ArrayLike) -> Links:
     if labels.any():
         other = int(np.argmax(labels > 0))
         raise GraphError(
-            f"the graph falls into {labels.max() + 1} parts (no path leads from node 0 to node {other}), "
+            f"the graph has {labels.max() + 1} components (no path leads from node 0 to node {other}), "
             "must be connected for averaging"
         )
     first, second = np.nonzero(np.triu(matrix))

@@ -40,7 +40,7 @@ def assign(positions: Array, slots: Array) -> NDArray[np.intp]:
     from scipy.optimize import linear_sum_assignment  # noqa: PLC0415 - slow to import and rarely needed
 
     if len(slots) < len(positions):
-        raise InputError([f"slots has {len(slots)} places for {len(positions)} robots, must have one for each"])
+        raise InputError([f"{len(slots)} slots for {len(positions)} robots, must be at least one per robot"])
     if not (np.isfinite(positions).all() and np.isfinite(slots).all()):
         raise InputError(["positions and slots must be finite"])
     offset = positions[:, None] - slots[None]

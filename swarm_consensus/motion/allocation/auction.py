@@ -31,7 +31,7 @@ from numpy.typing import NDArray
 from swarm_consensus.errors import UNREADABLE
 
 _BASE = 512  # radix of the bid encoding; exceeds the number of robots
-_NOBODY = 256  # bidder of a slot without a bid
+_NO_BIDDER = 256  # bidder of a slot without a bid
 MOST = 2**31 - 1  # maximum price, so that a bid fits into five bytes
 _WIDTH = 5  # bytes per encoded bid
 _PART = 140  # bids per message, which keeps it below 720 bytes
@@ -49,7 +49,7 @@ _decoder = msgspec.msgpack.Decoder(_TablePart)
 
 
 class Auction:
-    """One robot's auction state. Each tick, `merge` the received tables, `bid`, and send `words`.
+    """One robot's auction state. Each tick, `merge` the received tables, `bid`, and send the result of `encode`.
 
     Parameters
     ----------
@@ -81,7 +81,7 @@ class Auction:
     @property
     def bidders(self) -> NDArray[np.int64]:
         """The highest bidder of each slot, shape (m,); 256 if there is no bid."""
-        return np.asarray(_NOBODY - self._bids % _BASE)
+        return np.asarray(_NO_BIDDER - self._bids % _BASE)
 
     @property
     def prices(self) -> NDArray[np.int64]:
@@ -91,7 +91,7 @@ class Auction:
     def take(self, slot: int) -> None:
         """Outbid the holder of a slot, which is a lost robot."""
         price = min(int(self.prices[slot]) + self._step, MOST)
-        self._bids[slot] = max(int(self._bids[slot]), price * _BASE + _NOBODY - self._index)
+        self._bids[slot] = max(int(self._bids[slot]), price * _BASE + _NO_BIDDER - self._index)
 
     def bid(self) -> int | None:
         """Bid unless this robot already holds a slot. Return the slot that it holds afterwards, if any."""
@@ -104,10 +104,10 @@ class Auction:
         others = np.delete(net, best)
         lead = int(net[best] - others.max()) if others.size else 0
         price = min(int(prices[best]) + lead + self._step, MOST)
-        self._bids[best] = max(int(self._bids[best]), price * _BASE + _NOBODY - self._index)
+        self._bids[best] = max(int(self._bids[best]), price * _BASE + _NO_BIDDER - self._index)
         return self.slot
 
-    def words(self) -> bytes:
+    def encode(self) -> bytes:
         """Encode the table as MessagePack. Successive calls return successive parts of a long table."""
         first = self._next_slot
         part, end = self._bids[first : first + self._part], first + self._part
@@ -116,10 +116,10 @@ class Auction:
             _TablePart(first, part.astype("<i8").view(np.uint8).reshape(-1, 8)[:, :_WIDTH].tobytes())
         )
 
-    def merge(self, words: bytes | Raw) -> bool:
+    def merge(self, table: bytes | Raw) -> bool:
         """Merge a received table and return whether it differed from the local one. Malformed input is ignored."""
         try:
-            message = _decoder.decode(words)
+            message = _decoder.decode(table)
         except UNREADABLE:
             return False
         count, rest = divmod(len(message.bids), _WIDTH)
@@ -128,7 +128,7 @@ class Auction:
         wide = np.zeros((count, 8), dtype=np.uint8)
         wide[:, :_WIDTH] = np.frombuffer(message.bids, dtype=np.uint8).reshape(count, _WIDTH)
         received = wide.reshape(-1).view("<i8").astype(np.int64)
-        if (received % _BASE > _NOBODY).any() or (received // _BASE > MOST).any():
+        if (received % _BASE > _NO_BIDDER).any() or (received // _BASE > MOST).any():
             return False
         own = self._bids[message.first : message.first + count]
         differed = not np.array_equal(own, received)

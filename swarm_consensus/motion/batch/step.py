@@ -53,7 +53,7 @@ class Flock:
         if self.sight < SIGHT * self.spacing:
             problems.append(
                 f"sight is {self.sight:g} m: below {SIGHT:g} spacing = {SIGHT * self.spacing:g} m,"
-                " up to which robots of a lattice pull at each other"
+                " the range of attraction between robots in a flock"
             )
         if problems:
             raise InputError(problems)

@@ -45,7 +45,7 @@ class Coverage:
         self._area = free_samples(briefing.fence, briefing.obstacles, 0.0)
         self._sight = briefing.task.sight or math.inf
         self._peaks = briefing.task.density
-        self._way, self._task, self._index = briefing.way, briefing.task, briefing.index
+        self._next_waypoint, self._task, self._index = briefing.way, briefing.task, briefing.index
         self._wait = max(1, round(PARTITION_PERIOD / briefing.period))
         self._patience = round(PATIENCE / briefing.period)
         self._next = 0
@@ -59,7 +59,7 @@ class Coverage:
             self._target = self._centroid(*self._expected(situation))
             self._next = situation.tick + self._wait
         goal = self._task.above(self._target, situation.position)
-        ahead = self._way(situation.position, goal)
+        ahead = self._next_waypoint(situation.position, goal)
         preferred = attraction(situation.position, ahead, goal, GAIN, situation.speed)
         left = self._target - here
         return PreferredVelocity(velocity=preferred, arrived=float(left @ left) <= NEAR**2)

@@ -18,14 +18,14 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, inner, length
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
-from swarm_consensus.motion.behaviours.common.survey import SIGHT, STRAY, AreaSurvey
+from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
 
 GAIN = 1.0  # 1/s
-LOOK = 0.25  # s between sensor updates
-PLAN = 0.5  # s between target selections
-SAY = 0.5  # s between notes
+SENSE_PERIOD_S = 0.25  # s between sensor updates
+PLAN_PERIOD_S = 0.5  # s between target selections
+NOTE_PERIOD_S = 0.5  # s between notes
 PATIENCE = 3.0  # s without progress before a target is abandoned; up to 50 % more, by robot index
 AVOID = 15.0  # s, initial back-off
 AROUND = 1.5  # m, radius around an abandoned target that is avoided too
@@ -47,11 +47,11 @@ class Explore:
         self._sight = self._task.sight or SIGHT
         self._survey = AreaSurvey(briefing.fence, walls, briefing.clearance, self._sight)
         self._index, self._base = briefing.index, briefing.task.base
-        self._way, self._guidance = briefing.way, briefing.guidance
+        self._next_waypoint, self._guidance = briefing.way, briefing.guidance
         spread = briefing.index * 0.618034 % 1.0  # golden ratio: consecutive indices differ most
         self._patience = PATIENCE * (1.0 + 0.5 * spread) / briefing.period
         self._sense_ticks, self._plan, self._note_ticks = (
-            max(1, round(s / briefing.period)) for s in (LOOK, PLAN, SAY)
+            max(1, round(s / briefing.period)) for s in (SENSE_PERIOD_S, PLAN_PERIOD_S, NOTE_PERIOD_S)
         )
         self._avoid = np.full(len(self._survey.seen), round(AVOID / briefing.period))  # ticks, next back-off
         self._shunned = np.zeros(len(self._survey.seen), dtype=int)  # tick until which each cell is avoided
@@ -59,7 +59,7 @@ class Explore:
         self._place: Array | None = None  # (2,) m, current destination
         self._left = 0.0  # m, to the target when it was chosen
         self._progress = 0  # tick of the last progress
-        self._dead: tuple[Prism, ...] = ()  # lost robots already passed to the survey
+        self._lost: tuple[Prism, ...] = ()  # lost robots already passed to the survey
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         note = self.meanwhile(situation)
@@ -73,7 +73,7 @@ class Explore:
         if self._place is None:
             return PreferredVelocity(velocity=still, arrived=True, note=note)
         goal = self._task.above(self._place, situation.position)
-        ahead = self._way(situation.position, goal)
+        ahead = self._next_waypoint(situation.position, goal)
         velocity = attraction(situation.position, ahead, goal, GAIN, situation.speed)
         return PreferredVelocity(velocity, arrived=False, note=note, left=None if self._target is None else self._left)
 
@@ -83,8 +83,8 @@ class Explore:
             self._receive(payload)
         phase = situation.tick + self._index
         if phase % self._sense_ticks == 0:
-            self._survey.look(situation.position[:2], self._sight - STRAY)
-        return msgspec.msgpack.encode(self._survey.words()) if phase % self._note_ticks == 0 else None
+            self._survey.observe(situation.position[:2], self._sight - TRACKING_MARGIN)
+        return msgspec.msgpack.encode(self._survey.encode()) if phase % self._note_ticks == 0 else None
 
     def _receive(self, payload: Raw) -> None:
         """Merge another robot's grid, ignoring a malformed one."""
@@ -108,9 +108,9 @@ class Explore:
     def _choose(self, situation: Situation) -> None:
         """Select the next frontier cell, or else the base."""
         here = situation.position[:2]
-        if situation.dead is not self._dead:
-            self._dead = situation.dead
-            self._survey.bury(blocking_walls(self._dead, self._task.altitude, self._clearance))
+        if situation.dead is not self._lost:
+            self._lost = situation.dead
+            self._survey.avoid(blocking_walls(self._lost, self._task.altitude, self._clearance))
         frontier = self._survey.viewpoints()
         frontier = frontier[self._shunned[frontier] <= situation.tick]
         moving = situation.others != (-1 if self._base is None else self._base)  # the base takes no target
@@ -129,8 +129,8 @@ class Explore:
         away = self._survey.centres[frontier] - here
         near = frontier[np.argsort(inner(away, away), kind="stable")[:TRIED]]
         # plan from each cell to the robot, so that only one distance field is computed
-        ways = [(self._guidance.distance(self._survey.centres[cell], here), cell) for cell in near.tolist()]
-        left, cell = min(ways, key=lambda way: way[0], default=(math.inf, None))
+        paths = [(self._guidance.distance(self._survey.centres[cell], here), cell) for cell in near.tolist()]
+        left, cell = min(paths, key=lambda path: path[0], default=(math.inf, None))
         return (cell, left) if math.isfinite(left) else (None, math.inf)
 
     def _home(self, situation: Situation) -> Array | None:

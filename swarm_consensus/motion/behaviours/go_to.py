@@ -29,7 +29,7 @@ class GoTo:
         self._gradient.update(situation)
         if situation.goal is None:
             return self._gradient.follow(situation)
-        return replace(go_to(situation, situation.goal), note=self._gradient.words())
+        return replace(go_to(situation, situation.goal), note=self._gradient.note())
 
 
 def go_to(situation: Situation, goal: Array) -> PreferredVelocity:

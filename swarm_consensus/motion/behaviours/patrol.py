@@ -24,7 +24,7 @@ GAIN = 1.5  # multiples of the speed limit at the distance `NEAR`, so the robot 
 NEAR = 0.4  # m, setpoint distance at which a point is visited
 PATIENCE = 4.0  # s without progress before a target is abandoned; up to 50 % more, by robot index
 PROGRESS = 0.1  # m, minimum approach that counts as progress
-SAY = 0.5  # s between notes
+NOTE_PERIOD_S = 0.5  # s between notes
 TAKEN = 1e6  # s, idleness penalty for the previous target and for the target of a nearer robot
 POINTS = 350  # maximum number, so that all idleness values fit into one note
 AHEAD = 1  # tick of tolerated clock skew, as for frames
@@ -32,7 +32,7 @@ NOWHERE = -1  # the target that the base reports
 FORGET = 2.0  # s, lifetime of another robot's reported target
 
 
-class Words(msgspec.Struct, array_like=True, frozen=True):
+class PatrolNote(msgspec.Struct, array_like=True, frozen=True):
     """The note of a patrolling robot."""
 
     going: int  # index of the target point
@@ -40,7 +40,7 @@ class Words(msgspec.Struct, array_like=True, frozen=True):
     idle: bytes  # s, idleness of each point, rounded up; little-endian uint16
 
 
-_encoder, _decoder = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(Words)
+_encoder, _decoder = msgspec.msgpack.Encoder(), msgspec.msgpack.Decoder(PatrolNote)
 
 
 @behaviour("patrol")
@@ -49,14 +49,14 @@ class Patrol:
 
     def __init__(self, briefing: Briefing) -> None:
         self._points = briefing.task.points
-        self._way, self._guidance, self._flies = briefing.way, briefing.guidance, briefing.dims == 3
+        self._next_waypoint, self._guidance, self._flies = briefing.way, briefing.guidance, briefing.dims == 3
         for point in self._points:
             self._guidance.prepare(point)
         self._index, self._period, self._speed = briefing.index, briefing.period, briefing.speed
         self._task, self._stays = briefing.task, briefing.task.base == briefing.index
         spread = 1.0 + 0.5 * (briefing.index * 0.618034 % 1.0)  # golden ratio: consecutive indices differ most
         self._patience = round(PATIENCE * spread / briefing.period)
-        self._note_ticks, self._forget = (max(1, round(s / briefing.period)) for s in (SAY, FORGET))
+        self._note_ticks, self._forget = (max(1, round(s / briefing.period)) for s in (NOTE_PERIOD_S, FORGET))
         self._visited: NDArray[np.int64] = np.zeros(len(self._points), dtype=np.int64)  # tick
         self._tried = self._visited.copy()  # tick at which this robot last abandoned each point
         self._going: dict[int, tuple[int, int]] = {}  # by robot: its target, and the tick of reception
@@ -74,11 +74,11 @@ class Patrol:
         self._visited[length(self._points - here[:2]) < NEAR] = tick
         target = NOWHERE if self._stays else self._update_target(situation)
         sends = (tick + self._index) % self._note_ticks == 0
-        note = _encoder.encode(Words(target, tick, self._idle(tick))) if sends else None
+        note = _encoder.encode(PatrolNote(target, tick, self._idle(tick))) if sends else None
         if self._stays:
             return PreferredVelocity(np.zeros_like(here), arrived=True, note=note)
         goal = self._task.above(self._points[target], here)
-        ahead = situation.beside(self._way(here, goal), goal)
+        ahead = situation.beside(self._next_waypoint(here, goal), goal)
         velocity = attraction(here, ahead, goal, GAIN * situation.speed / NEAR, situation.speed)
         return PreferredVelocity(velocity, arrived=False, pushing=True, note=note)
 
@@ -119,8 +119,8 @@ class Patrol:
     def _left(self, place: Array, point: int) -> float:
         """Return the path length to a point, m; the straight distance for an aerial robot if no path leads around."""
         goal = self._points[point]
-        way = self._guidance.distance(place, goal)
-        return math.dist(place[:2], goal) if self._flies and not math.isfinite(way) else way
+        distance = self._guidance.distance(place, goal)
+        return math.dist(place[:2], goal) if self._flies and not math.isfinite(distance) else distance
 
     def _rivals(self, situation: Situation) -> Array:
         """Return for each point the distance of the nearest other robot heading for it, (p,) m; else infinity."""

@@ -116,9 +116,9 @@ def _nearest(places: Array, guidance: ShortestPaths, goal: Array, robots: Sequen
     for row in np.argsort(straight, kind="stable").tolist():
         if straight[row] - 2.0 * GRAZED > best:
             break
-        way = guidance.distance(places[row], goal)
-        if way < best or (way == best and robots[row] < found):
-            best, found = way, robots[row]
+        remaining = guidance.distance(places[row], goal)
+        if remaining < best or (remaining == best and robots[row] < found):
+            best, found = remaining, robots[row]
     return found
 
 

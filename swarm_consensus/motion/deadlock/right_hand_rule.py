@@ -20,7 +20,7 @@ BLOCKED: Final = 0.4  # fraction of the preferred speed below which a robot is b
 _TURN: Final = 1.2  # rad/s, while blocked
 _RETURN: Final = 0.6  # rad/s, while making progress
 _MOST: Final = 2.0  # rad, slightly more than a right angle: backing off helps where sidestepping does not
-_ASTRAY: Final = 0.7  # m of lost progress that switches sides; passing one robot costs less
+_MAX_LOST: Final = 0.7  # m of lost progress that switches sides; passing one robot costs less
 
 
 class RightHandRule:
@@ -31,7 +31,7 @@ class RightHandRule:
         self._period = period
         self._step = _TURN * spread * period
         self._back = _RETURN * period
-        self._astray = _ASTRAY * spread
+        self._max_lost = _MAX_LOST * spread
         self._angle = 0.0  # rad, clockwise
         self._side = 1.0  # turn direction while blocked: 1 right, -1 left
         self._lost = 0.0  # m, progress lost since the rotation began
@@ -62,13 +62,13 @@ class RightHandRule:
             self._angle = math.copysign(max(abs(self._angle) - self._back, 0.0), self._angle)
         if self._angle == 0.0:
             self._side, self._lost = 1.0, 0.0
-        elif self._led_astray(preferred, velocity):
+        elif self._has_lost_progress(preferred, velocity):
             self._angle, self._side, self._lost = -self._angle, math.copysign(1.0, -self._angle), 0.0
         return blocked
 
-    def _led_astray(self, preferred: Vector, velocity: Vector) -> bool:
+    def _has_lost_progress(self, preferred: Vector, velocity: Vector) -> bool:
         """Accumulate the lost progress, and return whether it exceeds the threshold."""
         speed = math.sqrt(dot(preferred, preferred))
         if speed > 0.0:
             self._lost = max(0.0, self._lost - dot(preferred, velocity) / speed * self._period)
-        return self._lost > self._astray
+        return self._lost > self._max_lost

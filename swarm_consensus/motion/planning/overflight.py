@@ -18,7 +18,7 @@ from swarm_consensus.motion.planning.path_planner import planner_for, planner_wi
 from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
 
 _SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a wall
-_ROOM: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old
+_EXTRA_HEIGHT: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old
 NOBODY: Final = np.zeros((0, 3))
 _NEARLY: Final = 0.05  # m, altitude tolerance, since the climb converges asymptotically
 
@@ -88,7 +88,7 @@ class Overflight:
         self._levels = [Level(altitude, walls, fence, clearance, dead)]
         for top in sorted({wall.height + clearance + _SPARE for wall in (*walls, *dead)}):
             if altitude < top <= ceiling and not self._levels[-1].whole:
-                self._levels.append(Level(min(top + _ROOM, ceiling), walls, fence, clearance, dead))
+                self._levels.append(Level(min(top + _EXTRA_HEIGHT, ceiling), walls, fence, clearance, dead))
 
     def waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         """Return the next waypoint, (3,) m: around the walls, straight up, or across a wall.

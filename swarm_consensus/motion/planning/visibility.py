@@ -130,10 +130,10 @@ class VisibilityMesh:
         The result is two index arrays in ascending order, with each pair once and its lower index first.
         """
         mesh, corners, count = self._mesh, self._corners, len(self._corners.at)
-        looks = np.zeros(count, dtype=bool)
-        looks[sources] = True
+        is_source = np.zeros(count, dtype=bool)
+        is_source[sources] = True
         start, end = mesh.corner[mesh.start], mesh.corner[mesh.end]
-        beside = (start >= 0) & (end >= 0) & (looks[start] | looks[end])
+        beside = (start >= 0) & (end >= 0) & (is_source[start] | is_source[end])
         found = [self._taut(corners, start[beside], end[beside])]
         for lowest in range(0, len(sources), TOGETHER):
             near = np.flatnonzero(np.isin(mesh.corner[mesh.start], sources[lowest : lowest + TOGETHER]))

@@ -39,7 +39,7 @@ class Ended:
     """The result of a calibration, returned after the vehicle has been commanded to stop for long enough."""
 
     data: Data | None  # None if the calibration was aborted
-    words: str = ""  # reason for the abort
+    reason: str = ""  # reason for the abort
 
 
 class Flight:
@@ -52,7 +52,7 @@ class Flight:
     speed
         Top speed for which the data must hold, m/s.
     room
-        Length of the test area, m; see `Room`.
+        Length of the test area, m; see `CalibrationArea`.
     radius
         Radius of the vehicle's bounding sphere, m.
     period
@@ -75,11 +75,11 @@ class Flight:
         """
         return self._go(lambda: self._steps.send((time, reading)))
 
-    def abort(self, words: str) -> None:
+    def abort(self, reason: str) -> None:
         """Abort. Further steps command a stop until the vehicle is at rest, and then return `Ended`."""
         if self._stops:  # already aborted or finished
             return
-        self._go(lambda: self._steps.throw(CalibrationError(words)))
+        self._go(lambda: self._steps.throw(CalibrationError(reason)))
 
     def _go(self, on: Callable[[], VelocityCommand | None]) -> VelocityCommand | Ended | None:
         if self._ended is None:
@@ -90,15 +90,15 @@ class Flight:
         return self._ended
 
     def _fly(self) -> Generator[VelocityCommand | None, StepInput, Ended]:
-        data, words = None, ""
+        data, reason = None, ""
         try:
-            yield from self._pilot.stand()
+            yield from self._pilot.hold_still()
             data = yield from self._measure()
         except CalibrationError as error:
-            words = str(error)
+            reason = str(error)
         self.doing, self._stops = "stops", True
         yield from self._pilot.rest(MAX_COMMAND_TIMEOUT_S + self._pilot.speed / SLOWEST)
-        return Ended(data, words)
+        return Ended(data, reason)
 
     def _measure(self) -> Steps[Data]:
         pilot, speed = self._pilot, self._pilot.speed
@@ -120,25 +120,25 @@ class Flight:
     def _stop_twice(self, speed: float) -> Steps[list[Stop]]:
         """Stop from a speed in both directions, so that one stop is downwind."""
         pilot = self._pilot
-        assert pilot.room is not None
+        assert pilot.area is not None
         self.doing = f"stops from {speed:.1f} m/s"
         yield from self._go_home()
-        ahead = yield from pilot.run(pilot.room.along * speed)
+        ahead = yield from pilot.run(pilot.area.along * speed)
         pilot.stop_ratio = (1.2 * ahead.distance / speed, speed)
-        far = float((pilot.track.last.position - pilot.room.start) @ pilot.room.along)
-        yield from pilot.go_to(pilot.room.at(min(RUN_UP * far + 0.3, pilot.room.ahead - 0.5)), self._gentle)
-        back = yield from pilot.run(-pilot.room.along * speed)
+        far = float((pilot.track.last.position - pilot.area.start) @ pilot.area.along)
+        yield from pilot.go_to(pilot.area.at(min(RUN_UP * far + 0.3, pilot.area.ahead - 0.5)), self._gentle)
+        back = yield from pilot.run(-pilot.area.along * speed)
         pilot.stop_ratio = (max(ahead.distance, back.distance) / speed, speed)
         return [ahead, back]
 
     def _measure_timeout(self, stops: list[list[Stop]]) -> Steps[float]:
         """Measure the command timeout, s. A first run at a third of the speed checks that the vehicle stops at all."""
         pilot = self._pilot
-        assert pilot.room is not None
+        assert pilot.area is not None
         for speed in (SHARES[0] * pilot.speed, pilot.speed):
-            self.doing = f"goes on without a command at {speed:.1f} m/s"
+            self.doing = f"tests the command timeout at {speed:.1f} m/s"
             yield from self._go_home()
-            silent = yield from pilot.run(pilot.room.along * speed, silent=True)
+            silent = yield from pilot.run(pilot.area.along * speed, silent=True)
         return fit_command_timeout(silent, stops, self._period)
 
     def _follow(self, data: Data) -> Steps[Data]:
@@ -162,8 +162,8 @@ class Flight:
         )
 
     def _go_home(self) -> Steps[None]:
-        assert self._pilot.room is not None
-        yield from self._pilot.go_to(self._pilot.room.start, self._gentle)
+        assert self._pilot.area is not None
+        yield from self._pilot.go_to(self._pilot.area.start, self._gentle)
 
     @property
     def _gentle(self) -> float:

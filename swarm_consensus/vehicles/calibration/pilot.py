@@ -13,8 +13,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import STOP, VelocityCommand
+from swarm_consensus.vehicles.calibration.area import CRUISE_S, SPEED_UP_S, CalibrationArea, minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import MAX_COMMAND_TIMEOUT_S, CalibrationError, Stop, measure_stop
-from swarm_consensus.vehicles.calibration.room import CRUISE_S, SPEED_UP_S, Room, minimum_test_area
 from swarm_consensus.vehicles.calibration.track import OdometryTrack, Reading
 
 Kind = Literal["multirotor", "rover"]
@@ -22,7 +22,7 @@ StepInput: TypeAlias = tuple[float, Reading | None]
 _T = TypeVar("_T")
 Steps: TypeAlias = Generator[VelocityCommand | None, StepInput, _T]
 
-STAND_S = 2.0  # s, initial standstill
+STANDSTILL_S = 2.0  # s, initial standstill
 STOPPING_S = 3.0  # s, minimum duration of the final stop command
 REACTION_S = 4.0  # s, within which a vehicle must react to a command
 SLOWEST = 0.5  # m/s^2, minimum acceleration of a vehicle that can be calibrated
@@ -54,7 +54,7 @@ class CalibrationPilot:
         self.speed, self._length, self._radius = speed, length, radius
         self.track = OdometryTrack(speed)
         self.time = 0.0
-        self.room: Room | None = None  # set by `stand`
+        self.area: CalibrationArea | None = None  # set by `hold_still`
         self.stop_ratio = (2.0, speed / 3.0)  # stopping distance over speed, s, and that speed, m/s; initially a guess
 
     def stopping_bound(self, speed: float) -> float:
@@ -73,20 +73,20 @@ class CalibrationPilot:
         """
         self.time, reading = yield command
         self.track.add(self.time, reading)
-        if self.room is None or not len(self.track):
+        if self.area is None or not len(self.track):
             return
         place, velocity = self.track.last.position, self.track.velocity(self.time - _WINDOW_S)
         speed = math.hypot(velocity[0], velocity[1])
         rest = place + velocity * (self.stopping_bound(speed) / max(speed, 1e-9))
-        if self.room.beyond(rest) > 0.0:
+        if self.area.beyond(rest) > 0.0:
             least = max(
-                minimum_test_area(self.speed, self._radius, *self._guess()), math.ceil(self.room.for_place(rest))
+                minimum_test_area(self.speed, self._radius, *self._guess()), math.ceil(self.area.for_place(rest))
             )
             raise _OverrunError(
                 f"aborted at {speed:.1f} m/s: the vehicle would have left the test area of {self._length:.3g} "
                 f"m; use --room {least:g} or more, or a lower --speed"
             )
-        off = abs(float(place[2] - self.room.start[2]))
+        off = abs(float(place[2] - self.area.start[2]))
         if self.kind == "multirotor" and off > _ALTITUDE:
             raise CalibrationError(f"the altitude error is {off:.1f} m, must be at most {_ALTITUDE:g} m")
 
@@ -95,18 +95,18 @@ class CalibrationPilot:
         stop_ratio, known = self.stop_ratio
         return stop_ratio, max(SLOWEST, 0.5 * known / stop_ratio)
 
-    def stand(self) -> Steps[None]:
+    def hold_still(self) -> Steps[None]:
         """Stand still to locate the test area and measure the odometry noise."""
         begin = self.time
         waits = not len(self.track)
-        while waits or self.time - begin < STAND_S:
+        while waits or self.time - begin < STANDSTILL_S:
             yield from self.send(STOP)
             if waits and len(self.track):
                 begin, waits = self.time, False
         _, places = self.track.since(begin)
         if len(places) < 5:
             raise CalibrationError(
-                f"received {len(places)} odometry messages in {STAND_S:g} s: publish odometry at 10 Hz or more"
+                f"received {len(places)} odometry messages in {STANDSTILL_S:g} s: publish odometry at 10 Hz or more"
             )
         speed = float(np.linalg.norm(self.track.velocity(begin)))
         if speed > 0.3:
@@ -118,7 +118,7 @@ class CalibrationPilot:
         heading = self.track.last.heading
         along = np.array([math.cos(heading), math.sin(heading), 0.0])
         left = np.array([-along[1], along[0], 0.0])
-        self.room = Room(self._length, self._radius, places.mean(axis=0), along, left)
+        self.area = CalibrationArea(self._length, self._radius, places.mean(axis=0), along, left)
 
     def rest(self, longest: float) -> Steps[None]:
         """Command a stop until the vehicle is at rest, for at most `longest` s. Odometry errors are ignored."""
@@ -174,7 +174,7 @@ class CalibrationPilot:
             return VelocityCommand(
                 np.array([0.0 if abs(off) > _TURN_RAD else math.hypot(forward, left), 0.0, 0.0]), turn
             )
-        start = self.track.last.position if self.room is None else self.room.start
+        start = self.track.last.position if self.area is None else self.area.start
         up = min(max(_AIM * (start[2] - self.track.last.position[2]), -_CLIMB), _CLIMB)
         return VelocityCommand(np.array([forward, left, up]), 0.0)
 

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import TextIO
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.vehicles.calibration.area import BEHIND, BESIDE, minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import Data
 from swarm_consensus.vehicles.calibration.pilot import Kind
-from swarm_consensus.vehicles.calibration.room import BEHIND, BESIDE, minimum_test_area
 
 _SPEEDS, _RADII = (0.1, 50.0), (0.01, 10.0)  # m/s, m: the ranges of a world file; lower speeds are lost in noise
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]*(/[A-Za-z][A-Za-z0-9_]*)*")

@@ -18,9 +18,9 @@ from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.safety.trail import distance_to_segment, pursue
 from swarm_consensus.robot.following import Traits, admit, eased, follow, followed_point, rest_point
 from swarm_consensus.robot.vehicle import LEASH, VEHICLES, VehicleModel, pace
+from swarm_consensus.vehicles.calibration.area import CalibrationArea
 from swarm_consensus.vehicles.calibration.fit import CalibrationError, Data
 from swarm_consensus.vehicles.calibration.pilot import CalibrationPilot, Steps
-from swarm_consensus.vehicles.calibration.room import Room
 
 LASTS_S = 20.0  # s, minimum duration
 CORNERS = 12  # minimum number: every jog occurs on at least one leg
@@ -34,7 +34,7 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
 
     `data` includes the tracking bound under test. `period` is the time between commands, s.
     """
-    assert pilot.room is not None
+    assert pilot.area is not None
     model = replace(
         VEHICLES[pilot.kind],
         speed=data.speed,
@@ -45,9 +45,9 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
         braking=data.braking,
         silence=data.silence,
     )
-    corners = _corners(pilot.room, data.stopping(data.speed))
+    corners = _corners(pilot.area, data.stopping(data.speed))
     seen = pilot.track.last
-    rest = tail = followed_point(model, seen.position, seen.heading) * (1.0, 1.0, 0.0) + pilot.room.start * (0, 0, 1.0)
+    rest = tail = followed_point(model, seen.position, seen.heading) * (1.0, 1.0, 0.0) + pilot.area.start * (0, 0, 1.0)
     corner, turns, error, begin = next(corners), 0, 0.0, pilot.time
     speed, velocity = pace(model, data.speed, round(1.0 / period)), np.zeros(3)
     longest = 3.0 * LASTS_S + 10.0 * CORNERS * data.stopping(data.speed) / data.speed
@@ -78,15 +78,15 @@ def _tracking_error(model: VehicleModel, point: Array, tail: Array, rest: Array)
     return distance_to_segment(point[: model.dims], tail[: model.dims], rest[: model.dims])
 
 
-def _corners(room: Room, stopping_distance: float) -> Iterator[Array]:
+def _corners(area: CalibrationArea, stopping_distance: float) -> Iterator[Array]:
     """Return an endless sequence of zigzag corners, out and back, scaled to the stopping distance and the area."""
     swing = _SWING * stopping_distance
-    widest = min(_MARGIN * room.beside, max(room.beside - swing, 0.5 * _MARGIN * room.beside))
+    widest = min(_MARGIN * area.beside, max(area.beside - swing, 0.5 * _MARGIN * area.beside))
     deep = min(widest, stopping_distance + 0.5)  # half of its width; legs are 2 sqrt(2) times as long
-    first = max(swing - 0.5 * room.behind, 0.0)
-    count = max(1, int(((_MARGIN * room.ahead - first) / deep - 1.0) // 2.0))
-    turns = (room.at(first + deep * (2 * k + 1), deep * (-1) ** k) for k in range(min(count, 4) + 1))
-    places = [room.at(first), *turns]
+    first = max(swing - 0.5 * area.behind, 0.0)
+    count = max(1, int(((_MARGIN * area.ahead - first) / deep - 1.0) // 2.0))
+    turns = (area.at(first + deep * (2 * k + 1), deep * (-1) ** k) for k in range(min(count, 4) + 1))
+    places = [area.at(first), *turns]
     order = [*places, *places[-2:0:-1]]
     return _jogged(order, stopping_distance)
 

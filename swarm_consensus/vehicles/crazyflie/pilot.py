@@ -59,7 +59,7 @@ ORDERED = "lands, as ordered"
 DAMAGE = {
     Supervisor.DECK_FAULT: "a deck reports a hardware fault: check the decks, then switch the Crazyflie off and on",
     Supervisor.LOCKED: "it has locked its motors: switch it off and on",
-    Supervisor.CRASHED: "it says that it crashed: look at its propellers, then switch it off and on",
+    Supervisor.CRASHED: "it says that it crashed: inspect its propellers, then switch it off and on",
     Supervisor.TUMBLED: "it lies on its side or back: put it on its feet",
 }
 
@@ -126,7 +126,7 @@ class CrazyfliePilot:
 
     def told(self, order: str, now: float) -> None:
         """Receive the arming order of the robot's node."""
-        self._orders.hear(order, now)
+        self._orders.receive(order, now)
 
     def steer(self, command: VelocityCommand, now: float, age: float = 0.0) -> list[CrazyflieRequest]:
         """Forward a velocity command, unless its `age`, s, is too high or the driver is not following commands.
@@ -208,7 +208,7 @@ class CrazyfliePilot:
 
     def _stop(self, now: float) -> list[CrazyflieRequest]:
         """End the flight after a landing or a crash. The next flight needs a new order."""
-        self._orders.spent, self._controller_set = self._orders.word == "armed", False
+        self._orders.spent, self._controller_set = self._orders.order == "armed", False
         return self._enter(LifeState.READY, now)
 
     def _land(self, reason: str, now: float) -> list[CrazyflieRequest]:
@@ -231,7 +231,7 @@ class CrazyfliePilot:
             return self._enter(LifeState.TAKING_OFF, now)
         if self._failure and not failed:
             self._why = f"{self._failure}; {self._why}"
-        if _idles(state) and self._orders.word == "disarmed":
+        if _idles(state) and self._orders.order == "disarmed":
             return self._again(now, SetMotors(False))
         return [] if self._controller_set else self._again(now, SelectVelocityController(), every=SLOW_RETRY_S)
 
@@ -257,7 +257,7 @@ class CrazyfliePilot:
         return [] if silent or self._above > NEAR else self._lift_off(now, state, climb)
 
     def _lift_off(self, now: float, state: CrazyflieState, climb: float) -> list[CrazyflieRequest]:
-        if self._orders.word != "armed":
+        if self._orders.order != "armed":
             return []
         if not state.info & Supervisor.CAN_FLY:
             return [] if state.info & Supervisor.ARMS_ITSELF else self._again(now, SetMotors(True))
@@ -299,12 +299,12 @@ class CrazyfliePilot:
 
     def _foreign_flight(self, now: float, state: CrazyflieState) -> list[CrazyflieRequest]:
         """Send nothing during a flight that this driver did not start."""
-        self._why = "it flies, and this driver did not start it: land it, as by Crazyswarm2's service land"
+        self._why = "it flies, and this driver did not start it: land it with Crazyswarm2's land service"
         return [] if state.info & Supervisor.FLYING else self._stop(now)
 
     def _must_land(self, state: CrazyflieState) -> str:
         """Return why the Crazyflie must land, or ''."""
-        if self._orders.word == "disarmed":
+        if self._orders.order == "disarmed":
             return ORDERED
         return "lands by itself: its battery is low" if state.power in LOW else ""
 
@@ -347,11 +347,11 @@ class CrazyfliePilot:
         if not (armable or state.info & Supervisor.CAN_FLY):
             yield "its firmware reports that it cannot fly: put it on level ground, then switch it off and on"
         if not self._controller_set:
-            yield "waits for Crazyswarm2 to set its stabilizer.controller to 1: no other one obeys velocities"
+            yield "waits for Crazyswarm2 to set its stabilizer.controller to 1: other controllers ignore velocities"
         if not self._task.altitude - self._floor >= LOWEST:
             yield (
-                f"its take-off altitude is {self._task.altitude:g} m, must be {LOWEST:g} m or more above where it"
-                " stands: raise its position_m and the lower end of altitude_m in the world file"
+                f"its take-off altitude is {self._task.altitude:g} m, must be {LOWEST:g} m or more above the"
+                " ground: raise its position_m and the lower end of altitude_m in the world file"
             )
 
 
@@ -362,4 +362,4 @@ def _idles(state: CrazyflieState) -> bool:
 
 def _damage(state: CrazyflieState) -> str:
     """Return the fault that prevents flight, or ''."""
-    return next((words for bit, words in DAMAGE.items() if state.info & bit), "")
+    return next((text for bit, text in DAMAGE.items() if state.info & bit), "")

@@ -48,7 +48,7 @@ RULES = (
     Rule({"FS_THR_ENABLE": 1.0}, CROSSES, among=(3, 0, 7)),  # land, nothing, brake
     Rule({"FS_GCS_ENABLE": 1.0}, CROSSES, among=(5, 0, 7)),
     Rule({"FS_DR_ENABLE": 1.0}, CROSSES, among=(1, 0), optional=True),
-    Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, when it no longer knows where it is", among=(1, 3)),
+    Rule({"FS_EKF_ACTION": 1.0}, "it would drift, not land, if it lost its position estimate", among=(1, 3)),
     Rule({"BATT_MONITOR": 1.0}, "set up a battery monitor", least=lambda *_: 1.0, optional=True, manual=True),
     Rule({"BATT_FS_LOW_ACT": 1.0}, _EMPTY, among=(1,), optional=True),  # 0 and 7 (brake) keep hovering
     Rule({"BATT_FS_CRT_ACT": 1.0}, _EMPTY, among=(1,), optional=True),

@@ -36,8 +36,8 @@ def dialect() -> ModuleType:
     try:
         from pymavlink.dialects.v20 import ardupilotmega  # noqa: PLC0415 - an extra
     except ImportError:
-        words = "the MAVLink driver needs pymavlink, which is not installed: pip install pymavlink"
-        raise SwarmError(words) from None
+        problem = "the MAVLink driver needs pymavlink, which is not installed: pip install pymavlink"
+        raise SwarmError(problem) from None
     module: ModuleType = ardupilotmega
     return module
 
@@ -72,10 +72,10 @@ class Link:
             data = self._transport.read()
             if not data:
                 break
-            ours = [message for message in self._parse(data) if self._is_ours(message)]
-            if ours:
+            selected = [message for message in self._parse(data) if self._is_selected(message)]
+            if selected:
                 self._transport.keep()
-            messages += ours
+            messages += selected
         return messages
 
     def send(self, request: Request) -> None:
@@ -113,7 +113,7 @@ class Link:
     def _parse(self, data: bytes) -> list[Any]:
         return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
-    def _is_ours(self, message: Any) -> bool:
+    def _is_selected(self, message: Any) -> bool:
         """Return whether a message is from the selected autopilot."""
         if message.get_type() == "BAD_DATA" or message.get_srcComponent() != AUTOPILOT:
             return False

@@ -183,18 +183,18 @@ def _fault(rule: Rule, name: str, value: float, unit: float, stated: Stated, oth
         repair = None if rule.manual else rule.among[0]
         return None if value in rule.among else ParameterFault(name, value, repair, either, rule.why)
     if rule.most is not None:
-        bound, side, words = rule.most(stated), 1, "at most"
+        bound, side, expected = rule.most(stated), 1, "at most"
     else:
         assert rule.least is not None  # every rule has a condition
-        bound, side, words = rule.least(stated, other), -1, "at least"
+        bound, side, expected = rule.least(stated, other), -1, "at least"
     if side * value * unit <= side * bound + TOLERANCE * abs(bound):
         return None
-    words = f"{words} {_rounded(bound / unit, -side):g}"
+    expected = f"{expected} {_rounded(bound / unit, -side):g}"
     if rule.manual:
-        return ParameterFault(name, value, None, words, rule.why)
+        return ParameterFault(name, value, None, expected, rule.why)
     if side * bound < side * rule.limit - TOLERANCE * abs(rule.limit):
-        return ParameterFault(name, value, None, words, f"the autopilot cannot do that; {rule.instead}")
-    return ParameterFault(name, value, _rounded(bound / unit, -side), words, rule.why)
+        return ParameterFault(name, value, None, expected, f"the autopilot cannot do that; {rule.instead}")
+    return ParameterFault(name, value, _rounded(bound / unit, -side), expected, rule.why)
 
 
 def _rounded(value: float, side: int) -> float:

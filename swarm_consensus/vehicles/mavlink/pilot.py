@@ -88,7 +88,7 @@ class Pilot:
         self._orders = MotorOrders()
         self._throttle = Throttle()
         self._accuracy = Accuracy(task.origin is not None, task.level)
-        self._where = WorldTransform(task.origin, task.model.height, task.level)
+        self._transform = WorldTransform(task.origin, task.model.height, task.level)
         self._tuning: Tuning | None = None
         self._asked = -math.inf  # time of the last arming request
         self._had_mode = False  # while arming: the autopilot has been in GUIDED or OFFBOARD
@@ -100,24 +100,24 @@ class Pilot:
 
     def take_message(self, message: Any, now: float) -> None:
         """Process a message that arrived from the autopilot at a time, s."""
-        heard = self.heard
-        armed, restarts = heard.armed, heard.restarts
-        heard.update(message, now)
-        if heard.restarts != restarts:
+        telemetry = self.heard
+        armed, restarts = telemetry.armed, telemetry.restarts
+        telemetry.update(message, now)
+        if telemetry.restarts != restarts:
             self._tuning, self._had_mode = None, False
-            self._where = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
-        if heard.armed != armed:
-            self._rising = heard.armed and now - self._asked < ANSWER_S
+            self._transform = WorldTransform(self._task.origin, self._task.model.height, self._task.level)
+        if telemetry.armed != armed:
+            self._rising = telemetry.armed and now - self._asked < ANSWER_S
             self._flown = self._landing = self._had_mode = False
             self._asked = -math.inf
-            self._orders.spent = not heard.armed and self._orders.word == "armed"
-        self._flown = self._flown or heard.airborne
+            self._orders.spent = not telemetry.armed and self._orders.order == "armed"
+        self._flown = self._flown or telemetry.airborne
         if self._tuning is not None and message.get_type() == "PARAM_VALUE":
             self._tuning.take_parameter(message.param_id, message.param_value, message.param_type)
 
     def told(self, order: str, now: float) -> None:
         """Receive the order of the robot's node: ``armed``, ``disarming``, ``disarmed``, or '' for none."""
-        self._orders.hear(order, now)
+        self._orders.receive(order, now)
 
     def steer(self, command: VelocityCommand, now: float, age: float = 0.0) -> list[Request]:
         """Return the setpoint for a velocity command of a given age, s; none if it is stale or not to be followed."""
@@ -135,112 +135,114 @@ class Pilot:
 
     def see(self) -> Seen | None:
         """Return the odometry in the world frame, also while dead reckoning; None if the estimate is invalid."""
-        heard, autopilot = self.heard, self.heard.autopilot
-        return None if autopilot is None or heard.unsure() else self._where.see(heard, autopilot)
+        telemetry, autopilot = self.heard, self.heard.autopilot
+        return None if autopilot is None or telemetry.unsure() else self._transform.see(telemetry, autopilot)
 
     def report(self, now: float) -> FlightReport:
         """Return the state at a time, s."""
-        heard, accuracy, tuning = self.heard, self._accuracy, self._tuning
+        telemetry, accuracy, tuning = self.heard, self._accuracy, self._tuning
         state, why = self._state(now)
-        fix = Fix.LOST if heard.silent(now) else accuracy.fix(heard)
+        fix = Fix.LOST if telemetry.silent(now) else accuracy.fix(telemetry)
         return FlightReport(
             why=why,
-            armed=heard.armed,
-            mode=heard.mode,
-            landed=LANDED.get(heard.landed, "unknown"),
-            autopilot="" if heard.autopilot is None else heard.autopilot.name,
+            armed=telemetry.armed,
+            mode=telemetry.mode,
+            landed=LANDED.get(telemetry.landed, "unknown"),
+            autopilot="" if telemetry.autopilot is None else telemetry.autopilot.name,
             wrong=tuple(map(str, tuning.faults)) if tuning is not None and tuning.settled else (),
             vehicle=VehicleState(state, fix, accuracy.horizontal.value, accuracy.vertical.value),
         )
 
     def tick(self, now: float) -> list[Request]:
         """Return the requests that are due; call it about twenty times a second."""
-        heard, autopilot, task = self.heard, self.heard.autopilot, self._task
-        requests = telemetry_requests(heard, self._throttle, now)
-        if autopilot is None or heard.kind not in MULTIROTORS or heard.silent(now):
+        telemetry, autopilot, task = self.heard, self.heard.autopilot, self._task
+        requests = telemetry_requests(telemetry, self._throttle, now)
+        if autopilot is None or telemetry.kind not in MULTIROTORS or telemetry.silent(now):
             self._trajectory = None
             return requests
         if self._tuning is None:
             self._tuning = Tuning(autopilot, Stated(task.speed, task.model, task.extent), task.configure)
-        self._where.look(heard, now, standing=not heard.armed or (heard.landed == ON_GROUND and not self._flown))
-        self._accuracy.update(heard, now)
-        writable = not (heard.armed or self.others or autopilot.unsupported(heard.version))
+        self._transform.update(
+            telemetry, now, grounded=not telemetry.armed or (telemetry.landed == ON_GROUND and not self._flown)
+        )
+        self._accuracy.update(telemetry, now)
+        writable = not (telemetry.armed or self.others or autopilot.unsupported(telemetry.version))
         return requests + self._tuning.tick(now, writable) + self._act(self._state(now)[0], now, autopilot)
 
     def _state(self, now: float) -> tuple[LifeState, str]:
         """Return the state and its explanation."""
-        heard, autopilot = self.heard, self.heard.autopilot
-        if not heard.mode and not heard.kind:
+        telemetry, autopilot = self.heard, self.heard.autopilot
+        if not telemetry.mode and not telemetry.kind:
             return LifeState.BOOTING, "waiting for the autopilot"
-        if heard.silent(now):
-            return LifeState.FAILSAFE if heard.armed else LifeState.BOOTING, "autopilot silent"
-        if autopilot is None or heard.kind not in MULTIROTORS:
+        if telemetry.silent(now):
+            return LifeState.FAILSAFE if telemetry.armed else LifeState.BOOTING, "autopilot silent"
+        if autopilot is None or telemetry.kind not in MULTIROTORS:
             why = "unsupported vehicle: this driver flies only multirotors with ArduPilot or PX4"
-            return LifeState.PILOT if heard.armed else LifeState.PREFLIGHT, why
-        if heard.armed:
+            return LifeState.PILOT if telemetry.armed else LifeState.PREFLIGHT, why
+        if telemetry.armed:
             return self._armed_state(now, autopilot)
         problem = next(self._problems(autopilot), "")
         if problem:
             return LifeState.PREFLIGHT, problem
-        refusal, when = heard.refusal
+        refusal, when = telemetry.refusal
         arming = f"arming refused: {refusal}" if now - when < ANSWER_S else "arming"
         return LifeState.READY, next(self._orders.missing(now), arming)
 
     def _armed_state(self, now: float, autopilot: Autopilot) -> tuple[LifeState, str]:  # noqa: PLR0911
         """Return the state of a vehicle whose motors run. The first condition that holds decides."""
-        heard = self.heard
-        ordered = self._landing or self._orders.word == "disarmed"
-        descending = heard.mode in autopilot.landing
-        if not heard.landed:
+        telemetry = self.heard
+        ordered = self._landing or self._orders.order == "disarmed"
+        descending = telemetry.mode in autopilot.landing
+        if not telemetry.landed:
             return LifeState.BOOTING, "waiting for the autopilot"
-        if not (self._rising or self._flown or heard.airborne):
-            return LifeState.PILOT, f"armed by hand in {heard.mode}"
-        if not (heard.ours or heard.failsafe or (descending and ordered)):
-            return LifeState.PILOT, f"the pilot has control in {heard.mode}"
-        if self._landing or (ordered and not (descending and heard.failsafe)):
+        if not (self._rising or self._flown or telemetry.airborne):
+            return LifeState.PILOT, f"armed by hand in {telemetry.mode}"
+        if not (telemetry.follows_setpoints or telemetry.failsafe or (descending and ordered)):
+            return LifeState.PILOT, f"the pilot has control in {telemetry.mode}"
+        if self._landing or (ordered and not (descending and telemetry.failsafe)):
             return LifeState.LANDING, "landing"
-        fix = self._accuracy.fix(heard)
+        fix = self._accuracy.fix(telemetry)
         if self._rising and not self._flown:
-            if heard.ours and fix is Fix.GOOD and self._orders.stands(now):
+            if telemetry.follows_setpoints and fix is Fix.GOOD and self._orders.is_armed(now):
                 return LifeState.ARMED, "armed"
             return LifeState.LANDING, "take-off cancelled"
-        if not heard.ours:
-            cause = heard.cause or _FIXES.get(fix, "")
-            return LifeState.FAILSAFE, f"autopilot failsafe in {heard.mode}{': ' if cause else ''}{cause}"
+        if not telemetry.follows_setpoints:
+            cause = telemetry.cause or _FIXES.get(fix, "")
+            return LifeState.FAILSAFE, f"autopilot failsafe in {telemetry.mode}{': ' if cause else ''}{cause}"
         return self._guided_state(fix, autopilot)
 
     def _guided_state(self, fix: Fix, autopilot: Autopilot) -> tuple[LifeState, str]:
         """Return the state of a vehicle that has taken off and is in GUIDED or OFFBOARD."""
-        heard, tuning = self.heard, self._tuning
+        telemetry, tuning = self.heard, self._tuning
         if fix is not Fix.GOOD:
             return LifeState.FAILSAFE, f"stopped: {_FIXES[fix]}"
-        if self._rising or heard.landed == TAKING_OFF:
+        if self._rising or telemetry.landed == TAKING_OFF:
             return LifeState.TAKING_OFF, "taking off"
-        if heard.landed == ON_GROUND:
+        if telemetry.landed == ON_GROUND:
             return LifeState.FAILSAFE, "touched down without an order"
-        problem = self._where.missing or (autopilot.unsupported(heard.version) if heard.version else "")
+        problem = self._transform.missing or (autopilot.unsupported(telemetry.version) if telemetry.version else "")
         if not problem and tuning is not None and tuning.read and tuning.faults:
             problem = f"parameter {tuning.faults[0]}"
         return (LifeState.FAILSAFE, f"stopped: {problem}") if problem else (LifeState.IN_SWARM, "")
 
     def _problems(self, autopilot: Autopilot) -> Iterator[str]:
         """Yield the preflight checks that fail."""
-        heard, task = self.heard, self._task
+        telemetry, task = self.heard, self._task
         if self.others:
             systems = ", ".join(map(str, self.others))
             yield f"several vehicles are on this link (systems {systems}): choose one with the parameter system"
         parameters = "waiting for the autopilot" if self._tuning is None else self._tuning.wrong()
-        yield from filter(None, (autopilot.unsupported(heard.version), parameters))
-        if heard.unsure():
-            yield f"waiting for the estimator: {heard.unsure()}"
-        fix = self._accuracy.fix(heard)
+        yield from filter(None, (autopilot.unsupported(telemetry.version), parameters))
+        if telemetry.unsure():
+            yield f"waiting for the estimator: {telemetry.unsure()}"
+        fix = self._accuracy.fix(telemetry)
         if fix is not Fix.GOOD:
             yield f"waiting for GNSS: {_FIXES[fix]}"
-        if self._where.missing:
-            yield self._where.missing
-        if heard.landed != ON_GROUND:
+        if self._transform.missing:
+            yield self._transform.missing
+        if telemetry.landed != ON_GROUND:
             yield "waiting for the autopilot to detect the ground"
-        if not self._where.rise(heard, task.altitude) >= LOWEST:  # also true for nan
+        if not self._transform.rise(telemetry, task.altitude) >= LOWEST:  # also true for nan
             yield (
                 f"the take-off altitude is {task.altitude:g} m, must be at least {LOWEST:g} m above the vehicle: "
                 "raise its position_m and altitude_m in the world file"
@@ -248,10 +250,10 @@ class Pilot:
 
     def _act(self, state: LifeState, now: float, autopilot: Autopilot) -> list[Request]:  # noqa: PLR0911
         """Return the requests to send in a state."""
-        heard = self.heard
-        if not (heard.ours and heard.airborne):
+        telemetry = self.heard
+        if not (telemetry.follows_setpoints and telemetry.airborne):
             self._trajectory = None
-        if not heard.armed:
+        if not telemetry.armed:
             if state is LifeState.READY and not any(self._orders.missing(now)):
                 return self._arm(now, autopilot)
             self._had_mode = False
@@ -264,18 +266,18 @@ class Pilot:
         if state is LifeState.LANDING:
             self._rising, self._landing, self._flown = False, True, True
             return self._land(now, autopilot)
-        if not heard.ours:
+        if not telemetry.follows_setpoints:
             return self._standby(autopilot)
         if self._rising:  # also during a glitch: the vehicle is safer at its take-off altitude than just above ground
             return self._climb(now) if autopilot.streamed else self._take_off(now)
         if state is LifeState.IN_SWARM and now - self._orders.commanded <= FRESH_S:
             return self._setpoint(now, autopilot) if autopilot.streamed and now - self._sent > GAP_S else []
-        return self._stop(now, autopilot) if heard.landed == IN_AIR else []
+        return self._stop(now, autopilot) if telemetry.landed == IN_AIR else []
 
     def _arm(self, now: float, autopilot: Autopilot) -> list[Request]:
         """Select GUIDED or OFFBOARD, then arm."""
         requests: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed else []  # PX4 arms only with setpoints
-        if self.heard.ours:
+        if self.heard.follows_setpoints:
             self._had_mode = True
             if self._throttle.due("arm", now):
                 self._asked = now
@@ -288,37 +290,39 @@ class Pilot:
 
     def _take_off(self, now: float) -> list[Request]:
         """Let ArduPilot take off by itself; a setpoint would abort that."""
-        heard, motion = self.heard, self.heard.motion
-        self._rising = heard.landed != IN_AIR
-        spooling = now - heard.accepted.get(TAKE_OFF, -math.inf) < SPOOL_S
-        if heard.landed != ON_GROUND or motion is None or spooling or not self._throttle.due("take off", now):
+        telemetry, motion = self.heard, self.heard.motion
+        self._rising = telemetry.landed != IN_AIR
+        spooling = now - telemetry.accepted.get(TAKE_OFF, -math.inf) < SPOOL_S
+        if telemetry.landed != ON_GROUND or motion is None or spooling or not self._throttle.due("take off", now):
             return []
-        above_home = 0.0 if heard.home is None else heard.home - motion.position[2]
-        return [FlightOrder(TAKE_OFF, (0.0,) * 6 + (above_home + self._where.rise(heard, self._task.altitude),))]
+        above_home = 0.0 if telemetry.home is None else telemetry.home - motion.position[2]
+        return [
+            FlightOrder(TAKE_OFF, (0.0,) * 6 + (above_home + self._transform.rise(telemetry, self._task.altitude),))
+        ]
 
     def _climb(self, now: float) -> list[Request]:
         """Keep PX4's setpoint above the vehicle until it has reached the take-off altitude."""
-        heard, motion, position = self.heard, self.heard.motion, self.heard.position
+        telemetry, motion, position = self.heard, self.heard.motion, self.heard.position
         if motion is None or position is None:
             return []
         if self._spot is None or not self._flown:
             self._spot = position
         north, east, _ = self._spot
-        rise = self._where.rise(heard, self._task.altitude)
-        if heard.landed == IN_AIR and rise < NEAR:
+        rise = self._transform.rise(telemetry, self._task.altitude)
+        if telemetry.landed == IN_AIR and rise < NEAR:
             self._rising = False
             self._trajectory = Trajectory(self._task.model, (north, east, position[2] - rise), _STILL, now)
-        offset, down = heard.resets.offset, motion.position[2] - min(rise, CLIMB_LEAD)
+        offset, down = telemetry.resets.offset, motion.position[2] - min(rise, CLIMB_LEAD)
         return [Stay(north + offset[0], east + offset[1], down, heading(motion.attitude))]
 
     def _land(self, now: float, autopilot: Autopilot) -> list[Request]:
-        heard = self.heard
-        if heard.landed == ON_GROUND:
-            idle: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed and heard.ours else []
+        telemetry = self.heard
+        if telemetry.landed == ON_GROUND:
+            idle: list[Request] = [Fly(*_STILL, 0.0)] if autopilot.streamed and telemetry.follows_setpoints else []
             return [*idle, FlightOrder(ARM, (0.0,))] if self._throttle.due("disarm", now) else idle
-        if heard.mode in autopilot.landing:
+        if telemetry.mode in autopilot.landing:
             return self._standby(autopilot)
-        stop = self._stop(now, autopilot) if heard.ours else []
+        stop = self._stop(now, autopilot) if telemetry.follows_setpoints else []
         return stop + self._select(autopilot.landing[0], now, autopilot)
 
     def _stop(self, now: float, autopilot: Autopilot) -> list[Request]:
@@ -327,17 +331,17 @@ class Pilot:
 
     def _setpoint(self, now: float, autopilot: Autopilot) -> list[Request]:
         """Return the setpoint for the last command. ArduPilot integrates a velocity to a position by itself."""
-        heard, (velocity, turn) = self.heard, self._command
+        telemetry, (velocity, turn) = self.heard, self._command
         self._sent = now
         if not autopilot.streamed:
             return [Fly(*velocity, turn)]
-        position, motion = heard.position, heard.motion
+        position, motion = telemetry.position, telemetry.motion
         measured = None if position is None or motion is None else (position, motion.velocity)
         if self._trajectory is None:
             if measured is None:
                 return []
             self._trajectory = Trajectory(self._task.model, *measured, now)
-        return [self._trajectory.follow(velocity, turn, measured, heard.resets.offset, now)]
+        return [self._trajectory.follow(velocity, turn, measured, telemetry.resets.offset, now)]
 
     def _standby(self, autopilot: Autopilot) -> list[Request]:
         """Keep setpoints flowing while PX4 is in another mode, where they have no effect.

@@ -44,9 +44,9 @@ class WorldTransform:
         self._since: float | None = None  # when the estimator first had a position but no global origin
         self._local = False  # the estimator's frame is the world frame, even if an origin is reported later
 
-    def look(self, telemetry: Telemetry, now: float, standing: bool) -> None:
-        """Update the transform at a time, s. `standing` is true while the vehicle is on the ground before a flight."""
-        if telemetry.motion is not None and standing:
+    def update(self, telemetry: Telemetry, now: float, grounded: bool) -> None:
+        """Update the transform at a time, s. `grounded` is true while the vehicle is on the ground before a flight."""
+        if telemetry.motion is not None and grounded:
             self._ground = telemetry.motion.position[2]
         elif self._ground is None and telemetry.home is not None:  # the driver has started in the air
             self._ground = telemetry.home

@@ -29,23 +29,25 @@ class Throttle:
         return True
 
 
-def telemetry_requests(heard: Telemetry, throttle: Throttle, now: float) -> list[Request]:
+def telemetry_requests(telemetry: Telemetry, throttle: Throttle, now: float) -> list[Request]:
     """Return the requests for streams and single messages that are due at a time, s."""
-    autopilot = heard.autopilot
+    autopilot = telemetry.autopilot
     if autopilot is None:
         return []
     requests: list[Request] = []
-    complete = heard.names >= STREAMS and not heard.silent(now)
+    complete = telemetry.names >= STREAMS and not telemetry.silent(now)
     if throttle.due("rates", now, REFRESH_S if complete else AGAIN_S):
         rates = RATES | {autopilot.estimator: 5} | ({CURRENT_MODE: 20} if autopilot.streamed else {})
         requests += [FlightOrder(SET_INTERVAL, (float(number), 1e6 / rate)) for number, rate in rates.items()]
     if throttle.due("messages", now):  # PX4 sends its origin only once by itself
-        wanted = [number for number, known in ((VERSION, heard.version), (ORIGIN, heard.origin)) if known is None]
+        wanted = [
+            number for number, known in ((VERSION, telemetry.version), (ORIGIN, telemetry.origin)) if known is None
+        ]
         requests += [FlightOrder(REQUEST_MESSAGE, (float(number),)) for number in wanted]
     # poll the heartbeat on the ground, where only it shows arming, or if CURRENT_MODE is missing
-    late = not heard.airborne or "CURRENT_MODE" not in heard.names
+    late = not telemetry.airborne or "CURRENT_MODE" not in telemetry.names
     if autopilot.streamed and late and throttle.due("heartbeat", now, POLL_S):
         requests.append(FlightOrder(REQUEST_MESSAGE, (float(HEARTBEAT),)))
-    if autopilot.streamed and now - heard.refusal[1] < AGAIN_S and throttle.due("checks", now, REFRESH_S):
+    if autopilot.streamed and now - telemetry.refusal[1] < AGAIN_S and throttle.due("checks", now, REFRESH_S):
         requests.append(FlightOrder(RUN_CHECKS))  # PX4 lists failed checks only when they change, or on request
     return requests

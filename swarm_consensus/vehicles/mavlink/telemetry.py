@@ -34,11 +34,10 @@ from swarm_consensus.arrays import Vector
 from swarm_consensus.vehicles.mavlink import events
 from swarm_consensus.vehicles.mavlink.ardupilot import ARDUPILOT
 from swarm_consensus.vehicles.mavlink.autopilot import Autopilot
+from swarm_consensus.vehicles.mavlink.clock_sync import RESTART, ClockSync
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
-from swarm_consensus.vehicles.mavlink.measured import RESTART, Measured
 from swarm_consensus.vehicles.mavlink.px4 import PX4
 from swarm_consensus.vehicles.mavlink.requests import ARM, SET_MODE
-from swarm_consensus.vehicles.mavlink.resets import Resets
 
 AUTOPILOTS = {each.number: each for each in (ARDUPILOT, PX4)}
 MULTIROTORS = {2, 3, 4, 13, 14, 15, 29, 35}  # MAV_TYPE: rotorcraft with 1 to 12 rotors
@@ -58,6 +57,9 @@ _HORIZONTAL = 8 | 16  # relative or absolute position
 _CONSTANT, _PREDICTED = 128, 256  # PX4 sets both at rest; the first alone means that there is no position source
 
 Quaternion = tuple[float, float, float, float]
+MIN_RESET = 0.3  # m; smaller steps are ordinary corrections by the estimator
+MAX_ACCELERATION = 10.0  # m/s^2, assumed maximum between two samples
+MAX_SAMPLE_GAP_S = 0.5  # maximum gap between samples; across a longer one, a reset is indistinguishable from motion
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +113,7 @@ class Telemetry:
         self.home: float | None = None  # m, down coordinate of the arming position in the estimator's frame
         self.gnss: GnssReport | None = None  # the last one
         self.deviation = (0.0, 0.0)  # m, horizontal and vertical standard deviation of the estimate; PX4 only
-        self.resets = Resets()
+        self.resets = EstimatorResets()
         self.names: set[str] = set()  # of the messages that have arrived
         self._latest_origin: GeoPlace | None = None
         self._flags: int | None = None  # of the estimator
@@ -119,7 +121,7 @@ class Telemetry:
         self._located = self._fixed = self._glitched = self._current_mode = -math.inf  # time of the last report of each
         self._checks: list[str] = []  # failed pre-arm checks in PX4's last report
         self._uptimes: dict[str, float] = {}
-        self._clock = Measured()
+        self._clock = ClockSync()
 
     @property
     def autopilot(self) -> Autopilot | None:
@@ -127,7 +129,7 @@ class Telemetry:
         return AUTOPILOTS.get(self.number)
 
     @property
-    def ours(self) -> bool:
+    def follows_setpoints(self) -> bool:
         """Whether the vehicle is in the mode in which it follows setpoints."""
         autopilot = self.autopilot
         return autopilot is not None and self.mode == autopilot.ours
@@ -332,3 +334,33 @@ _READERS: dict[str, Callable[[Telemetry, Any, float], None]] = {
 
 def _finite(*numbers: float) -> bool:
     return all(map(math.isfinite, numbers))
+
+
+class EstimatorResets:
+    """Sums the steps of a position estimate that its velocity does not explain.
+
+    ArduPilot does not report its resets, and PX4 reports only a count, so they are inferred for both.
+    """
+
+    def __init__(self) -> None:
+        self.offset: Vector = (0.0, 0.0, 0.0)  # m, the estimate minus the continuous position
+        self._last: tuple[float, Vector, Vector] | None = None
+
+    def update(self, time: float, position: Vector, velocity: Vector) -> None:
+        """Process a sample: its time on the autopilot's clock, s, position, m, and velocity, m/s."""
+        last, self._last = self._last, (time, position, velocity)
+        if last is None or not 0.0 <= time - last[0] <= MAX_SAMPLE_GAP_S:
+            return
+        step = time - last[0]
+        north, east, down = (position[i] - last[1][i] - 0.5 * step * (velocity[i] + last[2][i]) for i in range(3))
+        least = MIN_RESET + 0.25 * MAX_ACCELERATION * step * step  # the error of the trapezoidal rule
+        x, y, z = self.offset
+        if math.hypot(north, east) > least:
+            x, y = x + north, y + east
+        if abs(down) > least:
+            z += down
+        self.offset = (x, y, z)
+
+    def clear(self) -> None:
+        """Discard the accumulated offset, so that the autopilot's estimate is used unchanged."""
+        self.offset, self._last = (0.0, 0.0, 0.0), None

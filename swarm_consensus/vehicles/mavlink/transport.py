@@ -139,8 +139,8 @@ class Line:
         try:
             import serial  # noqa: PLC0415 - optional dependency
         except ImportError:
-            words = f"connection {device}: a serial line needs pyserial: pip install pyserial"
-            raise InputError([words]) from None
+            problem = f"connection {device}: a serial line needs pyserial: pip install pyserial"
+            raise InputError([problem]) from None
         self._port: Any = serial.Serial(device, baud, timeout=0, write_timeout=0)
 
     def read(self) -> bytes:

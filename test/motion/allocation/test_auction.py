@@ -29,7 +29,7 @@ def settle(auctions: list[Auction], graph: nx.Graph, loss: float, rng: np.random
         if None not in slots and len(tables) == 1:
             return tick
         for index, auction in enumerate(auctions):
-            words = auction.words()
+            words = auction.encode()
             on_the_way += [(other, words) for other in graph.neighbors(index) if rng.random() >= loss]
         rng.shuffle(on_the_way)  # type: ignore[arg-type]
         heard = len(on_the_way) * 2 // 3 + 1
@@ -53,7 +53,7 @@ def connected(count: int, rng: np.random.Generator) -> nx.Graph:
 def test_empty_auction() -> None:
     auction = Auction(0, np.zeros(0, dtype=np.int64), 1)
     assert auction.bid() is None
-    assert not auction.merge(auction.words())
+    assert not auction.merge(auction.encode())
 
 
 def test_one_robot_takes_the_one_slot() -> None:
@@ -63,8 +63,8 @@ def test_one_robot_takes_the_one_slot() -> None:
 def test_equal_bids_go_to_the_lower_index() -> None:
     first, second = (Auction(index, np.array([7, 0]), 1) for index in (3, 4))
     assert first.bid() == second.bid() == 0
-    words = first.words()
-    first.merge(second.words())
+    words = first.encode()
+    first.merge(second.encode())
     second.merge(words)
     assert (first.slot, second.slot) == (0, None)
     assert second.bid() in (0, 1)
@@ -102,7 +102,7 @@ def test_the_order_and_number_of_messages_makes_no_difference(seed: int) -> None
     for index in range(1, 4):
         auction = Auction(index, rng.integers(-9, 9, 5), 1)
         auction.bid()
-        said.append(auction.words())
+        said.append(auction.encode())
     tables = set()
     for order in itertools.permutations(said):
         auction = Auction(0, np.zeros(5, dtype=np.int64), 1)
@@ -134,7 +134,7 @@ def test_a_dead_robots_slot_stays_free() -> None:
 def test_long_table_is_split_so_that_the_beacon_fits(count: int) -> None:
     auction, other = (Auction(index, np.full(count, 0), 1000) for index in (0, 1))
     auction._bids[:] = (2**31 - 1) * 512 + 1  # the maximum price
-    parts = [auction.words() for _ in range(-(-count // 140))]
+    parts = [auction.encode() for _ in range(-(-count // 140))]
     assert max(map(len, parts)) <= WORDS
     assert len(parts) == (1 if count == 100 else 2)
     for words in parts:
@@ -159,9 +159,9 @@ def test_long_table_is_split_so_that_the_beacon_fits(count: int) -> None:
 def test_malformed_table_is_ignored(words: bytes) -> None:
     auction = Auction(0, np.array([1, 2, 3]), 1)
     auction.bid()
-    before = auction.words()
+    before = auction.encode()
     assert not auction.merge(words)
-    assert auction.words() == before
+    assert auction.encode() == before
 
 
 @given(seed=SEEDS, count=st.integers(1, 6))
@@ -176,7 +176,7 @@ def test_the_assignment_is_the_cheapest_of_all_and_the_same_wherever_the_slots_a
 
 
 def test_too_few_slots_and_non_finite_positions_are_refused() -> None:
-    with pytest.raises(InputError, match="1 places for 2 robots"):
+    with pytest.raises(InputError, match="1 slots for 2 robots"):
         assign(np.zeros((2, 2)), np.zeros((1, 2)))
     with pytest.raises(InputError, match="finite"):
         assign(np.full((1, 2), np.nan), np.zeros((1, 2)))

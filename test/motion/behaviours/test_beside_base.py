@@ -13,7 +13,7 @@ from swarm_consensus.motion.behaviours.coverage import Coverage
 from swarm_consensus.motion.behaviours.flocking import Flocking
 from swarm_consensus.motion.behaviours.formation import Formation
 from swarm_consensus.motion.behaviours.loading import made
-from swarm_consensus.motion.behaviours.patrol import Words
+from swarm_consensus.motion.behaviours.patrol import PatrolNote
 from swarm_consensus.motion.behaviours.rendezvous import rendezvous
 
 HERE = np.array([1.0, 0.0])
@@ -68,6 +68,6 @@ def test_patrol_base_has_no_target_and_relays_idleness() -> None:
     task = Task("patrol", points=np.array([[1.0, 0.0], [4.0, 4.0]]), base=0)
     law = made("patrol", brief(task))
     notes = [law(seen(HERE, OTHERS, tick=tick, base=0)).note for tick in range(20)]
-    told = [msgspec.msgpack.decode(note, type=Words) for note in notes if note]
+    told = [msgspec.msgpack.decode(note, type=PatrolNote) for note in notes if note]
     assert told
     assert {words.going for words in told} == {-1}

@@ -41,7 +41,7 @@ def note(words: object) -> tuple[int, Raw]:
 def everything() -> tuple[int, Raw]:
     survey = AreaSurvey(SQUARE, (), 0.3)
     survey.seen[:] = True
-    return note(survey.words())
+    return note(survey.encode())
 
 
 def asked(law: Explore, position: np.ndarray, places: np.ndarray, **changes: object) -> PreferredVelocity:
@@ -63,11 +63,11 @@ def test_grids_merge_alike_in_any_order_and_with_duplicates(order: list[int], ag
     words = []
     for spot in spots:
         survey = AreaSurvey(SQUARE, (), 0.3)
-        survey.look(spot, SIGHT)
-        words.append(survey.words())
+        survey.observe(spot, SIGHT)
+        words.append(survey.encode())
     whole = AreaSurvey(SQUARE, (), 0.3)
     for spot in spots:
-        whole.look(spot, SIGHT)
+        whole.observe(spot, SIGHT)
     merged = AreaSurvey(SQUARE, (), 0.3)
     for index in [*again, *order]:
         assert merged.merge(words[index])
@@ -84,7 +84,7 @@ def test_bitmap_of_another_grid_is_ignored(words: bytes) -> None:
 def test_the_survey_of_a_large_area_fits_into_a_note() -> None:
     # 5600 cells at most are 700 bytes; msgpack adds 3
     survey = AreaSurvey(60.0 * SQUARE, (), 0.3)
-    assert len(msgspec.msgpack.encode(survey.words())) <= WORDS
+    assert len(msgspec.msgpack.encode(survey.encode())) <= WORDS
 
 
 def test_grid_distance_accounts_for_walls() -> None:
@@ -103,7 +103,7 @@ def test_robot_passes_a_door_narrower_than_a_cell() -> None:
     survey.seen[survey.centres[:, 0] < 1.2] = True
     here = np.array([-3.0, 4.0])
     assert np.isinf(survey.distances(here[None], survey.viewpoints())[0, survey.viewpoints()]).all()
-    preferred = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.words()),))
+    preferred = asked(Explore(briefing), here, np.array([[-4.0, 0.0]]), notes=(note(survey.encode()),))
     door = np.array([1.1, 0.305]) - here
     assert preferred.velocity @ door > 0.99 * np.linalg.norm(preferred.velocity) * np.linalg.norm(door) > 0.1
 
@@ -150,8 +150,8 @@ def test_two_robots_take_their_nearer_sides() -> None:
     base = np.array([0.0, -4.0])
     left, right = np.array([-1.0, 0.0]), np.array([1.0, 0.0])
     survey = AreaSurvey(SQUARE, (), 0.3)
-    survey.look(np.zeros(2), 3.5)
-    known = note(survey.words())
+    survey.observe(np.zeros(2), 3.5)
+    known = note(survey.encode())
     west = asked(Explore(brief(TASK, index=1)), left, np.array([base, right]), notes=(known,))
     east = asked(Explore(brief(TASK, index=1)), right, np.array([base, left]), notes=(known,))
     assert west.velocity[0] < 0 < east.velocity[0]
@@ -190,9 +190,9 @@ def test_paths_avoid_lost_robots_where_possible() -> None:
     cell = np.array([survey.nearest_traversable(np.array([2.0, 3.0]))])
     straight = survey.distances(places, cell)[0, cell[0]]
     doors = [Prism(np.array([[-1, y], [1, y], [1, y + 2.5], [-1, y + 2.5]], dtype=float), 2.0) for y in (2.0, -4.5)]
-    survey.bury(doors[:1])
+    survey.avoid(doors[:1])
     assert survey.distances(places, cell)[0, cell[0]] > straight + 5.0
-    survey.bury(doors)
+    survey.avoid(doors)
     assert survey.distances(places, cell)[0, cell[0]] == straight
 
 

@@ -30,8 +30,8 @@ def test_leader_is_unknown_before_the_first_update() -> None:
 
 def test_delayed_update_is_extrapolated() -> None:
     track = LeaderTrack(PERIOD)
-    track.hear(LeaderState(10, (1000, 0), (500, 0)), 14)
-    track.hear(LeaderState(8, (0, 0), (0, 0)), 15)  # overtaken
+    track.receive(LeaderState(10, (1000, 0), (500, 0)), 14)
+    track.receive(LeaderState(8, (0, 0), (0, 0)), 15)  # overtaken
     place, velocity = track.at(20) or (None, None)
     assert place == pytest.approx([1.25, 0.0])  # 10 ticks of 0.05 s at 0.5 m/s
     assert velocity == pytest.approx([0.5, 0.0])
@@ -39,7 +39,7 @@ def test_delayed_update_is_extrapolated() -> None:
 
 def test_silent_leader_is_assumed_stopped_after_a_second() -> None:
     track = LeaderTrack(PERIOD)
-    track.hear(LeaderState(10, (1000, 0), (500, 0)), 10)
+    track.receive(LeaderState(10, (1000, 0), (500, 0)), 10)
     place, velocity = track.at(90) or (None, None)
     assert place == pytest.approx([1.5, 0.0])  # so that followers that have moved on need not turn back
     assert velocity == pytest.approx([0.0, 0.0])
@@ -48,8 +48,8 @@ def test_silent_leader_is_assumed_stopped_after_a_second() -> None:
 @pytest.mark.parametrize("news", [LeaderState(99, (5, 5), (0, 0)), LeaderState(9, (5, 5), (0, 0, 0)), None])
 def test_invalid_updates_are_ignored(news: LeaderState | None) -> None:
     track = LeaderTrack(PERIOD)
-    track.hear(news, 10)
-    assert track.news is None
+    track.receive(news, 10)
+    assert track.latest is None
 
 
 # --- mission time
@@ -59,9 +59,9 @@ def test_a_simulated_mission_begins_with_the_clock_and_a_real_one_when_the_first
     assert MissionClock(PERIOD).begun(400) == 0
     clock = MissionClock(PERIOD)
     assert clock.begun(DAY + 400) == DAY + 400
-    clock.hear(DAY, DAY + 401)
-    clock.hear(DAY + 300, DAY + 402)
-    clock.hear(0, DAY + 403)  # not a wall-clock tick
+    clock.merge(DAY, DAY + 401)
+    clock.merge(DAY + 300, DAY + 402)
+    clock.merge(0, DAY + 403)  # not a wall-clock tick
     assert clock.begun(DAY + 500) == DAY
 
 

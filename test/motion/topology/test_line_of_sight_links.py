@@ -192,7 +192,7 @@ def test_a_swarm_comes_off_a_wall(text: str) -> None:
 def test_two_robots_deadlock_without_homotopy_alignment(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
     monkeypatch.setattr(PathPlanner, "in_company", lambda self, moment, ahead, goal: ahead)
     monkeypatch.setattr(TimeSlicing, "learn", lambda *_: None)  # helps here, too
-    monkeypatch.setattr(RightHandRule, "_led_astray", lambda *_: False)  # and so does this
+    monkeypatch.setattr(RightHandRule, "_has_lost_progress", lambda *_: False)  # and so does this
     assert missed(text) == ["arrived_within_m"]
 
 

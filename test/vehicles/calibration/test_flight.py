@@ -14,10 +14,10 @@ from standin import PERIOD, Body, Traits, calibrate, way_to_rest
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.state import STOP, Odometry, VelocityCommand
+from swarm_consensus.vehicles.calibration.area import minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import CAUTION
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.pilot import STOPPING_S
-from swarm_consensus.vehicles.calibration.room import minimum_test_area
 from swarm_consensus.vehicles.calibration.track import Reading
 from swarm_consensus.vehicles.mavlink.parameters import LATENCY, SHORTEST
 
@@ -54,7 +54,7 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
     )
     body = Body(traits, seed)
     ended = calibrate(body, Flight(traits.kind, speed, room, radius))
-    assert ended.data is not None, ended.words
+    assert ended.data is not None, ended.reason
     data, longest = ended.data, way_to_rest(traits, speed)
     for share in (0.1, 0.5, 0.8, 1.0):  # only the last was flown
         way = way_to_rest(traits, share * speed)
@@ -70,7 +70,7 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
 def test_a_stop_in_gusts_ends_within_stopping_distance_and_tracking_bound(seed: int) -> None:
     traits = replace(COPTER, gust=0.3, noise=0.01)
     ended = calibrate(Body(traits, seed), Flight("multirotor", 3.0, 40.0, 0.35))
-    assert ended.data is not None, ended.words
+    assert ended.data is not None, ended.reason
     body = Body(traits, seed + 100, heading=0.0)
     for speed in (0.5, 1.5, 2.5, 3.0):
         for told in (speed, 0.0):
@@ -145,7 +145,7 @@ def test_a_fault_is_reported_and_stops_the_vehicle(
     body, commands = Spoilt(traits, spoil), []
     ended = calibrate(body, Flight("multirotor", 3.0, room, 0.35), commands.append)
     assert ended.data is None
-    assert words in ended.words
+    assert words in ended.reason
     assert all(command == STOP for command in commands[-round(STOPPING_S / PERIOD) :])
     assert np.linalg.norm(body.velocity) < 0.1
 
@@ -159,7 +159,7 @@ def test_lost_odometry_gives_a_long_stop_command() -> None:
         if isinstance(commands[-1], VelocityCommand):
             body.tell(*commands[-1].linear.tolist(), commands[-1].yaw_rate)
         body.run(PERIOD)
-    assert "odometry stopped: no message for 0.5 s" in commands[-1].words
+    assert "odometry stopped: no message for 0.5 s" in commands[-1].reason
     assert all(command == STOP for command in commands[-round(10.0 / PERIOD) : -1])
 
 
@@ -187,4 +187,4 @@ def test_abort_stops_the_vehicle_and_keeps_the_reason() -> None:
 )
 def test_the_minimum_test_area_is_sufficient(traits: Traits, speed: float, radius: float) -> None:
     ended = calibrate(Body(traits), Flight(traits.kind, speed, minimum_test_area(speed, radius), radius))
-    assert ended.data is not None, ended.words
+    assert ended.data is not None, ended.reason

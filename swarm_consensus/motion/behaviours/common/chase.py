@@ -26,7 +26,7 @@ class Chase:
     """
 
     def __init__(self, briefing: Briefing) -> None:
-        self._guidance, self._way, self._rise = briefing.guidance, briefing.way, briefing.rise
+        self._guidance, self._next_waypoint, self._rise = briefing.guidance, briefing.way, briefing.rise
         self._task = briefing.task
         self._trace: Array | None = None  # (d,) m, stored position of a hidden target
 
@@ -65,7 +65,7 @@ class Chase:
         trace = self._trace
         if trace is None or _apart(trace, other) > STRAYED or _apart(trace, position) < REACHED:
             self._trace = trace = other
-        return self._way(position, trace)
+        return self._next_waypoint(position, trace)
 
 
 def is_near(situation: Situation, row: int) -> bool:

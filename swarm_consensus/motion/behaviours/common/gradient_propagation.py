@@ -37,13 +37,13 @@ class GradientPropagation:
         """Expire old counts and read the new notes. Call this first in each tick."""
         oldest = situation.tick - self._kept
         self._hops = {robot: (tick, links) for robot, (tick, links) in self._hops.items() if tick > oldest}
-        for robot, words in situation.notes:
+        for robot, payload in situation.notes:
             try:
-                self._hops[robot] = situation.tick, _decoder.decode(words)
+                self._hops[robot] = situation.tick, _decoder.decode(payload)
             except UNREADABLE:
                 continue  # malformed, or from another version
 
-    def words(self) -> bytes | None:
+    def note(self) -> bytes | None:
         """Return the note of an informed robot: hop count 0, if some neighbour is uninformed."""
         return msgspec.msgpack.encode(0) if any(links for _, links in self._hops.values()) else None
 

@@ -14,7 +14,7 @@ from msgspec import Meta
 
 from swarm_consensus.arrays import Array
 
-STANDS = 1.0  # s, extrapolation horizon, after which the leader is assumed to have stopped
+HORIZON_S = 1.0  # s, extrapolation horizon, after which the leader is assumed to have stopped
 RELAY_TICKS = 4  # ticks between relays by a follower; the leader sends at every tick
 _EARLY = 2  # ticks of tolerated clock skew
 _MM = 1000.0
@@ -35,26 +35,26 @@ class LeaderTrack:
 
     def __init__(self, period: float) -> None:
         self._period = period
-        self.news: LeaderState | None = None  # the latest update
+        self.latest: LeaderState | None = None
 
     def note(self, tick: int, place: Array, velocity: Array) -> None:
         """Record the state of this robot as the leader, (d,) m and m/s."""
-        self.news = LeaderState(tick, _whole(place), _whole(velocity))
+        self.latest = LeaderState(tick, _whole(place), _whole(velocity))
 
-    def hear(self, news: LeaderState | None, tick: int) -> None:
+    def receive(self, update: LeaderState | None, tick: int) -> None:
         """Store a received update if it is valid and newer."""
-        if news is None or len(news.place) != len(news.velocity) or news.tick > tick + _EARLY:
+        if update is None or len(update.place) != len(update.velocity) or update.tick > tick + _EARLY:
             return
-        if self.news is None or news.tick > self.news.tick:
-            self.news = news
+        if self.latest is None or update.tick > self.latest.tick:
+            self.latest = update
 
     def at(self, tick: int) -> tuple[Array, Array] | None:
         """Return the leader's position and velocity at a tick, (d,) m and m/s; None before the first update."""
-        if self.news is None:
+        if self.latest is None:
             return None
-        place, velocity = np.array(self.news.place) / _MM, np.array(self.news.velocity) / _MM
-        age = (tick - self.news.tick) * self._period
-        return (place + STANDS * velocity, 0.0 * velocity) if age > STANDS else (place + age * velocity, velocity)
+        place, velocity = np.array(self.latest.place) / _MM, np.array(self.latest.velocity) / _MM
+        age = (tick - self.latest.tick) * self._period
+        return (place + HORIZON_S * velocity, 0.0 * velocity) if age > HORIZON_S else (place + age * velocity, velocity)
 
 
 def _whole(metres: Array) -> tuple[int, ...]:

@@ -25,7 +25,7 @@ NEAR = 0.05  # m, arrival tolerance
 HOME = 1.0  # m, distance from the slot within which a robot yields instead of asking others to
 CRUISE = 0.8  # the leader's cruise speed, as a fraction of the lowest speed limit
 LATE = 1.0  # s, largest slot error (as travel time) at which the leader starts to slow down
-ASTRAY = 2.5  # s, slot error at which the leader reaches its minimum speed
+SLOWEST_AT_S = 2.5  # s, slot error at which the leader reaches its minimum speed
 SLOWEST = 0.25  # minimum speed, as a fraction of the cruise speed
 _STILL = 1e-9  # m/s, avoids division by zero while the swarm has not yet agreed on its speed
 
@@ -75,10 +75,10 @@ class LedFormation:
         theirs = self._places.taken[situation.others]
         due = min(len(self._places.slots), int((situation.others != self._briefing.task.base).sum()))
         placed = theirs >= 0
-        worst = ASTRAY
+        worst = SLOWEST_AT_S
         if int(placed.sum()) >= due:
             worst = self._worst(situation.position, situation.offset[placed], theirs[placed]) / max(slowest, _STILL)
-        behind = min(max((worst - LATE) / (ASTRAY - LATE), 0.0), 1.0)
+        behind = min(max((worst - LATE) / (SLOWEST_AT_S - LATE), 0.0), 1.0)
         return float(CRUISE * slowest * (1.0 - behind * (1.0 - SLOWEST)))
 
     def _worst(self, position: Array, offsets: Array, theirs: NDArray[np.intp]) -> float:

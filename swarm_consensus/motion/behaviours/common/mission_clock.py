@@ -23,7 +23,7 @@ class MissionClock:
             self._begun = tick if tick > self._latest else 0
         return self._begun
 
-    def hear(self, begun: int, tick: int) -> None:
+    def merge(self, begun: int, tick: int) -> None:
         """Merge the start tick reported by another robot."""
         if self._latest < begun < self.begun(tick):
             self._begun = begun

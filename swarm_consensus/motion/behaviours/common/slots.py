@@ -93,14 +93,14 @@ class Places:
 
     def trade(self, situation: Situation) -> bytes | None:
         """Merge tables, bid, and return the note to send: each tick until convergence, then rarely for late joiners."""
-        tables = [words for _, words in situation.notes] if self._is_plain else [*self._receive(situation)]
+        tables = [payload for _, payload in situation.notes] if self._is_plain else [*self._receive(situation)]
         auction = self._open(situation) if self._auction is None else self._auction
         before = auction.slot
-        differed = [auction.merge(words) for words in tables]
+        differed = [auction.merge(payload) for payload in tables]
         slot = before if self._leads or self._stays else self._bid(auction, situation)
         self._calm = 0 if any(differed) or slot != before else self._calm + 1
         sends = self._calm < CALM or (situation.tick + self._briefing.index) % CALM == 0
-        table = auction.words() if sends else None
+        table = auction.encode() if sends else None
         return table if self._is_plain else self._encode_note(situation, table)
 
     def _bid(self, auction: Auction, situation: Situation) -> int | None:
@@ -155,10 +155,10 @@ class Places:
 
     def _receive(self, situation: Situation) -> Iterator[Raw]:
         """Update the clock, the leader and the shape from the notes, and return the tables of the current shape."""
-        decoded = [*_read(words for _, words in situation.notes)]
+        decoded = [*_read(payload for _, payload in situation.notes)]
         for each in decoded:
-            self._clock.hear(each.begun, situation.tick)
-            self.leader.hear(each.leader, situation.tick)
+            self._clock.merge(each.begun, situation.tick)
+            self.leader.receive(each.leader, situation.tick)
         shape = bisect_right(self._changes, situation.tick - self._clock.begun(situation.tick))
         if shape != self._shape:
             self._shape, self._auction, self._calm = shape, None, 0
@@ -173,7 +173,7 @@ class Places:
         if self._leads:
             self.leader.note(tick, situation.position, situation.velocity)
         if self._leads or (tick + self._briefing.index) % RELAY_TICKS == 0:
-            leader = self.leader.news
+            leader = self.leader.latest
         if table is None and leader is None:
             return None
         return _encoder.encode(_FormationNote(self._clock.begun(tick), self._shape, Raw(table or _NIL), leader))
@@ -181,9 +181,9 @@ class Places:
 
 def _read(notes: Iterator[Raw]) -> Iterator[_FormationNote]:
     """Decode notes, skipping malformed ones."""
-    for words in notes:
+    for payload in notes:
         try:
-            yield _decoder.decode(words)
+            yield _decoder.decode(payload)
         except UNREADABLE:
             continue
 

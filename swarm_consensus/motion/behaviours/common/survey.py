@@ -17,13 +17,13 @@ from scipy.sparse import coo_array, csr_array
 from scipy.sparse.csgraph import dijkstra
 
 from swarm_consensus.arrays import Array, inner
-from swarm_consensus.motion.planning.grid import moves, unhindered
 from swarm_consensus.motion.safety.obstacles import Prism
 
 SIGHT = 2.0  # m, default sensing range
-STRAY = 0.25  # m, subtracted from the sensing range to allow for tracking error
+TRACKING_MARGIN = 0.25  # m, subtracted from the sensing range to allow for tracking error
 CELLS = 5600  # maximum number; 700 bytes as a bitmap
 FINEST = 0.4  # m, minimum cell size
+_MOVES = ((1, 0), (0, 1), (1, 1), (1, -1))
 
 
 def cell_size(fence: Array) -> float:
@@ -33,7 +33,7 @@ def cell_size(fence: Array) -> float:
 
 def min_sensing_range(fence: Array, clearance: float) -> float:
     """Return the minimum sensing range, m, to see into the corners of the area while keeping `clearance`, m."""
-    return STRAY + math.sqrt(2.0) * clearance + cell_size(fence)
+    return TRACKING_MARGIN + math.sqrt(2.0) * clearance + cell_size(fence)
 
 
 def in_sight(here: Array, places: Array, sight: float, walls: shapely.Geometry) -> NDArray[np.bool_]:
@@ -56,7 +56,7 @@ class AreaSurvey:
 
     def __init__(self, fence: Array, obstacles: Sequence[Prism], clearance: float, sight: float = SIGHT) -> None:
         low, span, cell = fence.min(axis=0), np.ptp(fence, axis=0), cell_size(fence)
-        self._near = min(0.6 * SIGHT, sight - STRAY - 0.5 * cell)  # m, maximum range of a viewpoint
+        self._near = min(0.6 * SIGHT, sight - TRACKING_MARGIN - 0.5 * cell)  # m, maximum range of a viewpoint
         shape = np.maximum(np.floor(span / cell).astype(int), 1)
         self._low, self._cell, self._shape = low, span / shape, shape
         self.centres: Array = low + self._cell * (np.indices(tuple(shape.tolist())).reshape(2, -1).T + 0.5)
@@ -70,35 +70,35 @@ class AreaSurvey:
         traversable = shapely.contains_xy(area.buffer(-clearance).difference(self._blocked), *self.centres.T)
         self.seen: NDArray[np.bool_] = ~to_see  # cells inside walls count as explored
         self._traversable: NDArray[np.bool_] = np.asarray(traversable)
-        self._graph = moves(self._traversable.reshape(shape), *self._cell.tolist())
+        self._graph = _grid_graph(self._traversable.reshape(shape), *self._cell.tolist())
         if self._cell.max() > 2.0 * clearance:
-            self._graph = unhindered(self._graph, self.centres, self._blocked)
+            self._graph = _without_blocked_moves(self._graph, self.centres, self._blocked)
         self._viewpoints = self._find_viewpoints(to_see)
         self._clearance = clearance
-        self._past_dead: csr_array[np.float64] | None = None  # the graph without moves near lost robots
+        self._avoiding_lost: csr_array[np.float64] | None = None  # the graph without moves near lost robots
 
-    def bury(self, dead: Sequence[Prism]) -> None:
+    def avoid(self, lost: Sequence[Prism]) -> None:
         """Treat lost robots as obstacles to motion, but not to view."""
-        berths = shapely.union_all([shapely.Polygon(prism.polygon) for prism in dead]).buffer(self._clearance)
+        berths = shapely.union_all([shapely.Polygon(prism.polygon) for prism in lost]).buffer(self._clearance)
         near, found = np.asarray(shapely.contains_xy(berths, *self.centres.T)), self._graph.tocoo()
         free = ~(near[found.row] | near[found.col])
         left = coo_array((found.data[free], (found.row[free], found.col[free])), shape=found.shape).tocsr()
-        self._past_dead = left if dead else None
+        self._avoiding_lost = left if lost else None
 
-    def look(self, here: Array, sight: float) -> None:
+    def observe(self, here: Array, sight: float) -> None:
         """Mark the cells visible from `here`, (2,) m, as explored."""
         unseen = np.flatnonzero(~self.seen)
         self.seen[unseen[in_sight(here, self.centres[unseen], sight, self._walls)]] = True
 
-    def words(self) -> bytes:
+    def encode(self) -> bytes:
         """Encode the explored cells as a row-major bitmap."""
         return np.packbits(self.seen).tobytes()
 
-    def merge(self, words: bytes) -> bool:
+    def merge(self, bitmap: bytes) -> bool:
         """Merge another robot's bitmap. Return False, without a change, if its size does not match."""
-        if len(words) != (len(self.seen) + 7) // 8:
+        if len(bitmap) != (len(self.seen) + 7) // 8:
             return False
-        theirs = np.unpackbits(np.frombuffer(words, dtype=np.uint8), count=len(self.seen)).astype(bool)
+        theirs = np.unpackbits(np.frombuffer(bitmap, dtype=np.uint8), count=len(self.seen)).astype(bool)
         self.seen |= theirs
         return True
 
@@ -108,8 +108,8 @@ class AreaSurvey:
         Paths avoid lost robots, unless that cuts the first position off from all of `cells`.
         """
         starts = [self.nearest_traversable(place) for place in places]
-        if self._past_dead is not None:
-            length = np.asarray(dijkstra(self._past_dead, directed=False, indices=starts))
+        if self._avoiding_lost is not None:
+            length = np.asarray(dijkstra(self._avoiding_lost, directed=False, indices=starts))
             if np.isfinite(length[0, cells]).any():
                 return length
         return np.asarray(dijkstra(self._graph, directed=False, indices=starts))
@@ -137,3 +137,37 @@ class AreaSurvey:
                 away = self.centres[seen] - self.centres[cell]
                 found[cell] = seen[inner(away, away).argmin()]
         return found
+
+
+def _grid_graph(free: NDArray[np.bool_], width: float, height: float) -> csr_array[np.float64]:
+    """Return the lengths of the moves between free cells, shape (a b, a b), m, each move once.
+
+    `free` has shape (a, b), and cell (i, j) has the index i b + j. `width` and `height` are the cell size along the two
+    axes, m. A diagonal move also needs both adjacent cells free.
+    """
+    number = np.arange(free.size).reshape(free.shape)
+    rows, columns, lengths = [], [], []
+    for dx, dy in _MOVES:
+        here = (slice(0, -dx or None), slice(max(0, -dy), -dy if dy > 0 else None))
+        there = (slice(dx, None), slice(max(0, dy), dy if dy < 0 else None))
+        passable = free[here] & free[there]
+        if dx and dy:
+            passable &= free[here[0], there[1]] & free[there[0], here[1]]
+        rows.append(number[here][passable])
+        columns.append(number[there][passable])
+        lengths.append(np.full(int(passable.sum()), math.hypot(dx * width, dy * height)))
+    entries = (np.concatenate(lengths), (np.concatenate(rows), np.concatenate(columns)))
+    return coo_array(entries, shape=(free.size, free.size)).tocsr()
+
+
+def _without_blocked_moves(
+    graph: csr_array[np.float64], centres: Array, blocked: shapely.Geometry
+) -> csr_array[np.float64]:
+    """Remove the moves that cross `blocked`, since a thin wall can lie between two free cells.
+
+    `graph` comes from `_grid_graph`, `centres` has shape (a b, 2), m, and `blocked` is the prepared, inflated walls.
+    """
+    found = graph.tocoo()
+    ends = np.stack((centres[found.row], centres[found.col]), axis=1)
+    free = ~shapely.intersects(blocked, shapely.linestrings(ends))
+    return coo_array((found.data[free], (found.row[free], found.col[free])), shape=graph.shape).tocsr()

@@ -10,7 +10,7 @@ RESTART = 1.0  # s, backward step of the clock that indicates a reboot
 RECENT_S = 2.0  # lifetime of a TIMESYNC reply
 
 
-class Measured:
+class ClockSync:
     """Maps the autopilot's time since boot to this computer's monotonic clock.
 
     The autopilot reads its clock between a TIMESYNC request and the reply, so the midpoint is wrong by at most half the

@@ -41,13 +41,13 @@ def is_live(args: argparse.Namespace, also: Sequence[str] = ()) -> bool:
     """
     if args.live is None:
         unused = [
-            f"--{name} goes with --live" for name in _WITH_LIVE if name not in also and getattr(args, name) is not None
+            f"--{name} requires --live" for name in _WITH_LIVE if name not in also and getattr(args, name) is not None
         ]
         if unused:
             raise InputError(unused)
         return False
     if getattr(args, "robot", None) is not None:
-        raise InputError(["--robot goes with a run folder; with --live the robot is named in its place"])
+        raise InputError(["--robot applies only to a run folder; with --live, give the robot as the first argument"])
     return True
 
 
@@ -105,12 +105,12 @@ def live_journal(args: argparse.Namespace) -> int:
     from swarm_consensus.systems.shared_log.live import believed, flaw  # noqa: PLC0415
 
     if len(args.what) > 1:
-        raise InputError([f"one robot at a time; '{args.what[1]}' is one more"])
+        raise InputError([f"expected one robot; '{args.what[1]}' is an extra argument"])
     reply = _query(args, args.what[0], "journal")
     with believed(reply):
         table, wrong = rulings_table(reply.scenario, {reply.robot: reply.asker.lines}), flaw(reply)
     terminal().print(table)
-    sys.stdout.write(f"{reply.robot}: {wrong or f'{len(reply.asker.lines)} lines, all as they were signed'}\n")
+    sys.stdout.write(f"{reply.robot}: {wrong or f'{len(reply.asker.lines)} lines, all signatures valid'}\n")
     _print_status(reply)
     return FAILED if wrong else HELD
 

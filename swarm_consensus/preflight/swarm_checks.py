@@ -11,22 +11,22 @@ from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.robot.config import AgentConfig
 
 
-def judged(
-    told: Mapping[str, Readiness], configs: Sequence[AgentConfig], text: str, silent: str
+def swarm_problems(
+    reports: Mapping[str, Readiness], configs: Sequence[AgentConfig], text: str, silent: str
 ) -> dict[str, list[Problem]]:
     """Return the problems of every robot.
 
-    `told` holds the measurements received. `configs` comes from the local world file, and `text` is that file's digest.
+    `reports` holds the measurements received. `configs` comes from the local world file, and `text` is its digest.
     `silent` is the message for a robot that did not report.
     """
     found: dict[str, list[Problem]] = {}
-    offsets, versions = clock_offsets(told), Counter(each.version for each in told.values())
+    offsets, versions = clock_offsets(reports), Counter(each.version for each in reports.values())
     for config in configs:
         name = config.names[config.index]
-        if name not in told:
+        if name not in reports:
             found[name] = [Problem("node", silent)]
             continue
-        mine = told[name]
+        mine = reports[name]
         found[name] = [
             *_world(mine, config, text),
             *_offset(offsets.get(name, 0.0), allowed_offset(config)),
@@ -34,8 +34,8 @@ def judged(
         ]
         usual = versions.most_common(1)[0][0]
         if mine.version != usual:
-            words = f"runs version {mine.version}, most others {usual}: see the changelog for the differences"
-            found[name].append(Problem("node", words, red=False))
+            message = f"runs version {mine.version}, most others {usual}: see the changelog for the differences"
+            found[name].append(Problem("node", message, red=False))
     return found
 
 
@@ -45,27 +45,27 @@ def _world(mine: Readiness, config: AgentConfig, text: str) -> Iterator[Problem]
     if mine.world != agreed(config):
         yield Problem("world", "world file differs from the local one: copy one to all robots and restart them")
     else:
-        words = "world file differs from the local one, perhaps in a comment or the mission: copy one to all robots"
-        yield Problem("world", words, red=False)
+        message = "world file differs from the local one, perhaps in a comment or the mission: copy one to all robots"
+        yield Problem("world", message, red=False)
 
 
 def _offset(offset: float, allowed: float) -> Iterator[Problem]:
     if abs(offset) > allowed:
         how = "ahead of" if offset > 0.0 else "behind"
-        words = f"clock is {abs(offset):.3f} s {how} the others, limit {allowed:.3f} s: use NTP, PTP or GPS"
-        yield Problem("clock", words)
+        message = f"clock is {abs(offset):.3f} s {how} the others, limit {allowed:.3f} s: use NTP, PTP or GPS"
+        yield Problem("clock", message)
 
 
-def clock_offsets(told: Mapping[str, Readiness]) -> dict[str, float]:
+def clock_offsets(reports: Mapping[str, Readiness]) -> dict[str, float]:
     """Return each robot's median clock offset from the other robots in s, positive if its clock is ahead.
 
     Robot i receives from j after d + o_i - o_j, and j from i after d + o_j - o_i, where d is the radio latency. As in
     NTP, half the difference is o_i - o_j. A robot without a bidirectional link has no entry.
     """
     found: dict[str, list[float]] = {}
-    for name, mine in told.items():
+    for name, mine in reports.items():
         for other, reception in mine.air.items():
-            back = told[other].air.get(name) if other in told else None
+            back = reports[other].air.get(name) if other in reports else None
             if back is not None:
                 found.setdefault(name, []).append((reception.late - back.late) / 2.0)
     return {name: median(each) for name, each in found.items()}

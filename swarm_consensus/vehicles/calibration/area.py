@@ -20,7 +20,7 @@ _BACK, _ASIDE = 0.4, 0.5  # m, margins behind and beside the start, for position
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class CalibrationArea:
     """The test area, and the limits that it sets for the vehicle's centre."""
 
     length: float  # m

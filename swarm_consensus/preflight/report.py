@@ -9,7 +9,7 @@ from rich.text import Text
 
 from swarm_consensus.preflight.checks import CHECKS, Problem
 from swarm_consensus.preflight.readiness import Readiness
-from swarm_consensus.preflight.together import clock_offsets
+from swarm_consensus.preflight.swarm_checks import clock_offsets
 
 _MARKS = {True: ("✗", "red"), False: ("!", "yellow")}  # for errors and for warnings
 
