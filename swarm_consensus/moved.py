@@ -30,6 +30,7 @@ MOVED = {
     "run.run": "runner",
     "run.worlds": "scenario.find",
     "scenario.worlds": "scenario.find",
+    "scenario.find": "scenario.reading.find",
     "ros.stimuli": "ros.robot.inputs",
     "robot.path_planner": "robot.navigation",
     "run.environment": "ros.environment",

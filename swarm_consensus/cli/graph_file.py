@@ -11,8 +11,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place, start_links
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.text_file import read_text
 
 MOST_NODES = 2000  # bounds memory on a misread file; averaging weights for 2000 nodes take minutes

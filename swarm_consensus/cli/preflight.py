@@ -32,8 +32,8 @@ def _preflight(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.scenario.configuration import agent_configs  # noqa: PLC0415
-    from swarm_consensus.scenario.find import find_world, load  # noqa: PLC0415
     from swarm_consensus.scenario.placement import place  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
 
     path = find_world(args.world)
     scenario = load(path)

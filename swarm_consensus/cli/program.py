@@ -246,7 +246,7 @@ def _installed(module: str, wanted: str, other: str, console: Console) -> bool:
 
 
 def _worlds(_: argparse.Namespace) -> int:
-    from swarm_consensus.scenario.find import load, worlds  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import load, worlds  # noqa: PLC0415
 
     for path in worlds():
         try:
@@ -260,7 +260,7 @@ def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
     from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
     from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
-    from swarm_consensus.scenario.find import find_world, load  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
 
     problems: list[str] = []
     for name in args.files:

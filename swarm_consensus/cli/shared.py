@@ -127,7 +127,7 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
 
 def _console(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
 
     def announce(words: str) -> None:
         print(words, flush=True)  # noqa: T201
@@ -152,7 +152,7 @@ def _console(args: argparse.Namespace) -> int:
 
 def _command(args: argparse.Namespace) -> int:
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
-    from swarm_consensus.scenario.find import find_world  # noqa: PLC0415
+    from swarm_consensus.scenario.reading.find import find_world  # noqa: PLC0415
     from swarm_consensus.systems.operators.station import desk, said  # noqa: PLC0415
 
     keys = None if args.keys is None else Path(args.keys)

@@ -176,7 +176,7 @@ class Mesh:
         if self._authors is not None:
             payload = self._authors.sign(head_of(self._own, number, goals), payload)
         for parcel in split(self._own, number, goals, payload, UNKNOWN):
-            self._enqueue(self._own, parcel, ParcelTrack(due=self._tick))
+            self._say(self._own, parcel, ParcelTrack(due=self._tick))
         return number
 
     def take(self, room: int) -> tuple[Raw, ...]:
@@ -295,10 +295,10 @@ class Mesh:
             if track.told and track.due > self._tick:
                 return
             track.told = 0
-            self._enqueue(parcel.origin, msgspec.structs.replace(parcel, data=b""), track)
+            self._say(parcel.origin, msgspec.structs.replace(parcel, data=b""), track)
         elif self._should_forward(parcel, destination):
             track.due = self._tick
-            self._enqueue(parcel.origin, msgspec.structs.replace(parcel, hops=parcel.hops + 1), track)
+            self._say(parcel.origin, msgspec.structs.replace(parcel, hops=parcel.hops + 1), track)
 
     def _should_forward(self, parcel: Parcel, destination: int | None) -> bool:
         """Return whether to forward: this robot is closer to the destination than the sender, or that is unknown."""
@@ -308,7 +308,7 @@ class Mesh:
 
     # Sending
 
-    def _enqueue(self, origin: int, parcel: Parcel, track: ParcelTrack) -> None:
+    def _say(self, origin: int, parcel: Parcel, track: ParcelTrack) -> None:
         track.parcel = parcel
         self._tracks.setdefault(origin, {})[parcel.number, parcel.part] = track
         self._waiting[origin, parcel.number, parcel.part] = track

@@ -65,7 +65,7 @@ def test_a_world_is_run_with_another_vehicle(world: Path, tmp_path: Path, capsys
     assert "pair, 4 times as large, for 2 s: outdoor_rover needs the room" in capsys.readouterr().out
     assert status("check", str(folder / "world.yaml")) == 0
     out = capsys.readouterr().out
-    assert "outdoor_rover: told to stop at 1 m/s it rests after 0.70 m" in out
+    assert "outdoor_rover: stopping distance from 1 m/s is 0.70 m" in out
     assert "[16.0, 16.0]" in (folder / "world.yaml").read_text()
 
 
@@ -187,7 +187,7 @@ def test_os_error_is_reported_in_one_line(capsys: pytest.CaptureFixture[str], mo
     def refuse() -> None:
         raise PermissionError(13, "Permission denied", "/closed/worlds")
 
-    monkeypatch.setattr("swarm_consensus.scenario.find.worlds", refuse)
+    monkeypatch.setattr("swarm_consensus.scenario.reading.find.worlds", refuse)
     assert status("worlds") == 2
     assert capsys.readouterr().err == "swarm: /closed/worlds: permission denied\n"
 
@@ -210,7 +210,7 @@ def test_an_interrupted_command_ends_with_130(monkeypatch: pytest.MonkeyPatch) -
     def interrupt() -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("swarm_consensus.scenario.find.worlds", interrupt)
+    monkeypatch.setattr("swarm_consensus.scenario.reading.find.worlds", interrupt)
     assert status("worlds") == 130
 
 

@@ -10,7 +10,7 @@ import pytest
 from swarm_consensus.motion.planning.overflight import Overflight, free_parts, part_of
 from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 FENCE = fence_corners([[-5, -3], [5, 3]])
 CLEAR, ROOM = 0.3, 0.35  # m, from a wall's top to what must be kept, and on to where it flies

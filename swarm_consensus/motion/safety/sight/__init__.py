@@ -38,15 +38,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.motion.potential import repulsion
 from swarm_consensus.motion.safety.limits import Limits
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.motion.safety.sight.pairs import Pairs
 from swarm_consensus.motion.safety.sight.trails import TrailPairs
 from swarm_consensus.motion.safety.tangents import nearest, pieces_of
-
-_EXTRA_CLEARANCE = 0.3  # m, extra distance from walls at which line of sight is certain with data 1/3 s old
-_MIN_REPULSION = 0.1  # fraction of the speed limit below which the repulsion from walls is ignored
 
 
 class Sight:
@@ -133,16 +129,6 @@ class Sight:
         """Return the horizontal offsets to `own`, (3,) m, from the pieces that it is not `least` m above; (p, 2) m."""
         corners = self._pieces.corners[self._pieces.heights + least > own[2]]
         return nearest(np.broadcast_to(own[:2], (len(corners), 2)), corners)
-
-    def escape_velocity(self, own: Array, least: float) -> Array | None:
-        """Return a velocity away from nearby walls, (2,), as a fraction of the speed limit; None if none is near.
-
-        `own` is the setpoint, (3,) m, and `least` the distance from walls that line of sight requires, m.
-        """
-        corners = self._pieces.corners[self._pieces.heights + least > own[2]]
-        away = nearest(np.broadcast_to(own[:2], (len(corners), 2)), corners)
-        push = repulsion(away, length(away), np.full(len(away), least), _EXTRA_CLEARANCE, 1.0)
-        return push if length(push) > _MIN_REPULSION else None
 
     def _near(self, own: Array, others: Array, reach: Array) -> tuple[NDArray[np.intp], NDArray[np.intp]]:
         """Return the pairs of a link and a piece whose horizontal bounding boxes are within `reach`."""
