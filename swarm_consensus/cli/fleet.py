@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from swarm_consensus.cli.parser import FAILED, HELD, Parser, whole
+from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, whole
 from swarm_consensus.fleet.starter import SETUPS
 
 _DOMAIN = 231  # highest ROS_DOMAIN_ID with enough DDS ports for a swarm
@@ -61,7 +61,7 @@ def _make(args: argparse.Namespace) -> int:
     for name in made.strays:
         sys.stderr.write(f"swarm: note: {made.folder / name} belongs to no robot of this world\n")
     sys.stderr.writelines(f"swarm: warning: {text}\n" for text in made.warnings)
-    return HELD
+    return SUCCESS
 
 
 def _check(args: argparse.Namespace) -> int:
@@ -70,4 +70,4 @@ def _check(args: argparse.Namespace) -> int:
     found = check(Path(args.folder), int(time.time()))
     for folder, problems in found.items():
         sys.stdout.write("".join(f"{folder}: {text}\n" for text in problems or ["complete"]))
-    return FAILED if any(found.values()) else HELD
+    return FAILED if any(found.values()) else SUCCESS

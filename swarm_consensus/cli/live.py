@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from swarm_consensus.cli.parser import FAILED, HELD, seconds
+from swarm_consensus.cli.parser import FAILED, SUCCESS, seconds
 from swarm_consensus.errors import InputError
 
 if TYPE_CHECKING:
@@ -64,7 +64,7 @@ def live_log(args: argparse.Namespace) -> int:
     for each in tables:
         terminal().print(each)
     _print_status(reply)
-    return HELD
+    return SUCCESS
 
 
 def live_locks(args: argparse.Namespace) -> int:
@@ -80,7 +80,7 @@ def live_locks(args: argparse.Namespace) -> int:
     for each in tables:
         terminal().print(each)
     _print_status(reply)
-    return HELD
+    return SUCCESS
 
 
 def live_jobs(args: argparse.Namespace) -> int:
@@ -95,7 +95,7 @@ def live_jobs(args: argparse.Namespace) -> int:
         table = jobs_table(log, jobs_of(log, reply.scenario, args.live))
     terminal().print(table)
     _print_status(reply)
-    return HELD
+    return SUCCESS
 
 
 def live_journal(args: argparse.Namespace) -> int:
@@ -112,7 +112,7 @@ def live_journal(args: argparse.Namespace) -> int:
     terminal().print(table)
     sys.stdout.write(f"{reply.robot}: {wrong or f'{len(reply.asker.lines)} lines, all signatures valid'}\n")
     _print_status(reply)
-    return FAILED if wrong else HELD
+    return FAILED if wrong else SUCCESS
 
 
 def _query(args: argparse.Namespace, robot: str, wanted: Wanted) -> Call:

@@ -6,7 +6,7 @@ import argparse
 import os
 from typing import Any
 
-from swarm_consensus.cli.parser import FAILED, HELD, seconds
+from swarm_consensus.cli.parser import FAILED, SUCCESS, seconds
 
 WAIT_S = 15.0
 
@@ -53,4 +53,4 @@ def _preflight(args: argparse.Namespace) -> int:
     console.print(table)
     for sentence in sentences:
         console.print(sentence, soft_wrap=True)
-    return FAILED if any(each.red for wrong in found.values() for each in wrong) else HELD
+    return FAILED if any(each.red for wrong in found.values() for each in wrong) else SUCCESS

@@ -13,13 +13,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING, get_args
 
 from swarm_consensus import __version__
+from swarm_consensus.cli.coordination import add_coordination
 from swarm_consensus.cli.fleet import add_fleet
 from swarm_consensus.cli.parser import (
     BAD_INPUT,
+    BROKEN_PIPE,
     FAILED,
-    HELD,
     INTERRUPTED,
-    NO_READER,
+    SUCCESS,
     Parser,
     metres,
     part,
@@ -28,7 +29,6 @@ from swarm_consensus.cli.parser import (
     whole,
 )
 from swarm_consensus.cli.preflight import add_preflight
-from swarm_consensus.cli.shared import add_shared
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
 
@@ -62,7 +62,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except (BrokenPipeError, SystemExit):  # rich turns a broken pipe into SystemExit
         # The reader has closed the pipe, so the remaining output must not be flushed at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return NO_READER
+        return BROKEN_PIPE
     except OSError as error:
         sys.stderr.write(f"swarm: {error.filename or 'a file'}: {(error.strerror or str(error)).lower()}\n")
     return BAD_INPUT
@@ -86,7 +86,7 @@ def build_parser() -> argparse.ArgumentParser:
     report = subcommands.add_parser("report", help="regenerate the HTML report of a run")
     report.add_argument("folder", metavar="DIR", help="run folder")
     report.set_defaults(command=_report)
-    add_shared(subcommands)
+    add_coordination(subcommands)
     add_fleet(subcommands)
     add_preflight(subcommands)
     _add_sweep(subcommands.add_parser("sweep", help="run a world with many seeds, without ROS"))
@@ -234,7 +234,7 @@ def _run(args: argparse.Namespace) -> int:
     )
     result = run(options, console)
     show(result, console)
-    return HELD if result.verdict.held else FAILED
+    return SUCCESS if result.verdict.held else FAILED
 
 
 def _installed(module: str, wanted: str, other: str, console: Console) -> bool:
@@ -253,7 +253,7 @@ def _worlds(_: argparse.Namespace) -> int:
             sys.stdout.write(f"{path.stem:14} {load(path).description}\n")
         except InputError as error:  # other ROS packages also have a folder named worlds
             sys.stderr.write(f"swarm: note: {path} is not a world file: {error.problems[0]}\n")
-    return HELD
+    return SUCCESS
 
 
 def _check(args: argparse.Namespace) -> int:
@@ -280,7 +280,7 @@ def _check(args: argparse.Namespace) -> int:
             problems += error.problems
     if problems:
         raise InputError(problems)
-    return HELD
+    return SUCCESS
 
 
 def _import(args: argparse.Namespace) -> int:
@@ -297,21 +297,21 @@ def _import(args: argparse.Namespace) -> int:
     else:
         out.write_text(text, encoding="utf-8")
         sys.stdout.write(f"{out}: written; try it with 'swarm run {out}'\n")
-    return HELD
+    return SUCCESS
 
 
 def _schema(_: argparse.Namespace) -> int:
     from swarm_consensus.cli.schema import schema  # noqa: PLC0415
 
     sys.stdout.write(json.dumps(schema(), indent=1) + "\n")
-    return HELD
+    return SUCCESS
 
 
 def _report(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.report import write_report  # noqa: PLC0415
 
     sys.stdout.write(f"{write_report(args.folder)}\n")
-    return HELD
+    return SUCCESS
 
 
 def _sweep(args: argparse.Namespace) -> int:
@@ -328,7 +328,7 @@ def _sweep(args: argparse.Namespace) -> int:
     for verdict in with_progress(runs, len(args.seeds), console):
         tally.add(verdict)
     console.print(tally.table())
-    return FAILED if tally.failed else HELD
+    return FAILED if tally.failed else SUCCESS
 
 
 def _graph(args: argparse.Namespace) -> int:
@@ -338,7 +338,7 @@ def _graph(args: argparse.Namespace) -> int:
     draw = None if args.draw is None else Path(args.draw)
     console = terminal(markup=False, emoji=False)  # node names may look like rich markup
     report(args.graph, console, seed=args.seed, tolerance=args.tolerance, draw=draw)
-    return HELD
+    return SUCCESS
 
 
 def _calibrate(args: argparse.Namespace) -> int:
@@ -367,7 +367,7 @@ def _calibrate(args: argparse.Namespace) -> int:
     sys.stdout.write(section)
     if out is not None:
         out.write_text(section, encoding="utf-8")
-    return HELD
+    return SUCCESS
 
 
 def _bench(args: argparse.Namespace) -> int:

@@ -15,8 +15,7 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.state import STOP
 from swarm_consensus.robot.states import Fix, LifeState
 from swarm_consensus.vehicles.mavlink.frames import GeoPlace
-from swarm_consensus.vehicles.mavlink.link import dialect
-from swarm_consensus.vehicles.mavlink.newer_messages import decoded
+from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import SET_MODE, FlightOrder, Request

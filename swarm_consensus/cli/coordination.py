@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.live import add_live, is_live, live_jobs, live_journal, live_locks, live_log
-from swarm_consensus.cli.parser import FAILED, HELD, Parser, day, seconds
+from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _KEYS = "key folder (default: $SWARM_KEYS, else ~/.swarm/keys)"
 
 
-def add_shared(subcommands: Any) -> None:
+def add_coordination(subcommands: Any) -> None:
     """Add the subcommands of this module."""
     log = subcommands.add_parser("log", help="show the replicated log of a run or of a running robot")
     log.set_defaults(command=_log)
@@ -140,14 +140,14 @@ def _console(args: argparse.Namespace) -> int:
         if args.operator:
             raise InputError([f"{args.world} is a finished run; omit --operator to replay it"])
         play(Path(args.world), args.address, args.port, announce)
-        return HELD
+        return SUCCESS
     check_ros("swarm console")
     from swarm_consensus.ros.station.console_node import ConsoleOptions, serve  # noqa: PLC0415 - ROS is optional
 
     keys = None if args.keys is None else Path(args.keys)
     where = find_world(args.world), args.operator, args.seal, keys, args.swarm, args.address, args.port
     serve(ConsoleOptions(*where), announce)
-    return HELD
+    return SUCCESS
 
 
 def _command(args: argparse.Namespace) -> int:
@@ -167,7 +167,7 @@ def _command(args: argparse.Namespace) -> int:
     ruling = ask_once(side, args.robot, args.wait, announce)
     if ruling is None:
         sys.stderr.write(f"swarm: no reply within {args.wait:g} s; the order may still take effect\n")
-    return HELD if ruling is not None and ruling.allowed else FAILED
+    return SUCCESS if ruling is not None and ruling.allowed else FAILED
 
 
 def _journal(args: argparse.Namespace) -> int:
@@ -181,7 +181,7 @@ def _journal(args: argparse.Namespace) -> int:
         if len(args.what) > 1:
             raise InputError([f"expected one run folder; '{args.what[1]}' is an extra argument"])
         terminal().print(journal_table(Path(args.what[0])))
-        return HELD
+        return SUCCESS
     if len(args.what) == 1:
         raise InputError(["name the files to verify: facts/NAME.sqlite of a run folder"])
     keys = None if args.keys is None else Path(args.keys)
@@ -190,7 +190,7 @@ def _journal(args: argparse.Namespace) -> int:
         sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all signatures valid'}\n")
     if keys is None and any("not signed by" in wrong for _, _, wrong in found):
         sys.stdout.write("note: used the keys of simulated robots; real robots need a key folder for --keys\n")
-    return FAILED if any(wrong for _, _, wrong in found) else HELD
+    return FAILED if any(wrong for _, _, wrong in found) else SUCCESS
 
 
 def _log(args: argparse.Namespace) -> int:
@@ -203,7 +203,7 @@ def _log(args: argparse.Namespace) -> int:
     entries = entries_table(log, args.robot)
     console.print(robots_table(log))
     console.print(entries)
-    return HELD
+    return SUCCESS
 
 
 def _locks(args: argparse.Namespace) -> int:
@@ -215,7 +215,7 @@ def _locks(args: argparse.Namespace) -> int:
     locks, console = read_locks(args.source, args.robot), terminal()
     console.print(tenures_table(locks))
     console.print(queues_table(locks))
-    return HELD
+    return SUCCESS
 
 
 def _decisions(args: argparse.Namespace) -> int:
@@ -224,7 +224,7 @@ def _decisions(args: argparse.Namespace) -> int:
 
     rows = read_decisions(args.folder)
     terminal().print(decisions_table(rows))
-    return HELD if all(row.sound for row in rows) else FAILED
+    return SUCCESS if all(row.sound for row in rows) else FAILED
 
 
 def _jobs(args: argparse.Namespace) -> int:
@@ -234,7 +234,7 @@ def _jobs(args: argparse.Namespace) -> int:
     if is_live(args):
         return live_jobs(args)
     terminal().print(jobs_table(*read_jobs(args.source, args.robot)))
-    return HELD
+    return SUCCESS
 
 
 def _keys(args: argparse.Namespace) -> int:
@@ -247,4 +247,4 @@ def _keys(args: argparse.Namespace) -> int:
     else:
         text = keys.show(folder, args.names) if args.action == "show" else keys.show_all(folder)
     sys.stdout.write(text)
-    return HELD
+    return SUCCESS
