@@ -9,7 +9,7 @@ import struct
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import lru_cache
+from functools import cache, lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -33,6 +33,8 @@ _Point, _Quaternion, _Vector3, _Pose, _Twist = (
 _UNKNOWN = np.zeros(36)  # a covariance of zeros means unknown
 _KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "text": 9, "triangles": 11}  # as in Marker.msg
 _ADD, _DELETE = 0, 2
+_STATE, _POSE_BYTES = struct.Struct("=13d"), 7 * 8  # the numbers of an odometry message; the pose comes first
+_PROBE_TIME = 2_123_456_789_987_654_321  # ns; a placeholder that occurs nowhere else in a message
 _PROBE = [(number + 1) * np.pi for number in range(13)]  # placeholders that occur nowhere else in a message
 
 
@@ -46,7 +48,10 @@ class Bag:
     def add(self, topic: str, kind: str, *, latched: bool = False) -> None:
         """Declare a topic. A player delivers the last message of a latched topic to late subscribers too."""
         qos = [_LATCHED] if latched else []
-        self._topics[topic] = self._writer.add_connection(topic, kind, typestore=_STORE, offered_qos_profiles=qos)
+        text, digest = _definition(kind)
+        self._topics[topic] = self._writer.add_connection(
+            topic, kind, msgdef=text, rihs01=digest, offered_qos_profiles=qos
+        )
 
     def write(self, topic: str, now: int, message: Any) -> None:
         """Write a message, or its serialised bytes, on a declared topic at a time, ns."""
@@ -65,6 +70,12 @@ def create(folder: Path) -> Iterator[Bag]:
             yield Bag(writer)
         for name in ("recording.mcap", "metadata.yaml"):
             (path / name).rename(folder / name)
+
+
+@cache
+def _definition(kind: str) -> tuple[str, str]:
+    """Return the definition and hash of a message type. rosbags would compute them again for each topic."""
+    return _STORE.generate_msgdef(kind, ros_version=2)[0], _STORE.hash_rihs01(kind)
 
 
 def _serialised(message: Any) -> bytes:
@@ -87,9 +98,13 @@ def _doubles(values: Sequence[float]) -> bytes:
     return struct.pack(f"={len(values)}d", *values)
 
 
+def _packed_time(now: int) -> bytes:
+    return struct.pack("=iI", *divmod(now, 1_000_000_000))
+
+
 def _stamped(head: bytes, now: int) -> bytes:
-    """Set the time, ns, of a serialised message that starts with a header, after the 4 bytes of CDR encapsulation."""
-    return head[:4] + struct.pack("=iI", *divmod(now, 1_000_000_000)) + head[12:]
+    """Set the time, ns, of a serialised message that starts with one, after the 4 bytes of CDR encapsulation."""
+    return head[:4] + _packed_time(now) + head[12:]
 
 
 def _stamp(now: int) -> Any:
@@ -101,15 +116,21 @@ def _header(now: int, frame: str) -> Any:
     return _TYPES["std_msgs/msg/Header"](_stamp(now), frame)
 
 
-def clock(now: int) -> Any:
+def clock(now: int) -> bytes:
     """Return a rosgraph_msgs/Clock for a time, ns."""
-    return _TYPES["rosgraph_msgs/msg/Clock"](_stamp(now))
+    return _stamped(_clock_template(), now)
+
+
+@cache
+def _clock_template() -> bytes:
+    return _serialised(_TYPES["rosgraph_msgs/msg/Clock"](_stamp(0)))
 
 
 def odometry(now: int, name: str, state: Sequence[float]) -> bytes:
     """Return a nav_msgs/Odometry from 13 numbers: position, orientation, and body-frame linear and angular velocity."""
     head, middle, tail = _odometry_template(name)
-    return b"".join((_stamped(head, now), _doubles(state[:7]), middle, _doubles(state[7:]), tail))
+    values = _STATE.pack(*state)
+    return b"".join((_stamped(head, now), values[:_POSE_BYTES], middle, values[_POSE_BYTES:], tail))
 
 
 @lru_cache(maxsize=4096)
@@ -137,16 +158,21 @@ def _command_template(name: str) -> list[bytes]:
     return _template(_TYPES["geometry_msgs/msg/TwistStamped"](_header(0, f"{name}/base_link"), twist), _PROBE[:6])
 
 
-def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> Any:
+def transforms(now: int, names: Sequence[str], states: Sequence[Sequence[float]]) -> bytes:
     """Return one tf2_msgs/TFMessage with the poses of all robots, so that a viewer has them all after seeking."""
-    header, transform = _header(now, WORLD), _TYPES["geometry_msgs/msg/Transform"]
-    frames = [
-        _TYPES["geometry_msgs/msg/TransformStamped"](
-            header, f"{name}/base_link", transform(_Vector3(*state[:3]), _Quaternion(*state[3:7]))
-        )
-        for name, state in zip(names, states, strict=True)
-    ]
-    return _TYPES["tf2_msgs/msg/TFMessage"](frames)
+    head, *frames = _transforms_template(tuple(names))
+    time = _packed_time(now)
+    return head + b"".join(time + frame + _doubles(state[:7]) for frame, state in zip(frames, states, strict=True))
+
+
+@lru_cache(maxsize=4)
+def _transforms_template(names: tuple[str, ...]) -> list[bytes]:
+    """Return the bytes before the first transform, and for each transform those between its time and its pose."""
+    header = _header(_PROBE_TIME, WORLD)
+    pose = _TYPES["geometry_msgs/msg/Transform"](_Vector3(*_PROBE[:3]), _Quaternion(*_PROBE[3:7]))
+    frames = [_TYPES["geometry_msgs/msg/TransformStamped"](header, f"{name}/base_link", pose) for name in names]
+    head, *parts = _serialised(_TYPES["tf2_msgs/msg/TFMessage"](frames)).split(_packed_time(_PROBE_TIME))
+    return [head, *(part[:-_POSE_BYTES] for part in parts)]
 
 
 def numbers(values: Sequence[float]) -> Any:
@@ -189,7 +215,7 @@ def swarm_markers(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: Drawn
     return head + _doubles([each for point in links.points for each in point]) + b"".join(tail)
 
 
-@lru_cache(maxsize=32)
+@lru_cache(maxsize=256)
 def _markers_template(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape, count: int) -> list[bytes]:
     probe = np.pi * np.arange(1, 3 * count + 1)
     last = marker(replace(links, points=probe.reshape(-1, 3).tolist()))

@@ -16,6 +16,8 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 import numpy as np
 
+from swarm_consensus.arrays import Array
+
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
@@ -108,6 +110,33 @@ def _legend(figure: Figure, axes: Axes) -> None:
 def tooltip(text: str) -> str:
     """Return the `gid` that makes a line show a text under the mouse pointer."""
     return _HOVER + text
+
+
+def label_points(axes: Axes, names: Sequence[str], points: Array) -> None:
+    """Name the points (n, 2) of a map whose limits are final. Each name goes to the nearest free position.
+
+    A thin line joins the name to its point. Sizes are estimated, since measuring text is slow.
+    """
+    low, high = np.array([axes.get_xlim(), axes.get_ylim()]).T
+    axes.set(xlim=(low[0], high[0]), ylim=(low[1], high[1]))
+    size = axes.bbox.size / axes.figure.dpi - (0.0, _ROW)  # inches; the legend takes a row
+    inch = float(((high - low) / size).max())  # in data units
+    angle = np.linspace(0.0, 2.0 * np.pi, 24, endpoint=False)
+    gaps = inch * np.repeat(np.arange(0.08, 1.5, 0.06), len(angle))[:, None]
+    directions = np.resize(np.column_stack([np.cos(angle), np.sin(angle)]), (len(gaps), 2))
+    centres, halves = points, np.full(points.shape, 0.05 * inch)  # occupied boxes: the markers, then the names
+    leaders: list[Array] = []
+    for name, point in zip(names, points, strict=True):
+        half = inch * np.array([_LETTER * len(name), 0.13]) / 2.0
+        ends = point + gaps * directions
+        places = ends + half * directions / np.abs(directions).max(axis=1, keepdims=True)
+        overlaps = (np.abs(places[:, None] - centres) < half + halves).all(axis=2).sum(axis=1)
+        outside = ((places - half < low) | (places + half > high)).any(axis=1)
+        best = int(np.argmin(overlaps + len(centres) * outside))
+        axes.text(places[best, 0], places[best, 1], name, fontsize=7.5, ha="center", va="center")
+        centres, halves = np.vstack([centres, places[best]]), np.vstack([halves, half])
+        leaders += [point, ends[best], np.full(2, np.nan)]
+    axes.plot(*np.array(leaders).T, color="#1a1a1a", linewidth=0.4, zorder=2.5)
 
 
 def time_axes(axes: Axes, label: str, *, from_zero: bool = True, integer: bool = False) -> None:

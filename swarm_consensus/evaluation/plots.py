@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.drawing import bars, time_axes, tooltip
+from swarm_consensus.evaluation.drawing import bars, label_points, time_axes, tooltip
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.scenario import Scenario
@@ -51,6 +51,8 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     axes.margins(0.03)
     axes.locator_params(nbins=10)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
+    if len(series["names"]) <= MOST_ON_MAP:
+        label_points(axes, series["names"].tolist(), series["path"][-1, :, :2])
 
 
 def _failed(series: Series) -> Any:
@@ -96,9 +98,6 @@ def _paths(axes: Axes, scenario: Scenario, series: Series) -> None:
     axes.plot([], [], "o", color=GREY, markerfacecolor="white", label="start")
     if failed.any():
         axes.plot(x[-1, failed], y[-1, failed], "X", color=BLACK, markersize=7, zorder=3, label="failed")
-    if len(names) <= MOST_ON_MAP:
-        for name, *end in zip(names, x[-1], y[-1], strict=True):
-            axes.text(end[0], end[1], f"\N{NO-BREAK SPACE}\N{NO-BREAK SPACE}{name}", fontsize=7.5, va="bottom")
 
 
 def _style(index: int) -> dict[str, Any]:

@@ -27,6 +27,7 @@ from swarm_consensus.evaluation.video import Film
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.folder import create_folder, logging_to, reporting_full_disk
+from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Scenario
@@ -109,19 +110,18 @@ def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, 
     """
     if options.physics == "kinematic":
         if options.gui or options.video:
-            raise InputError(
-                ["--gui shows the PyBullet world, and --video that or MuJoCo's; take --physics pybullet or mujoco"]
-            )
+            needs = "--gui needs --physics pybullet, and --video needs --physics pybullet or mujoco"
+            raise InputError([f"the kinematic world cannot be rendered: {needs}"])
         return KinematicWorld(scenario, robots)
     if options.physics == "mujoco":
         if options.gui:
-            raise InputError(["--gui shows the PyBullet world: take --physics pybullet, or --video instead of --gui"])
+            raise InputError(["--gui needs --physics pybullet; with MuJoCo, use --video instead of --gui"])
         from swarm_consensus.simulation.physics.mujoco_world import MujocoWorld  # noqa: PLC0415 - an extra
 
         return MujocoWorld(scenario, robots)
     if options.gui and sys.platform == "linux" and not os.environ.get("DISPLAY"):
         # PyBullet would exit the process without raising an exception
-        raise InputError(["--gui needs a screen, and DISPLAY is not set; --video films the world without one"])
+        raise InputError(["--gui needs a screen, and DISPLAY is not set; --video records the run without one"])
     from swarm_consensus.simulation.physics.bullet import BulletWorld  # noqa: PLC0415 - PyBullet is an extra
 
     return BulletWorld(scenario, robots, gui=options.gui)
@@ -159,11 +159,11 @@ def _run(options: Options, simulation: Simulation, folder: Path, console: Consol
     except (KeyboardInterrupt, BrokenPipeError, SystemExit) as error:  # Ctrl-C, or stdout was closed
         stopped = error
         if isinstance(error, KeyboardInterrupt):
-            console.print(f"Stopped at {simulation.time:.2f} s: the run folder is written…", highlight=False)
+            console.print(f"Stopped at {simulation.time:.2f} s: writing the run folder…", highlight=False)
         notes.append(f"interrupted at {simulation.time:.2f} s of {scenario.duration_s:g} s")
     except SwarmError as error:
         stopped = error
-        notes.append(f"given up at {simulation.time:.2f} s of {scenario.duration_s:g} s: {error}")
+        notes.append(f"aborted at {simulation.time:.2f} s of {scenario.duration_s:g} s: {error}")
     wall = progress.elapsed
     metrics = {
         "ticks": simulation.tick,
@@ -180,8 +180,9 @@ def _run(options: Options, simulation: Simulation, folder: Path, console: Consol
     series = save_series(folder, monitor, recorder.paths(), world.contacts)
     film.finish()
     disks.keep(folder / FOLDER, names)
-    recorder.write(folder, monitor.held_changes)
-    write_report(folder, (as_placed(scenario, simulation.robots), verdict, series))
+    with infrequent_collection():
+        recorder.write(folder, monitor.held_changes)
+        write_report(folder, (as_placed(scenario, simulation.robots), verdict, series))
     for note in notes:
         logger.warning(note)
     if stopped is not None:

@@ -47,7 +47,7 @@ def run_in_memory(
     rejoin_configs = agent_configs(simulation.scenario, simulation.robots, rejoin=True)
     agents = [make(config) for config in configs]
     start = time.monotonic()
-    with _interrupts() as noted, _seldom_collecting():
+    with _interrupts() as noted, infrequent_collection():
         while not simulation.done:
             inputs = simulation.begin()
             for event in simulation.events:
@@ -61,15 +61,13 @@ def run_in_memory(
 
 
 @contextmanager
-def _seldom_collecting() -> Iterator[None]:
-    """Collect garbage less often, and only among new objects: a tick allocates many objects but few cycles."""
+def infrequent_collection() -> Iterator[None]:
+    """Collect garbage less often: a run allocates many objects but few cycles."""
     before = gc.get_threshold()
     gc.set_threshold(max(before[0], 50_000) if before[0] else 0, *before[1:])
-    gc.freeze()
     try:
         yield
     finally:
-        gc.unfreeze()
         gc.set_threshold(*before)
 
 

@@ -30,7 +30,7 @@ def test_without_ros_dds_is_refused_before_anything_is_written(tmp_path: Path, m
     assert not (tmp_path / "out").exists()
 
 
-@pytest.mark.parametrize("end", [KeyboardInterrupt(), SwarmError("no robot answered")], ids=["Ctrl-C", "given up"])
+@pytest.mark.parametrize("end", [KeyboardInterrupt(), SwarmError("no robot answered")], ids=["Ctrl-C", "aborted"])
 @pytest.mark.parametrize("world", ["swap", "policy", "docks", "commanded"])
 def test_a_run_that_ends_before_its_first_tick_leaves_a_whole_folder(
     tmp_path: Path, world: str, end: BaseException
@@ -62,7 +62,7 @@ def test_ctrl_c_lets_observers_finish_the_tick(tmp_path: Path, monkeypatch: pyte
     with pytest.raises(KeyboardInterrupt):
         run(Options(world=WORLDS / "thermometer.yaml", physics="kinematic", out=tmp_path), Console(file=told))
     first, *_, last = told.getvalue().splitlines()
-    assert first == "Stopped at 0.30 s: the run folder is written…"  # at once
+    assert first == "Stopped at 0.30 s: writing the run folder…"  # at once
     assert last == f"Run folder: {tmp_path}"
     signal.signal(signal.SIGINT, before)
     assert "at 0.30 s of" in from_json((tmp_path / "verdict.json").read_bytes()).notes[0]
