@@ -37,6 +37,9 @@ $(STAMP): $(SOURCES)
 demo: $(STAMP) ## rendezvous of twelve robots with rigid-body physics, one ROS 2 process each
 	$(BIN)/swarm run worlds/rendezvous.yaml
 
+# Containers often disable the bytecode cache. Every worker and every child process would then compile all modules again.
+test slow: export PYTHONDONTWRITEBYTECODE =
+
 test: $(STAMP) ## the quick tests (under 5 minutes)
 	$(call pytest,not slow)
 

@@ -7,6 +7,7 @@ source``. With ``SWARM_CI=1``, a package that is not compiled and a skipped brow
 
 from __future__ import annotations
 
+import gc
 import importlib.util
 import inspect
 import os
@@ -61,6 +62,18 @@ def pytest_configure() -> None:
         raise pytest.UsageError("the package is not compiled: mypyc failed, or a source tree shadows the installation")
     if CI:
         import_module("aiohttp")  # without it, the browser tests would be skipped at collection
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Keep the garbage collector off the modules and test items, which are permanent and slow to scan."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.collect()
+        gc.freeze()
+        gc.enable()
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:

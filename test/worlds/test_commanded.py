@@ -106,6 +106,7 @@ def test_robots_enter_the_geofence_smoothly_and_stay_inside(honest: tuple[Verdic
     assert fence_of(witness, 20 * 30) == ["inside"] * 6
 
 
+@pytest.mark.slow
 def test_each_denied_order_has_a_reason(honest: tuple[Verdict, Witness]) -> None:
     final = {each.command: each.ruling for each in honest[1].told if each.ruling.index}
     assert {command: ruling.why for command, ruling in final.items() if not ruling.allowed} == {
@@ -115,6 +116,7 @@ def test_each_denied_order_has_a_reason(honest: tuple[Verdict, Witness]) -> None
     }
 
 
+@pytest.mark.slow
 def test_disarmed_robots_are_down_and_get_zero_commands(honest: tuple[Verdict, Witness]) -> None:
     _, witness = honest
     place, command = (np.array(each[slice(*REST)]) for each in (witness.place, witness.command))

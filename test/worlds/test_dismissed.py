@@ -74,6 +74,7 @@ def test_no_robot_follows_the_order_of_a_revoked_operator(honest: tuple[Verdict,
     assert away(witness, [0, 1, 2, 3, 4], 74.0, (3.0, 0.0)) < 1.5
 
 
+@pytest.mark.slow
 def test_each_station_receives_the_decision_and_its_reason(honest: tuple[Verdict, Witness]) -> None:
     told = honest[1].told
     final = {each.command: each.ruling for each in told if each.ruling.index}

@@ -4,16 +4,24 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 from random_scenario import Hardship, random_scenario
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.liveness import Liveness
 from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.states import Reason
+from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Expect, Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.physics.kinematic import KinematicWorld
+from swarm_consensus.simulation.record import TickRecord
 
 SPLIT = Hardship(robots=(4, 12), loss=0.3, delay=0.15, outages=0, split=14.0, duration=24.0)
 PLACES = {"a": [-3.0, 0.0], "b": [-3.0, 1.0], "c": [3.0, 0.0], "d": [3.0, 1.0], "e": [3.0, -1.0]}
@@ -64,6 +72,28 @@ def bold(config: AgentConfig) -> Agent:
 @pytest.mark.parametrize(("names", "group"), [("abcd", ["a", "b"]), ("abcde", ["a", "b"]), ("abcde", ["c", "d", "e"])])
 def test_partitioned_groups_never_collide(names: str, group: list[str]) -> None:
     assert failed(judged_run(swap(names, group), 0)) == []
+
+
+class LastTick:
+    """An observer that keeps the latest tick."""
+
+    def observe(self, path: Array) -> None: ...
+
+    def record(self, record: TickRecord) -> None:
+        self.latest = record
+
+
+def test_minority_reports_that_it_stops_for_lack_of_a_quorum() -> None:
+    scenario = replace(swap("abcde", ["a", "b"]), duration_s=15.0)  # all timeouts have expired by then
+    place_rng, run_rng = np.random.default_rng(0).spawn(2)
+    robots = place(scenario, place_rng)
+    simulation, last = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng), LastTick()
+    simulation.observers.append(last)
+    run_in_memory(simulation)
+    statuses = [status for status in last.latest.status if status is not None]
+    assert [status.reason is Reason.NO_QUORUM for status in statuses] == [True, True, False, False, False]
+    assert all("cut off with 2 of 5" in status.mode for status in statuses[:2])
+    assert np.abs(last.latest.truth.velocity[:2]).max() < 0.01  # m/s
 
 
 @pytest.mark.slow
