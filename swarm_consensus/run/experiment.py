@@ -31,8 +31,8 @@ from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle

@@ -48,7 +48,7 @@ class Witness:
         self.place.append(record.truth.position.copy())
         self.command.append(record.command.copy())
         self.status.append(record.status)
-        self.told += record.told
+        self.told += record.observed(StationReply)
 
 
 def watched(scenario: Scenario, make_agent: Callable[..., Agent] = Agent, seed: int = 0) -> tuple[Verdict, Witness]:

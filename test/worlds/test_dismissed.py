@@ -14,8 +14,8 @@ from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
@@ -36,7 +36,7 @@ class Witness:
 
     def record(self, record: TickRecord) -> None:
         self.place[record.tick] = record.truth.position[:, :2].copy()
-        self.told += record.told
+        self.told += record.observed(StationReply)
 
 
 def watched(make_agent: object, seed: int = 0) -> tuple[Verdict, Witness]:

@@ -23,8 +23,8 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Agreement, Scenario, Security
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld

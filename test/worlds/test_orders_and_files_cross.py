@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 RACE = """
 file_version: 1

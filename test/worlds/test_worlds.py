@@ -9,7 +9,7 @@ from engines import BULLET, MUJOCO
 
 from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
 
 WORLDS = sorted((Path(__file__).parents[2] / "worlds").glob("*.yaml"))
