@@ -112,31 +112,40 @@ def tooltip(text: str) -> str:
     return _HOVER + text
 
 
-def label_points(axes: Axes, names: Sequence[str], points: Array) -> None:
-    """Name the points (n, 2) of a map whose limits are final. Each name goes to the nearest free position.
+def place_labels(points: Array, sizes: Array, bounds: Array, marker: float) -> tuple[Array, Array]:
+    """Put each label at the free position nearest to its point, or where it overlaps least.
 
-    A thin line joins the name to its point. Sizes are estimated, since measuring text is slow.
+    `points` and the labels' `sizes` have shape (n, 2), `bounds` are two corners of the picture, and `marker` is the
+    radius to keep free around each point. Returns the labels' centres and the ends of their leader lines, (n, 2) each.
     """
-    low, high = np.array([axes.get_xlim(), axes.get_ylim()]).T
-    axes.set(xlim=(low[0], high[0]), ylim=(low[1], high[1]))
-    size = axes.bbox.size / axes.figure.dpi - (0.0, _ROW)  # inches; the legend takes a row
-    inch = float(((high - low) / size).max())  # in data units
     angle = np.linspace(0.0, 2.0 * np.pi, 24, endpoint=False)
-    gaps = inch * np.repeat(np.arange(0.08, 1.5, 0.06), len(angle))[:, None]
+    gaps = marker * np.repeat(np.arange(1.5, 30.0), len(angle))[:, None]
     directions = np.resize(np.column_stack([np.cos(angle), np.sin(angle)]), (len(gaps), 2))
-    centres, halves = points, np.full(points.shape, 0.05 * inch)  # occupied boxes: the markers, then the names
-    leaders: list[Array] = []
-    for name, point in zip(names, points, strict=True):
-        half = inch * np.array([_LETTER * len(name), 0.13]) / 2.0
-        ends = point + gaps * directions
-        places = ends + half * directions / np.abs(directions).max(axis=1, keepdims=True)
+    to_edge = directions / np.abs(directions).max(axis=1, keepdims=True)
+    centres, halves = points, np.full(points.shape, marker)  # occupied boxes: the markers, then the labels
+    ends = np.empty_like(points)
+    for index, half in enumerate(sizes / 2.0):
+        places = points[index] + gaps * directions + half * to_edge
         overlaps = (np.abs(places[:, None] - centres) < half + halves).all(axis=2).sum(axis=1)
-        outside = ((places - half < low) | (places + half > high)).any(axis=1)
-        best = int(np.argmin(overlaps + len(centres) * outside))
-        axes.text(places[best, 0], places[best, 1], name, fontsize=7.5, ha="center", va="center")
+        outside = ((places - half < bounds[0]) | (places + half > bounds[1])).any(axis=1)
+        best = np.argmin(overlaps + len(centres) * outside)
         centres, halves = np.vstack([centres, places[best]]), np.vstack([halves, half])
-        leaders += [point, ends[best], np.full(2, np.nan)]
-    axes.plot(*np.array(leaders).T, color="#1a1a1a", linewidth=0.4, zorder=2.5)
+        ends[index] = places[best] - half * to_edge[best]
+    return centres[len(points) :], ends
+
+
+def label_points(axes: Axes, names: Sequence[str], points: Array) -> None:
+    """Name the points (n, 2) of a map and fix its limits. Text sizes are estimated, since measuring them is slow."""
+    bounds = np.array([axes.get_xlim(), axes.get_ylim()]).T
+    axes.set(xlim=bounds[:, 0], ylim=bounds[:, 1])
+    size = np.divide(axes.bbox.size, axes.figure.dpi) - (0.0, _ROW)  # inches; the legend takes a row
+    inch = float((np.ptp(bounds, axis=0) / size).max())  # in data units
+    sizes = inch * np.array([(_LETTER * len(name), 0.13) for name in names])
+    centres, ends = place_labels(points, sizes, bounds, 0.055 * inch)
+    for name, (x, y) in zip(names, centres, strict=True):
+        axes.text(x, y, name, fontsize=7.5, ha="center", va="center", zorder=4)
+    leaders = np.stack([points, ends, np.full(points.shape, np.nan)], axis=1).reshape(-1, 2)  # one line with gaps
+    axes.plot(*leaders.T, color="#1a1a1a", linewidth=0.4, zorder=4)
 
 
 def time_axes(axes: Axes, label: str, *, from_zero: bool = True, integer: bool = False) -> None:

@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.evaluation.drawing import place_labels
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.scenery import seen_at
 from swarm_consensus.simulation.physics.world import World
@@ -64,10 +65,13 @@ class Film:
         if self._writer is not None:
             self._writer.close()
         if self._world is not None:
-            self._picture(*_STILL, self._world.truth().position).save(self._folder / "world.png")
+            self._picture(*_STILL, self._world.truth().position, spread=True).save(self._folder / "world.png")
 
-    def _picture(self, width: int, height: int, positions: Array) -> Image.Image:
-        """Render the world with the time, and with the robots' names at their positions, (n, 3) m."""
+    def _picture(self, width: int, height: int, positions: Array, *, spread: bool = False) -> Image.Image:
+        """Render the world with the time, and with the robots' names at their positions, (n, 3) m.
+
+        `spread` moves the names apart. In a video they would jump from frame to frame.
+        """
         from PIL import Image, ImageDraw, ImageFont  # noqa: PLC0415 - not needed for kinematic worlds
 
         assert self._world is not None
@@ -75,8 +79,17 @@ class Film:
         pen, font = ImageDraw.Draw(picture), ImageFont.load_default(size=height // 36)
         pen.text((8, 6), f"{self._time:.1f} s", fill=_INK, font=ImageFont.load_default(size=height // 22))
         if len(self._names) <= _MOST_NAMED:
-            for name, (x, y) in zip(self._names, seen_at(self._bounds, positions, width, height).tolist(), strict=True):
-                pen.text((x + 8, y - 16), name, fill=_INK, font=font)
+            points = seen_at(self._bounds, positions, width, height)
+            if spread:
+                sizes = np.array([(font.getlength(name) + 4, height // 32) for name in self._names])
+                centres, ends = place_labels(points, sizes, np.array([(0, 0), (width, height)]), height / 80)
+                for point, end in zip(points.tolist(), ends.tolist(), strict=True):
+                    pen.line([*point, *end], fill=_INK)
+                corners = centres - sizes / 2.0
+            else:
+                corners = np.add(points, (8, -16))
+            for name, (x, y) in zip(self._names, corners.tolist(), strict=True):
+                pen.text((x, y), name, fill=_INK, font=font)
         return picture
 
 

@@ -74,26 +74,27 @@ def test_partitioned_groups_never_collide(names: str, group: list[str]) -> None:
     assert failed(judged_run(swap(names, group), 0)) == []
 
 
-class LastTick:
-    """An observer that keeps the latest tick."""
+class Ticks(list[TickRecord]):
+    """An observer that keeps every tick."""
 
     def observe(self, path: Array) -> None: ...
 
     def record(self, record: TickRecord) -> None:
-        self.latest = record
+        self.append(record)
 
 
 def test_minority_reports_that_it_stops_for_lack_of_a_quorum() -> None:
     scenario = replace(swap("abcde", ["a", "b"]), duration_s=15.0)  # all timeouts have expired by then
     place_rng, run_rng = np.random.default_rng(0).spawn(2)
     robots = place(scenario, place_rng)
-    simulation, last = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng), LastTick()
-    simulation.observers.append(last)
+    simulation, ticks = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng), Ticks()
+    simulation.observers.append(ticks)
     run_in_memory(simulation)
-    statuses = [status for status in last.latest.status if status is not None]
+    statuses = [status for status in ticks[-1].status if status is not None]
     assert [status.reason is Reason.NO_QUORUM for status in statuses] == [True, True, False, False, False]
     assert all("cut off with 2 of 5" in status.mode for status in statuses[:2])
-    assert np.abs(last.latest.truth.velocity[:2]).max() < 0.01  # m/s
+    path = np.array([record.truth.position[:2] for record in ticks if record.time >= 5.0])
+    assert np.ptp(path, axis=0).max() < 0.05  # m; they only correct for odometry noise
 
 
 @pytest.mark.slow
