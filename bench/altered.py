@@ -32,7 +32,7 @@ from swarm_consensus.network.frame import HEADER, LONGEST, MAGIC, VERSION, Frame
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import TickInput, TickOutput
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 SEEDS = 1
 SECONDS = 12.0

@@ -20,8 +20,8 @@ from swarm_consensus.network.manifest import CHUNK, check, sign
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.scenario import Security
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.files.component import FilesComponent

@@ -16,7 +16,7 @@ from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 TARGET = Path(__file__).resolve().parents[1] / "docs" / "images" / "corridor.gif"
 STEP = 0.5  # simulated s between two frames

@@ -20,7 +20,7 @@ from rich.table import Table
 
 from swarm_consensus.run.options import Physics
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 SEEDS = 1  # default
 ROOT = Path(__file__).parents[1]

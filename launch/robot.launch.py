@@ -22,8 +22,8 @@ from launch_ros.actions import Node
 from launch_ros.parameter_descriptions import ParameterValue
 
 from swarm_consensus.errors import InputError, SwarmError, nearest
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
 
 DRIVERS = {  # executable, and an example of `connection`

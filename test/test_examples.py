@@ -11,7 +11,7 @@ import pytest
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.component import VelocityConstraint
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import dump, parse
 
 EXAMPLES = Path(__file__).parents[1] / "examples"

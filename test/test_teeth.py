@@ -8,7 +8,7 @@ import pytest
 from safety import failures, random_run
 
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
 
 WORLDS = Path(__file__).parents[1] / "worlds"

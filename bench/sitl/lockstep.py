@@ -21,9 +21,9 @@ from swarm_consensus.ros.drivers.mavlink_node import load_task
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario import CommandSpec
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.text import write
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.world import Contact, Truth

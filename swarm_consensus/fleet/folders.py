@@ -14,9 +14,9 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import PRIVATE, PUBLIC
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.takeoff import takeoff_warnings
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.identities import devices_of
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.text_file import read_text
 

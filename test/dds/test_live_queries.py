@@ -28,8 +28,8 @@ from swarm_consensus.ros.station.queries import QueryNode
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
@@ -255,7 +255,7 @@ def test_robot_is_queried_by_name_from_the_command_line(hosted: Hosted) -> None:
     assert [process.returncode for process in running] == [0, 0], told
     assert "alice" in told[1][0]
     assert "halt" in told[1][0]
-    assert "a: 4 lines, all as they were signed" in told[1][0]
+    assert "a: 4 lines, all signatures valid" in told[1][0]
     assert "d reports at" in told[0][0]
     assert "settled up to" in told[0][0]
     assert "signed by" in told[0][0]

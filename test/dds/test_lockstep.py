@@ -17,8 +17,8 @@ from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Saved
 from swarm_consensus.agreement.storage import Storage
 from swarm_consensus.network import key_files
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import secrets_of
+from swarm_consensus.scenario.reading.find import load
 
 HERE = Path(__file__).parent
 PATIENCE_S = 180  # s of wall time, for a process that should be done in a few

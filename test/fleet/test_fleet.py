@@ -17,7 +17,7 @@ from swarm_consensus.fleet.check import check
 from swarm_consensus.fleet.folders import GROUND, make
 from swarm_consensus.fleet.starter import Starting
 from swarm_consensus.network import key_files
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 
 WORLD = """
 file_version: 1

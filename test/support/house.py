@@ -7,8 +7,8 @@ import sys
 
 import numpy as np
 
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import find_world, load
 
 LOAD = """
 import sys, tempfile
