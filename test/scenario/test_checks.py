@@ -9,7 +9,7 @@ from swarm_consensus.motion.behaviours import BEHAVIOURS
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.find import find_world, load
+from swarm_consensus.scenario.reading.find import find_world, load
 
 BOW_TIE = [[0, 0], [2, 2], [2, 0], [0, 2]]
 SQUARE = [[-2, -2], [2, -2], [2, 2], [-2, 2]]

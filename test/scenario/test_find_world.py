@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.find import find_world, load, worlds
+from swarm_consensus.scenario.reading.find import find_world, load, worlds
 
 SHIPPED = Path(__file__).parents[2] / "worlds"
 
@@ -17,7 +17,9 @@ def here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.delenv("AMENT_PREFIX_PATH", raising=False)
     monkeypatch.setattr("sys.prefix", str(tmp_path / "prefix"))
     # as if the package were in the checkout, even where it is installed
-    monkeypatch.setattr("swarm_consensus.scenario.find.__file__", str(SHIPPED.parent / "package/scenario/find.py"))
+    monkeypatch.setattr(
+        "swarm_consensus.scenario.reading.find.__file__", str(SHIPPED.parent / "package/scenario/reading/find.py")
+    )
     return tmp_path
 
 

@@ -11,9 +11,9 @@ from msgspec import inspect
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Mission, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.models import model_of, speed_of_rest
 from swarm_consensus.scenario.placement import separation
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.growth import ENDS, KEPT, TIMES, grown
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.refit import with_vehicle

@@ -20,8 +20,7 @@ from swarm_consensus.scenario.checks.sortie import sortie_problems
 from swarm_consensus.scenario.checks.starts import start_problems
 from swarm_consensus.scenario.checks.systems import system_problems
 from swarm_consensus.scenario.checks.vehicles import stopping_problems, vehicle_problems
-from swarm_consensus.scenario.reading.partly import sure, without
-from swarm_consensus.scenario.reading.text import path_of
+from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.systems import shipped
 
 __all__ = ["check"]

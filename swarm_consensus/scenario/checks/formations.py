@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import separation
-from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.roster import led_by, names_of, route_named, shapes_of
 
 _TOLERANCE = 1e-9  # m, rounding tolerance

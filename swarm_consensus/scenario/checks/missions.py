@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import msgspec
 
 from swarm_consensus.errors import nearest
-from swarm_consensus.motion.laws import maker_of
+from swarm_consensus.motion.behaviours.loading import maker_of
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.scenario import Mission, Scenario

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.vehicles import rounded_up
 from swarm_consensus.scenario.models import fastest, model_of
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import link_length, separation
-from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.roster import names_of
 
 PHYSICS_HZ = 240

@@ -10,7 +10,7 @@ from swarm_consensus.robot.odometry_checks import DEADMAN_S
 from swarm_consensus.robot.vehicle import LEASH, VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.reading.partly import sure
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import names_of
 
 MOST_ROBOTS = 256  # a frame has one byte for the robot index

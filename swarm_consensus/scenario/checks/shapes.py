@@ -9,7 +9,7 @@ import shapely
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of, models_of
-from swarm_consensus.scenario.reading.partly import sure
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import led_by, shapes_of
 
 

@@ -14,6 +14,7 @@ from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
     PlacedRobot,
     crowding_problems,
@@ -26,7 +27,6 @@ from swarm_consensus.scenario.placement import (
     stand,
     start_links,
 )
-from swarm_consensus.scenario.reading.partly import sure
 from swarm_consensus.scenario.resilience import liar_problems
 
 _TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid

@@ -15,8 +15,8 @@ from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.models import fastest, model_of, speed_of_rest
+from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import room
-from swarm_consensus.scenario.reading.partly import sure
 
 _MAX_YAW_RATE = 20.0  # rad/s, about three turns per second: no real vehicle is faster
 _TOLERANCE = 1e-9  # m, rounding tolerance

@@ -9,7 +9,8 @@ from swarm_consensus.agreement.raft.membership import advice, members
 from swarm_consensus.agreement.raft.settings import LARGEST_MESSAGE
 from swarm_consensus.scenario import Agreement, Permits, Scenario, Squads
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.shared_log.configuration import log_config_of, mesh_of
+from swarm_consensus.systems.charging.configuration import permits_of
+from swarm_consensus.systems.shared_log.configuration import mesh_of
 from swarm_consensus.systems.shared_log.log_node import SESSION
 from swarm_consensus.systems.squads.ledger import SQUAD, Adopt, pack
 from swarm_consensus.systems.squads.logs import AROUND
@@ -97,12 +98,10 @@ def _tour_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
 
 def _state_size(scenario: Scenario, count: int) -> int:
     """Return an upper bound on the size of the entry that adopts a global state, bytes."""
-    log, large = log_config_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
+    log, docks, large = scenario.agreement, permits_of(scenario), 2**32 - 1  # bounds Unix times and barrier numbers
     if log is None:
         return 0
-    resources = (
-        len(log.locks) + len(log.jobs) + len(log.conditions) + (0 if log.permits is None else len(log.permits.queues))
-    )
+    resources = len(log.locks) + len(log.jobs) + (0 if docks is None else len(docks.queues))
     titles = (Title(255, large, large),) * resources
     here = tuple(range(count // 4))
     state = GlobalState(large, large, bytes(count), titles, (large,) * resources, here, bytes(32))
