@@ -103,6 +103,11 @@ def test_goal_behind_walls_needs_a_passage_as_wide_as_the_robot(gap: float, prob
     assert goal_problems(goals=goals, obstacles=low, radio={"range_m": 9}, robots=flying) == []
 
 
+def test_start_outside_the_geofence_is_not_blamed_on_the_goal() -> None:
+    (problem,) = goal_problems(robots=[rover("a", 4, 0), rover("b", 6, 0)])
+    assert problem.startswith("robots[1]: 'b' starts outside the geofence")
+
+
 def test_rover_goals_closer_than_the_separation_are_rejected() -> None:
     (problem,) = goal_problems(0.05, goals={"a": [0, 0], "b": [0.2, 0]})
     assert "the goals of 'a' and 'b' are 0.20 m apart, and the minimum separation is 0.72 m" in problem

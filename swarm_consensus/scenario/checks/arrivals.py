@@ -133,7 +133,7 @@ def _base_end(scenario: Scenario) -> list[_End]:
 def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
     """Report goals that are too near a wall or the fence, or that no path leads to."""
     parts = {model: free_regions(scenario, model) for model in {end.model for end in ends}}
-    checked = set()
+    fence, checked = shapely.Polygon(fence_corners(scenario.bounds_m)), set()
     for end in ends:
         if (end.vehicle, end.start, end.goal) in checked:
             continue
@@ -147,6 +147,8 @@ def _wall_problems(scenario: Scenario, ends: Sequence[_End]) -> Iterator[str]:
                 "clearance; move the goal"
             )
             continue
+        if not fence.intersects(end.start):
+            continue  # the start is at fault, and is reported elsewhere
         wide = f"no path that is {2 * needed:.2f} m wide, as a {end.vehicle} needs; move the goal or widen a passage"
         if all(part.distance(end.start) > end.model.reach for part in near):
             yield f"{goal}, is unreachable: there is {wide}"

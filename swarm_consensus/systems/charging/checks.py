@@ -30,6 +30,7 @@ from swarm_consensus.systems.charging.reserve import AWAY, SLACK, leave_s, reser
 
 MOST = 256  # docks with claims, since a reply identifies its dock in one byte
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
+_RETIME = "adjust lease_s, renew_s or delay_s"
 _EXPECTATIONS = ("over_places", "stale_charges", "permit_back_s", "claim_back_s", "tours_done")
 
 
@@ -91,7 +92,7 @@ def _permit_problems(scenario: Scenario, agreement: Agreement, given: Permits) -
         yield from _leave_problems(scenario, "agreement.permits", given, lease)
     except SettingsError as error:
         for problem in error.problems:
-            yield f"agreement.permits has infeasible timing, in ticks of 1/{rate} s: {problem}"
+            yield f"agreement.permits has infeasible timing, in ticks of 1/{rate} s: {problem}; {_RETIME}"
     if scenario.expect.tours_done is not None and not given.tours:
         yield "expect.tours_done is given, but agreement.permits.tours is missing"
     queues, robots = [dock.name for dock in scenario.docks], robot_names(scenario)
@@ -124,7 +125,7 @@ def _claim_problems(scenario: Scenario, given: Claims) -> Iterator[str]:
         yield from _leave_problems(scenario, "claims", given, lease)
     except SettingsError as error:
         for problem in error.problems:
-            yield f"claims has infeasible timing, in ticks of 1/{rate} s: {problem}"
+            yield f"claims has infeasible timing, in ticks of 1/{rate} s: {problem}; {_RETIME}"
     others = {*robot_names(scenario), *(operator.name for operator in scenario.operators)}
     for index, dock in enumerate(scenario.docks):
         key = dock_device(dock.name)

@@ -134,7 +134,8 @@ def _setting_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]
         settings_of(agreement, rate).validate()
     except SettingsError as error:
         for problem in error.problems:
-            yield f"agreement has infeasible timing, in ticks of 1/{rate} s: {problem}"
+            repair = "adjust election_s, heartbeat_s or delay_s"
+            yield f"agreement has infeasible timing, in ticks of 1/{rate} s: {problem}; {repair}"
     try:
         mesh_of(scenario, agreement).validate()
     except InputError as error:
