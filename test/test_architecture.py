@@ -1,4 +1,4 @@
-"""The house: imports point one way, and what is optional is only imported where it is used."""
+"""Imports point one way, and optional dependencies are imported only where they are used."""
 
 from __future__ import annotations
 
@@ -6,16 +6,18 @@ import ast
 import subprocess
 import sys
 from collections import Counter
-from collections.abc import Iterator
-from graphlib import TopologicalSorter
+from collections.abc import Iterable, Iterator, Mapping
+from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
 import pytest
 from house import loaded
 
+from swarm_consensus.moved import MOVED, successor
+
 ROOT = Path(__file__).parents[1] / "swarm_consensus"
-# each room may use those on a lower floor, and itself
-FLOORS = [
+# Each top-level package may import itself and those in a lower layer.
+LAYERS = [
     {"compiled", "errors", "installed", "arrays", "geodesy", "plugins", "moved"},
     {"graph", "network"},
     {"consensus", "motion", "agreement", "optimization"},
@@ -30,12 +32,20 @@ FLOORS = [
     {"runner"},
     {"cli"},
 ]
-FLOOR = {room: number for number, rooms in enumerate(FLOORS) for room in rooms}
+LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}
+CYCLIC = {"agreement", "scenario", "systems"}  # folders whose subfolders still import each other
 CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
 
 
 def modules() -> list[Path]:
     return sorted(ROOT.rglob("*.py"))
+
+
+def module_name(path: Path) -> str:
+    return ".".join(path.relative_to(ROOT.parent).with_suffix("").parts).removesuffix(".__init__")
+
+
+PATHS = {module_name(path): path for path in modules()}
 
 
 def imported(path: Path) -> Iterator[str]:
@@ -45,32 +55,32 @@ def imported(path: Path) -> Iterator[str]:
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module:
             yield node.module
-            if node.module == "swarm_consensus":
-                yield from (f"swarm_consensus.{alias.name}" for alias in node.names)
+            names = (f"{node.module}.{alias.name}" for alias in node.names)
+            yield from (name for name in names if node.module == "swarm_consensus" or name in PATHS)
 
 
-def room_of(path: Path) -> str:
+def package_of(path: Path) -> str:
     return path.relative_to(ROOT).parts[0].removesuffix(".py")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", modules(), ids=lambda path: str(path.relative_to(ROOT)))
-def test_no_arrow_points_up_or_sideways(path: Path) -> None:
-    room = room_of(path)
-    if room in ("__init__",):
+def test_packages_import_only_from_lower_layers(path: Path) -> None:
+    package = package_of(path)
+    if package in ("__init__",):
         return
     for name in imported(path):
-        package, _, rest = name.partition(".")
+        top, _, rest = name.partition(".")
         other = rest.partition(".")[0]
-        if package != "swarm_consensus" or other in ("", "__version__", room):
+        if top != "swarm_consensus" or other in ("", "__version__", package):
             continue
-        assert FLOOR[other] < FLOOR[room] or (FLOOR[other] == 0), f"{path} imports {name}"
+        assert LAYER[other] < LAYER[package] or (LAYER[other] == 0), f"{path} imports {name}"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", modules(), ids=lambda path: str(path.relative_to(ROOT)))
 def test_the_core_has_no_clock_no_socket_and_no_global_randomness(path: Path) -> None:
-    if room_of(path) in CORE:
+    if package_of(path) in CORE:
         names = {name.partition(".")[0] for name in imported(path)}
         assert not names & {"time", "datetime", "random", "socket", "threading", "asyncio", "subprocess"}
 
@@ -80,6 +90,56 @@ def test_the_files_of_the_robot_have_no_import_cycle() -> None:
     for path in (ROOT / "robot").glob("*.py"):
         graph[f"swarm_consensus.robot.{path.stem}"] = set(imported(path))
     assert len(list(TopologicalSorter(graph).static_order())) >= len(graph) > 30  # raises CycleError
+
+
+def folder_cycle(imports: Mapping[Path, Iterable[Path]], parent: Path) -> list[str]:
+    """Return an import cycle among the subfolders of `parent` and its own files, which count as one node; or [].
+
+    A subfolder includes everything below it. The files at the top of the package are separate nodes, as in `LAYERS`.
+    """
+
+    def node(path: Path) -> str:
+        first, *rest = path.relative_to(parent).parts
+        return first if rest or parent == ROOT else "."
+
+    graph: dict[str, set[str]] = {}
+    for path, targets in imports.items():
+        if parent in path.parents:
+            inside = {node(target) for target in targets if parent in target.parents}
+            graph.setdefault(node(path), set()).update(inside - {node(path)})
+    try:
+        TopologicalSorter(graph).prepare()
+    except CycleError as error:
+        return list(error.args[1])
+    return []
+
+
+@pytest.mark.parametrize(
+    ("imports", "nodes"),
+    [
+        ({"a.py": "x/b.py", "x/b.py": "y/c.py"}, set()),
+        ({"a.py": "x/b.py", "x/b.py": "c.py"}, {".", "x"}),
+        ({"x/a.py": "y/b.py", "y/deep/c.py": "x/d.py"}, {"x", "y"}),
+    ],
+)
+def test_a_folder_cycle_is_found_although_no_files_form_one(imports: dict[str, str], nodes: set[str]) -> None:
+    parent = ROOT / "example"
+    assert set(folder_cycle({parent / one: [parent / other] for one, other in imports.items()}, parent)) == nodes
+
+
+@pytest.mark.slow
+def test_folders_have_no_import_cycle_at_any_depth() -> None:
+    files = [path for path in modules() if path != ROOT / "__init__.py"]  # it re-exports names from all layers
+    imports = {path: [PATHS[name] for name in imported(path) if name in PATHS] for path in files}
+    cycles = {
+        str(parent.relative_to(ROOT)): folder_cycle(imports, parent) for parent in {path.parent for path in files}
+    }
+    assert {parent: cycle for parent, cycle in cycles.items() if cycle and parent not in CYCLIC} == {}
+
+
+@pytest.mark.slow
+def test_every_old_path_leads_to_a_module() -> None:
+    assert [old for old in MOVED if successor(f"swarm_consensus.{old}") not in PATHS] == []
 
 
 def test_the_top_level_names_load_on_first_use() -> None:
@@ -102,19 +162,19 @@ def test_each_class_has_a_name_of_its_own() -> None:
 
 
 @pytest.mark.parametrize("world", ["rendezvous", "docks", "captured"])
-def test_a_robot_loads_neither_a_simulator_nor_a_judge(world: str) -> None:
-    rooms = {name.split(".")[1] for name in loaded(world) if "." in name}
-    assert "robot" in rooms
-    assert not rooms & {"simulation", "evaluation", "cli"}
-    assert ("systems" in rooms) == (world != "rendezvous")
+def test_a_robot_loads_neither_a_simulator_nor_an_evaluator(world: str) -> None:
+    packages = {name.split(".")[1] for name in loaded(world) if "." in name}
+    assert "robot" in packages
+    assert not packages & {"simulation", "evaluation", "cli"}
+    assert ("systems" in packages) == (world != "rendezvous")
 
 
-def importable_without(module: str, rooms: list[str]) -> str:
-    """Import all modules of some rooms in a fresh Python in which one package can't be found."""
+def importable_without(module: str, packages: list[str]) -> str:
+    """Import all modules of some packages in a fresh interpreter in which `module` is missing."""
     names = [
-        ".".join(("swarm_consensus", *path.relative_to(ROOT).with_suffix("").parts)).removesuffix(".__init__")
+        module_name(path)
         for path in modules()
-        if room_of(path) in rooms
+        if package_of(path) in packages
         and not path.name.startswith(("bullet", "bodies", "mujoco"))
         and path.name != "__main__.py"
     ]
@@ -134,5 +194,5 @@ for name in {names!r}:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("module", ["rclpy", "pybullet", "mujoco"])
-def test_everything_but_its_own_room_imports_without(module: str) -> None:
+def test_everything_but_its_own_package_imports_without(module: str) -> None:
     assert importable_without(module, [*CORE, "run", "cli"]) == ""
