@@ -10,7 +10,7 @@ from swarm_consensus.systems.shared_log.live import Call, flaw
 SHOWN = 50  # number of rulings shown
 
 
-def told_journal(done: Call) -> dict[str, Any]:
+def journal_for_page(done: Call) -> dict[str, Any]:
     """Return the queried robot's newest rulings, newest first, and the reason why its journal is invalid, or ''."""
     lines, rate = rulings(done.asker.lines), done.scenario.control.rate_hz
     return {

@@ -124,7 +124,7 @@ class OrderBook:
             if ruling.index:
                 self._sent = None
 
-    def look(self, status: Mapping[int, Status]) -> None:
+    def update(self, status: Mapping[int, Status]) -> None:
         """Record which robots report that they have executed each order."""
         for robot, report in status.items():
             entries = set() if report.orders is None else {each.index for each in report.orders.obeyed}

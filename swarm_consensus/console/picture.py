@@ -35,7 +35,7 @@ class SwarmPicture:
         self._maintained: list[frozenset[int]] = [frozenset()] * count
         self._parts: tuple[tuple[int, ...], list[int]] = ((), [])
         self.status: dict[int, Status] = {}
-        self._told: dict[int, float] = {}  # s, arrival of each robot's last status
+        self._status_at: dict[int, float] = {}  # s, arrival of each robot's last status
 
     def take_frame(self, frame: Frame, now: float) -> None:
         """Update from an authenticated frame."""
@@ -51,7 +51,7 @@ class SwarmPicture:
     def take_status(self, name: str, status: Status, now: float) -> None:
         if name in self.names:
             robot = self.names.index(name)
-            self.status[robot], self._told[robot] = status, now
+            self.status[robot], self._status_at[robot] = status, now
 
     def is_silent(self, now: float) -> bool:
         """Return whether no frame has arrived for `SILENT_S`."""
@@ -100,15 +100,15 @@ class SwarmPicture:
             self._parts = key, found
         return self._parts[1]
 
-    def told(self, now: float) -> list[dict[str, Any] | None]:
+    def statuses(self, now: float) -> list[dict[str, Any] | None]:
         """Return each robot's status for the list beside the map; None for a robot that has not sent one."""
         return [
-            None if robot not in self.status else _told(self.status[robot], now - self._told[robot])
+            None if robot not in self.status else _for_page(self.status[robot], now - self._status_at[robot])
             for robot in range(len(self.names))
         ]
 
 
-def _told(status: Status, age: float) -> dict[str, Any]:
+def _for_page(status: Status, age: float) -> dict[str, Any]:
     return {
         "age": round(age, 1),
         "state": status.state.value,

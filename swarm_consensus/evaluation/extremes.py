@@ -35,7 +35,7 @@ class PairBound:
         self._names, self._step, self._sign = names, step, -1.0 if longer else 1.0
         self._bound = -np.inf if bound is None else self._sign * bound - ROUND_OFF
 
-    def look(self, moves: Stretch, period: NDArray[np.intp], ends: Ends, since: int) -> list[float]:
+    def update(self, moves: Stretch, period: NDArray[np.intp], ends: Ends, since: int) -> list[float]:
         """Check e pairs, each in one control period of a stretch that begins after `since` physics steps.
 
         Return the worst distance of each period, m. A period without pairs gives inf, or 0 for an upper bound.

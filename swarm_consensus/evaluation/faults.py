@@ -25,4 +25,4 @@ class FaultJudge(Judge):
 
     def notes(self) -> Iterator[str]:
         for words, (name, time) in list(self._found.items())[:MOST]:
-            yield f"{name} stood at {time:.2f} s: {words}"
+            yield f"{name} stopped at {time:.2f} s: {words}"

@@ -198,7 +198,7 @@ class Monitor:
         series, living = self.series, self._graph.living
         position = np.array([record.truth.position for record in records])
         seen = moments(position)
-        lambda2, parts = self._graph.look(seen, near_pairs(self._pairs, seen, self.scenario.radio.range_m))
+        lambda2, parts = self._graph.update(seen, near_pairs(self._pairs, seen, self.scenario.radio.range_m))
         times = [record.time for record in records]
         series.time += times
         series.lambda2 += lambda2.tolist()
@@ -212,7 +212,7 @@ class Monitor:
         series.goal += [*self._goal_distances(position, sent)]
         series.formation += [self.formation_error(*each) for each in zip(position, times, strict=True)]
         series.active += [_kinds(record) for record in records]
-        self.motion.look(position[:, living], np.array([record.truth.velocity for record in records])[:, living])
+        self.motion.update(position[:, living], np.array([record.truth.velocity for record in records])[:, living])
         self.status, self.radio = records[-1].status, dict(records[-1].radio)
 
     def _check_steps(self, paths: Sequence[Array], holding: Sequence[Ends]) -> Iterator[tuple[float, float]]:
@@ -220,10 +220,10 @@ class Monitor:
         moves, travelled = stretch(self.last, paths)
         near = near_pairs(self._pairs, moves, self.scenario.radio.range_m)
         since = self.steps
-        apart = self.separation.look(moves, *moves.closest(near), since)
+        apart = self.separation.update(moves, *moves.closest(near), since)
         period = np.repeat(np.arange(len(paths)), [ends.shape[1] for ends in holding])
         held = np.concatenate(holding, axis=1)
-        links = self.link.look(moves, period, held, since)
+        links = self.link.update(moves, period, held, since)
         self._check_sight(moves, period, held)
         whole, split = self._graph.watch(moves, near)
         self.connected_steps += whole

@@ -21,7 +21,7 @@ class MotionRecord:
     cohesion: list[float] = field(default_factory=list)  # m, radius
     energy: list[float] = field(default_factory=list)  # planar lattice deviation energy; empty without a lattice
 
-    def look(self, position: Array, velocity: Array) -> None:
+    def update(self, position: Array, velocity: Array) -> None:
         """Append t ticks of the live robots' positions and velocities, (t, n, 3), in m and m/s."""
         self.order += order(velocity).tolist()
         self.polarisation += polarisation(velocity).tolist()

@@ -28,7 +28,7 @@ class RadioGraph:
         self._tree: Ends | None = None  # spanning tree that was intact at the last check, if one is known
         self._part: NDArray[np.intp] | None = None  # component of each robot, if the last check found a partition
 
-    def look(self, seen: Stretch, near: Ends) -> tuple[Array, NDArray[np.int_]]:
+    def update(self, seen: Stretch, near: Ends) -> tuple[Array, NDArray[np.int_]]:
         """Return the algebraic connectivity and the number of components at k instants, shape (k,) each.
 
         `near` must contain every pair of live robots that may be in range at one of them.

@@ -191,20 +191,20 @@ def _arrived(scenario: Scenario, monitor: Monitor) -> Expectation:
         return Expectation("arrived_within_m", bound, "no robot alive", False)
     worst = np.unravel_index(np.nanargmax(judged), judged.shape)
     value = f"{judged[worst]:.3f} m"
-    ordered = ", sent there by an order," if monitor.sent.get(int(worst[1])) else ""
+    ordered = ", whose goal was set by an order," if monitor.sent.get(int(worst[1])) else ""
     detail = f"{monitor.names[worst[1]]}{ordered} at {when[worst[0]]:.2f} s"
     away = judged > within + ROUND_OFF  # failed robots (NaN) need not arrive
     if not away.any():
         return Expectation("arrived_within_m", bound, value, True, detail)
     first = int(away.any(axis=1).argmax())
     names = ", ".join(monitor.names[index] for index in np.flatnonzero(away[first]))
-    detail = f"at {when[first]:.2f} s not {names}; farthest {detail}{_held_up(monitor.status[worst[1]])}"
+    detail = f"at {when[first]:.2f} s not arrived: {names}; farthest {detail}{_held_up(monitor.status[worst[1]])}"
     return Expectation("arrived_within_m", bound, value, False, detail)
 
 
 def _held_up(status: Status | None) -> str:
     """Return what blocks a robot at the end, according to its status."""
-    return f", held up by: {status.held_up_by}" if status is not None and status.held_up_by else ""
+    return f", blocked by: {status.held_up_by}" if status is not None and status.held_up_by else ""
 
 
 def _judged(scenario: Scenario, times: Array) -> NDArray[np.bool_]:

@@ -11,7 +11,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
     """Return one sentence for each guarantee that the scenario gives up."""
     notes = []
     if not scenario.control.redundancy:
-        what = "no link was kept, and that the swarm stays one network was not guaranteed"
+        what = "no links are maintained, so connectivity is not guaranteed"
         notes.append(f"control.redundancy is 0: {what}")
     control = scenario.control
     for index, each in enumerate(scenario.radio.partitions):

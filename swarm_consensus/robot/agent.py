@@ -283,7 +283,7 @@ class Agent:
             here=here,
             moves=self._velocity,
             neighbours=neighbours,
-            view=neighbours.look(here.numbers, tick, self._body.tail),
+            view=neighbours.view_from(here.numbers, tick, self._body.tail),
             odometry=odometry,
             notes=notes,
             active=self._active,
@@ -366,7 +366,7 @@ class Agent:
         away = "" if vehicle.hold is None else vehicle.hold.text
         body.uncontrolled = sortie.uncontrolled or not self._started
         if column is None:
-            self._reference = body.look(away, pose, self._reference, self._geofence.band[0], sortie.unpowered)
+            self._reference = body.update(away, pose, self._reference, self._geofence.band[0], sortie.unpowered)
         else:
             top = 0.0 if vehicle.is_lost else sortie.top  # without a position it does not take off
             self._reference = body.occupy(away, pose, self._reference, top, column)
@@ -389,7 +389,7 @@ class Agent:
         sortie.observe(context, unfit, self._cut_off, None if self._roll_call.out else self._unacknowledged())
         if self._reserves and not sortie.reserves and not self._body.away:
             self._reference = self._body.retract(self._reference)
-            neighbours.look(self._reference.numbers, context.tick, self._body.tail)
+            neighbours.view_from(self._reference.numbers, context.tick, self._body.tail)
         self._reserves = sortie.reserves
         self._safety.keep(self._geofence.wall, (-math.inf, band[1]) if sortie.passes_floor else band)
         gives_way = bool(neighbours.uncertain) and not self._reserves
@@ -604,7 +604,7 @@ class Agent:
         beacon.held, beacon.anchor, beacon.pushing = neighbours.links.bitmap, neighbours.links.anchor, decision.pushing
         beacon.stays = self._deadlock.announcement(tick, self._velocity)
         here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
-        own = (*self._body.told(beacon), *here, *come)
+        own = (*self._body.annotate(beacon), *here, *come)
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)

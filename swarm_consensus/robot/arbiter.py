@@ -66,7 +66,7 @@ class BehaviourArbiter:
 
     def observe(self, context: TickContext) -> None:
         """Update the path planner, and clear this robot's yield request."""
-        self._planner.look(context)
+        self._planner.update(context)
         self.calls.words = None
 
     def preferred(self, context: TickContext) -> PreferredVelocity:

@@ -53,7 +53,7 @@ class Body:
     @property
     def room(self) -> float:
         """Extra tracking error that the other robots must allow for, m."""
-        return self._stray.told
+        return self._stray.advertised
 
     @property
     def berth(self) -> float:
@@ -94,7 +94,7 @@ class Body:
         """Give up a column that was reserved for a landing, and return the setpoint."""
         return reference if self.tail is None else _point(self.tail)
 
-    def look(self, away: str, pose: VehiclePose | None, reference: Point, floor: float, carried: bool) -> Point:
+    def update(self, away: str, pose: VehiclePose | None, reference: Point, floor: float, carried: bool) -> Point:
         """Check the tracking error, and return the setpoint. It moves with a vehicle that is not under control.
 
         Parameters
@@ -127,9 +127,11 @@ class Body:
             away_by = self._off_segment(pose.position, head, False)
         self.off = carried_off(away_by, self._config) if away_by > self._farthest else None
         if not carried:
-            self._stray.look(off)
+            self._stray.update(off)
             if self._stray.jumped and not self.off:
-                words = f"odometry jumped by {self._stray.jumped:.2f} m: stands until its reference is there"
+                words = (
+                    f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
+                )
                 self.off = Off(words, regains=True)
         return reference
 
@@ -167,7 +169,7 @@ class Body:
         """Limit the change from the velocity `before` to `asked`, m/s, to what the body can follow."""
         return eased(self.traits, asked, before, self._period)
 
-    def told(self, beacon: DecodedFrame) -> tuple[Raw, ...]:
+    def annotate(self, beacon: DecodedFrame) -> tuple[Raw, ...]:
         """Return the frame message with the tail; none for a vehicle without inertia."""
         if self.tail is None:
             return ()

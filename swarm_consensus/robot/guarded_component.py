@@ -59,7 +59,7 @@ class PartAdapter(SystemComponent):
             return ()
         data = msgspec.msgpack.encode(payload)
         if len(data) > MESSAGE_BYTES:
-            raise PluginError(f"system {self._name} says {len(data)} bytes, must be at most {MESSAGE_BYTES}")
+            raise PluginError(f"system {self._name} sends {len(data)} bytes, must be at most {MESSAGE_BYTES}")
         return (packed(Note(self._topic, Raw(data))),)
 
     def status(self) -> Any:
@@ -203,4 +203,4 @@ def guarded_component(system: Any, robot: RobotContext) -> GuardedComponent | No
         component = system.component(robot)
         return None if component is None else GuardedComponent(system.name, component)
     except Exception as error:
-        raise PluginError(f"system {system.name} can't be made: {where(error)}") from error
+        raise PluginError(f"system {system.name} cannot create its component: {where(error)}") from error

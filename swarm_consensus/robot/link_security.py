@@ -27,7 +27,7 @@ class LinkSecurity:
         if trust is None or trust.seal == "none":
             return
         if secrets is None:
-            raise KeyFault(f"frames are sealed by '{trust.seal}', and this robot was given no key")
+            raise KeyFault(f"security.seal is '{trust.seal}', but this robot has no key")
         prove = (
             seal.by_identity(secrets.key, trust.swarm)
             if trust.seal == "identity"

@@ -135,7 +135,7 @@ class PathPlanner:
             guidance.prepare(task.goal)
         return guidance
 
-    def look(self, context: TickContext) -> None:
+    def update(self, context: TickContext) -> None:
         """Update the lost robots once per second, since a new map is expensive.
 
         In the open a robot slides past one lost robot, but it can get stuck between several.

@@ -235,7 +235,7 @@ class Neighbours:
         if self.places.walks[robot] != FOR_EVER:
             self.places.walks[robot] = self._walk_of(int(robot))
 
-    def look(self, reference: Vector, tick: int, tail: Array | None = None) -> View:
+    def view_from(self, reference: Vector, tick: int, tail: Array | None = None) -> View:
         """Update the links and return where the others may be during this tick.
 
         A robot that was silent for too long is lost, and its link is dropped. Other links change at the end of an epoch

@@ -48,14 +48,14 @@ def astray(odometry: Odometry, config: AgentConfig) -> str:
     (x, y, z), start = odometry.position.tolist(), config.start
     tolerance = start_tolerance(config.vehicle.reach, config.vehicle.localisation[0])
     if start is not None and math.dist((x, y), start[:2]) > tolerance:
-        return f"odom says {x:.1f}, {y:.1f}, the scenario {start[0]:.1f}, {start[1]:.1f}"
+        return f"odom says {x:.1f}, {y:.1f}, the world file {start[0]:.1f}, {start[1]:.1f}"
     if start is not None and config.heading is not None:
         faces = heading_of(odometry.orientation)
         if abs(math.remainder(faces - config.heading, 2.0 * math.pi)) > TURNED:
-            return f"odom says it faces {faces:.1f} rad, the scenario {config.heading:.1f}"
+            return f"odom says it faces {faces:.1f} rad, the world file {config.heading:.1f}"
     highest = config.altitude[1] if start is None else float(start[2])
     if config.vehicle.dims == 3 and not -ASTRAY <= z <= highest + ASTRAY:
-        return f"odom says {z:.1f} m up, the scenario {'at most ' if start is None else ''}{highest:.1f}"
+        return f"odom says {z:.1f} m up, the world file {'at most ' if start is None else ''}{highest:.1f}"
     return ""
 
 
@@ -85,5 +85,5 @@ def carried_off(away: float, config: AgentConfig) -> Off | None:
     if away <= farthest(config.vehicle.reach):
         return None
     if not config.vehicle.trails:
-        return Off(f"{away:.1f} m off its reference: bring it back, or start it anew")
-    return Off(f"{away:.1f} m off its reference: stands until that is there", regains=True)
+        return Off(f"{away:.1f} m off its reference: bring it back, or restart its node")
+    return Off(f"{away:.1f} m off its reference: stopped until the setpoint is back at the vehicle", regains=True)

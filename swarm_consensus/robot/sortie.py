@@ -36,7 +36,7 @@ _NOT_LANDING: Final = ON_GROUND | {LifeState.PILOT, LifeState.LANDED}
 _HALTED: Final = Hold(Reason.HALTED, "halted")
 _AT_HOME: Final = Hold(Reason.ORDERED_DOWN, "at home: waits for an order to resume")
 _RELEASED: Final = Hold(Reason.ORDERED_DOWN, "lands")
-_UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it hears a majority")
+_UNCONFIRMED: Final = Hold(Reason.NO_QUORUM, "waits above its take-off point until it is in contact with a majority")
 
 
 class SortieControl:

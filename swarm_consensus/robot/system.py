@@ -99,6 +99,10 @@ class System:
         """Return an evaluator, `swarm_consensus.evaluation.judge.Judge`, for a run with these robots, or None."""
         return None
 
+    def summary(self, scenario: Any) -> Iterable[str]:
+        """Return phrases for the line that describes the world at the top of the report."""
+        return ()
+
     def pictures(self, scenario: Any, series: Mapping[str, Any]) -> tuple[str, Sequence[Any]]:
         """Return a heading for the report, and for each plot a caption and a function that draws on matplotlib axes."""
         return "", ()
@@ -123,6 +127,6 @@ class System:
 
     def judges(self, scenario: Any, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Iterable[Any]:
         """Return the system's evaluators. They may report events through ``tell(time_s, text)``."""
-        label = f"the judge of system {self.name}"
+        label = f"the evaluator of system {self.name}"
         judge = guarded(label, self.judge)(scenario, tuple([robot.name for robot in robots]))
         return () if judge is None else [guard(label, judge)]

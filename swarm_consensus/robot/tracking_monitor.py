@@ -37,7 +37,7 @@ class TrackingMonitor:
         self.room = 0.0  # m, largest excess so far, not counting jumps
         self.jumped = 0.0  # m, size of a jump beyond the bound, until the body is within it again
 
-    def look(self, off: float) -> None:
+    def update(self, off: float) -> None:
         """Update with the distance from the body's centre to its segment, m."""
         if off <= self._bound:
             self.jumped = 0.0
@@ -50,6 +50,6 @@ class TrackingMonitor:
             self.room = min(max(self.room, math.ceil(self.beyond / GRAIN) * GRAIN), self._most)
 
     @property
-    def told(self) -> float:
+    def advertised(self) -> float:
         """The extra tracking error to report now, m."""
         return max(self.room, min(self.beyond, self._most))

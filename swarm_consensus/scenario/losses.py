@@ -12,10 +12,10 @@ def losses(scenario: Scenario) -> Iterator[str]:
     """Yield one warning per consequence. Robots that restart do not count."""
     names, leader, deaths = robot_names(scenario), scenario.mission.leader, deaths_of(scenario)
     if leader is not None and names.index(leader) in deaths:
-        yield f"{leader}, which alone knows the goal, dies for good at {deaths[names.index(leader)]:g} s"
+        yield f"{leader}, the only robot that knows the goal, fails permanently at {deaths[names.index(leader)]:g} s"
     end = end_of_majority(deaths, range(len(names)), first_counts=len(names) > 2)  # the last of two is alone
     if end is not None:
-        yield f"from {end:g} s on no majority of the {len(names)} robots lives: the survivors will stop"
+        yield f"from {end:g} s on no majority of the {len(names)} robots is running: the survivors will stop"
 
 
 def deaths_of(scenario: Scenario) -> dict[int, float]:

@@ -17,9 +17,9 @@ from swarm_consensus.motion.topology.link_obstruction import sight_margin
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.resilience import liar_problems
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.spawn import Ground, Occupied, polygon, throw
+from swarm_consensus.scenario.systems import link_problems
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
 CLEARANCE = 0.02  # m, between a start and the boundary of the safe set
@@ -77,7 +77,7 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
             continue
         links = start_links(scenario, robots)
         if _is_whole(links, scenario.control.redundancy):
-            weak = [*liar_problems(scenario, links)]
+            weak = [*link_problems(scenario, links)]
             if not weak:
                 return robots
     if len(shortages) == _CROWDED or weak:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from importlib import import_module
 from importlib.util import find_spec
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from numpy import bool_
+from numpy.typing import NDArray
 
 from swarm_consensus.errors import nearest
 from swarm_consensus.motion.behaviours import SHIPPED as SHIPPED_BEHAVIOURS
@@ -16,7 +18,6 @@ from swarm_consensus.plugins import PluginError, load, missing, offered, where
 from swarm_consensus.robot.system import System
 from swarm_consensus.scenario import Plugin, Radio, Scenario
 from swarm_consensus.scenario.partly import Unread
-from swarm_consensus.scenario.placement import PlacedRobot
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.equipment import Equipment
@@ -62,17 +63,20 @@ class Shipped(System):
         found: Sequence[Callable[[Scenario], Iterable[str]]] = getattr(_module(self.name, "checks"), stage, ())
         return found
 
-    def equipment(self, scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Equipment | None:
+    def equipment(self, scenario: Scenario, robot: Any, robots: Sequence[Any]) -> Equipment | None:
         return next(iter(_call(self.name, "configuration", "equipment", scenario, robot, robots)), None)
 
     def devices(self, site: Any) -> Iterable[Any]:
         return _call(self.name, "device", "devices", site)
 
-    def judges(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Callable[[float, str], None]) -> Any:
+    def judges(self, scenario: Scenario, robots: Sequence[Any], tell: Callable[[float, str], None]) -> Any:
         return _call(self.name, "judge", "judges", scenario, robots, tell)
 
     def notes(self, scenario: Scenario) -> Iterable[str]:
         return _call(self.name, "checks", "notes", scenario)
+
+    def summary(self, scenario: Scenario) -> Iterable[str]:
+        return _call(self.name, "plots", "summary", scenario)
 
     def layouts(self, scenario: Scenario) -> Iterable[Any]:
         """Return which robots share a log, if the system divides them."""
@@ -125,6 +129,21 @@ def systems_of(scenario: Scenario) -> tuple[System, ...]:
         *[system for system in shipped() if system.concerns(scenario)],
         *[system_of(entry) for entry in scenario.systems],
     )
+
+
+def link_problems(scenario: Scenario, links: NDArray[bool_]) -> Iterator[str]:
+    """Report what the shipped systems require of the initial links, (n, n), beyond connectivity."""
+    for system in shipped():
+        if system.concerns(scenario):
+            yield from _call(system.name, "resilience", "link_problems", scenario, links)
+
+
+def scaled_by_systems(scenario: Scenario, size: float, pace: float) -> Scenario:
+    """Scale the shipped systems' fields whose names do not show a unit: lengths by `size`, times by `pace`."""
+    for name in SHIPPED:
+        changes = dict(_call(name, "scaling", "scaled_fields", scenario, size, pace))
+        scenario = msgspec.structs.replace(scenario, **changes)
+    return scenario
 
 
 def read_reports(entries: Mapping[str, str]) -> tuple[Report, ...]:

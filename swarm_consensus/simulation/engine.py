@@ -88,11 +88,11 @@ class Simulation:
         self._run_dry: Callable[[int], None] = getattr(world, "run_dry", lambda _: None)
         no_reasons = ("",) * len(robots)
         self._away: Callable[[], Sequence[str]] = getattr(world, "away", lambda: no_reasons)
-        self._channel = Channel(channel_model(scenario, robots), radio_rng)
         self._sensor = OdometrySensor(robots, sensor_rng, scenario.control.rate_hz)
         readings, lies, strangers, answers = other_rngs
         rngs = {"readings": readings, "lies": lies, "strangers": strangers, "answers": answers, "other": rng}
         self._surroundings = Surroundings(Site(scenario, self.robots, rngs))
+        self._channel = Channel(channel_model(scenario, robots, len(self._surroundings.antennas)), radio_rng)
         self.devices, self.batteries = self._surroundings.devices, self._surroundings.batteries
         self._others = len(self._surroundings.antennas)  # devices that share the robots' radio channel
         self._read: tuple[tuple[float, ...], ...] = ()

@@ -12,10 +12,9 @@ from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import group_of
 
 
-def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot]) -> ChannelModel:
-    """Return the channel model of a scenario. Its nodes are the robots, followed by the docks that arbitrate."""
+def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot], antennas: int = 0) -> ChannelModel:
+    """Return the channel model of a scenario. Its nodes are the robots, followed by the antennas of devices."""
     radio = scenario.radio
-    docks = len(scenario.docks) if scenario.claims is not None else 0
     walls = tuple((prism.polygon, prism.height) for prism in blocking(scenario))
     return ChannelModel(
         range=radio.range_m,
@@ -26,13 +25,13 @@ def channel_model(scenario: Scenario, robots: Sequence[PlacedRobot]) -> ChannelM
         duplicate=radio.duplicate,
         reorder=radio.reorder,
         period=1.0 / scenario.control.rate_hz,
-        partitions=tuple(_outage(partition, robots, docks) for partition in radio.partitions),
+        partitions=tuple(_outage(partition, robots, antennas) for partition in radio.partitions),
     )
 
 
-def _outage(partition: Partition, robots: Sequence[PlacedRobot], docks: int) -> Outage:
-    """Number the groups of a partition. Docks and unlisted robots form group -1."""
-    group = np.full(len(robots) + docks, -1)
+def _outage(partition: Partition, robots: Sequence[PlacedRobot], antennas: int) -> Outage:
+    """Number the groups of a partition. Devices and unlisted robots form group -1."""
+    group = np.full(len(robots) + antennas, -1)
     for number, names in enumerate(partition.groups):
         for index, robot in enumerate(robots):
             if robot.name in names or group_of(robot.name) in names:

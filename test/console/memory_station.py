@@ -73,7 +73,7 @@ class MemoryStation(Device):
             for robot, status in zip(self.robots, record.status, strict=True):
                 if status is not None:
                     self.picture.take_status(robot.name, status, record.time)
-            self.book.look(self.picture.status)
+            self.book.update(self.picture.status)
             if any(status is not None and status.velocity.any() for status in record.status):
                 self.moved = record.tick
 
@@ -89,7 +89,7 @@ class MemoryStation(Device):
         with self._lock:
             now = self.simulation.time
             orders = self.book.lines(self.picture.names, self.picture.status, now)
-            return {"status": self.picture.told(now), "orders": orders, "proposal": None}
+            return {"status": self.picture.statuses(now), "orders": orders, "proposal": None}
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
         try:

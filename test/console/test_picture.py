@@ -50,7 +50,7 @@ def test_a_robot_that_never_reported_has_no_status(picture: SwarmPicture) -> Non
     status = Status("halted by alice", nothing, nothing, nothing, (), (), (), 0, charge=0.5)
     picture.take_status(picture.names[1], status, 2.0)
     picture.take_status("a stranger", status, 2.0)
-    told = picture.told(3.5)
+    told = picture.statuses(3.5)
     assert told[0] is None
     assert (told[1]["mode"], told[1]["why"], told[1]["charge"], told[1]["age"]) == ("halted by alice",) * 2 + (0.5, 1.5)
 

@@ -291,7 +291,7 @@ def test_start_position_mismatch_stops_the_robot_and_is_reported(orders: Orders,
     for tick in range(3):
         response = robot.tick(at(tick))  # odometry relative to the power-on position
         assert response.status is not None
-        assert response.status.mode == "odom says 0.0, 0.0, the scenario 3.0, 0.0"
+        assert response.status.mode == "odom says 0.0, 0.0, the world file 3.0, 0.0"
         assert decode(response.frame).position == (0.0, 0.0, 1.0)  # the measured position, so that others avoid it
         assert not response.command.linear.any()
     assert robot.tick(at(3, (2.9, 0.1, 1.0))).command.linear.any()
@@ -305,7 +305,7 @@ def test_manually_displaced_robot_does_not_drive_back_by_itself(
     robot = Agent(orders(count=1))
     robot.tick(at(0))
     response = robot.tick(at(1, place))
-    assert response.status.mode == f"{away:.1f} m off its reference: bring it back, or start it anew"
+    assert response.status.mode == f"{away:.1f} m off its reference: bring it back, or restart its node"
     assert not response.command.linear.any()
     assert robot.tick(at(2, (0.0, 0.1, 1.0))).command.linear.any()  # moved back to its setpoint
 

@@ -143,7 +143,7 @@ def test_odometry_jump_stops_the_robot_until_the_setpoint_reaches_the_new_positi
         if said[-1] == "moving":
             break
         assert not response.command.linear.any()
-    assert said[0] == f"odometry jumped by {away:.2f} m: stands until its reference is there"
+    assert said[0] == f"odometry jumped by {away:.2f} m: stopped until the setpoint is back at the vehicle"
     assert said[-1] == "moving"
     assert response.status.strays == 0.0  # a jump is not a disturbance
 
@@ -200,7 +200,7 @@ def test_drone_blown_far_off_stops_until_the_setpoint_catches_up_and_then_resume
         modes.append(response.status.mode)
         if "off its reference" in modes[-1]:
             assert not response.command.linear.any()
-    assert "1.0 m off its reference: stands until that is there" in modes
+    assert "1.0 m off its reference: stopped until the setpoint is back at the vehicle" in modes
     assert modes[-1] == "moving"
 
 

@@ -25,7 +25,7 @@ def test_link_to_a_late_starter_is_kept_and_link_to_a_failed_robot_is_dropped(or
     table.update(said(2, 1))
     for tick in range(200):
         table.update(said(1, tick))
-        table.look(HERE, tick)
+        table.view_from(HERE, tick)
     assert table.lost == (2, 3)
     assert table.links.held == (1, 3)  # 3 has not been seen yet, and no robot moves before it is
 
@@ -41,7 +41,7 @@ def test_late_updates_about_a_lost_robot_are_used(orders: Orders) -> None:
         if tick == 200:  # robot 3 had dropped the link that would have stopped it early
             table.update(said(2, tick, sightings=(Sighting(3, 60, 5.0, 5.0, 1.0),)))
             table.learn(tick, [LinkAdvertisement(3, 2, pack_ids((4,)), None)])
-        walks.append(table.look(HERE, tick).rho[3])
+        walks.append(table.view_from(HERE, tick).rho[3])
     assert walks[150] < walks[250] == pytest.approx(102 * 0.05)  # m: for `lost_after` and two ticks, at 1 m/s
 
 
@@ -57,7 +57,7 @@ def test_uncertainty_grows_for_a_robot_that_was_alive_after_its_last_position_up
             table.update(
                 said(2, tick, sightings=(Sighting(3, 11, 0.0, 3.0, 1.0),))
             )  # older than the advertisement, so robot 3 stays alive
-        rho.append(table.look(HERE, tick).rho[3])
+        rho.append(table.view_from(HERE, tick).rho[3])
         assert (3 in table.lost) == (tick > 280)
     assert rho[-1] >= 0.05 * (180 - 11)
 

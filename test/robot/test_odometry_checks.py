@@ -48,7 +48,7 @@ def test_rovers_with_different_altitude_datums_keep_their_separation(orders: Ord
 
 @pytest.mark.parametrize(
     ("start", "says"),
-    [(np.array([0.0, 0.0, 1.0]), "the scenario 1.0"), (None, "the scenario at most 3.0")],
+    [(np.array([0.0, 0.0, 1.0]), "the world file 1.0"), (None, "the world file at most 3.0")],
 )
 def test_a_drone_whose_altitude_is_above_sea_level_does_not_start(
     orders: Orders, at: At, start: np.ndarray | None, says: str
@@ -75,4 +75,4 @@ def test_start_heading_mismatch_stops_the_robot(orders: Orders, turned: float, s
     seen = Odometry(0, np.array([0.0, 0.0, ROVER.height]), nose, np.zeros(3), np.zeros(3))
     response = robot.tick(TickInput(0, seen, ()))
     assert response.status is not None
-    assert response.status.mode == ("odom says it faces 0.5 rad, the scenario 2.0" if stands else "moving")
+    assert response.status.mode == ("odom says it faces 0.5 rad, the world file 2.0" if stands else "moving")

@@ -137,7 +137,7 @@ def test_failing_component_stops_its_robot_and_reports_the_source_line(module: s
 
 def test_oversized_payload_stops_the_robot(module: str) -> None:
     verdict = run(module, does="shouts")
-    assert "system tool says 307 bytes, must be at most 200" in verdict.notes[0]
+    assert "system tool sends 307 bytes, must be at most 200" in verdict.notes[0]
 
 
 def test_failing_device_ends_the_run_and_reports_the_source_line(module: str) -> None:

@@ -136,7 +136,7 @@ class DriverNode(Node):
             if before is None or fault not in before.wrong:
                 logger.warning(fault)
         if before is None or report.why != before.why:
-            logger.info(report.why or "obeys the robot's node")
+            logger.info(report.why or "follows the commands of the robot's node")
 
 
 def _next(due: float, every: float, now: float) -> float:

@@ -74,7 +74,7 @@ class CommandPublisher:
         head = pack_stamp(tick_nanoseconds(tick, self._rate)) + self._coordinates if self._stamped else b""
         self.publisher.publish(command_to_ros(command, head))
 
-    def look(self) -> str:
+    def check_subscribers(self) -> str:
         """Switch to the subscriber's message type if allowed. Return a warning if no subscriber matches, or ''."""
         node = self._node
         subscribed = driver_types(node, self.topic)

@@ -250,7 +250,7 @@ class FromClock:
 
     def _on_vehicle(self, message: DiagnosticStatus) -> None:
         obeys = message.level == DiagnosticStatus.OK
-        self._away = "" if obeys else message.message or "its driver says that it does not obey"
+        self._away = "" if obeys else message.message or "its driver reports that the vehicle does not follow commands"
         self._vehicle = vehicle_state_from_ros(message)
 
     def _on_frame(self, data: bytes) -> None:

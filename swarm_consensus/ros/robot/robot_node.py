@@ -148,7 +148,7 @@ class RobotNode(Node):
         for name, switch in agent.switches().items():
             offer_switch(self, name, switch)
         if agent.answers:
-            self._told = self.create_publisher(UInt8MultiArray, "told", QUERIES)
+            self._pages = self.create_publisher(UInt8MultiArray, "told", QUERIES)
             self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUERIES, raw=True)
         self._real, self._drivers = pace == "clock", drivers
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
@@ -179,9 +179,11 @@ class RobotNode(Node):
             if self.get_parameter("use_sim_time").value:  # normal before a simulation starts and after it ends
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
             else:
-                self.get_logger().warning("stopped: no tick came, the clock was set back", throttle_duration_sec=5.0)
+                self.get_logger().warning(
+                    "stopped: no new tick, because the clock was set back", throttle_duration_sec=5.0
+                )
         self._seen = self._inputs.tick
-        unheard = self._commands.look()
+        unheard = self._commands.check_subscribers()
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
@@ -266,7 +268,7 @@ class RobotNode(Node):
     def _on_question(self, data: bytes) -> None:
         page = self._agent.answer(frame_from_ros(data), time.monotonic())
         if page is not None:
-            self._told.publish(frame_to_ros(page))
+            self._pages.publish(frame_to_ros(page))
 
     def _halt(self, _: Any, answer: Any) -> Any:
         if self._real:  # immediately, before the halt is written to disk

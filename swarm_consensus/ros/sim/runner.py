@@ -81,7 +81,7 @@ def run_dds(
     from swarm_consensus.scenario.systems import brings_code  # noqa: PLC0415
 
     with local_domain() as domain:
-        _LOG.info("ROS_DOMAIN_ID is %d: who joins, as 'swarm log ROBOT --live' does, needs the same", domain)
+        _LOG.info("ROS_DOMAIN_ID is %d: set the same value for commands such as 'swarm log ROBOT --live'", domain)
         try:
             from swarm_consensus.ros.executor import session  # noqa: PLC0415
             from swarm_consensus.ros.sim.composed import Composed  # noqa: PLC0415 (ROS is optional)

@@ -108,7 +108,7 @@ class ConsoleNode(GroundStation):
         if status is not None:
             with self.lock:
                 self.picture.take_status(name, status, time.monotonic())
-                self.book.look(self.picture.status)
+                self.book.update(self.picture.status)
 
     def _on_ruling(self, ruling: Ruling) -> None:
         with self.lock:
@@ -128,7 +128,7 @@ class ConsoleNode(GroundStation):
             self.ask(body)
         if wanted:
             self.journal.ask(wanted)
-        self.journal.look()
+        self.journal.poll()
 
     # The web server calls the following methods from its own thread.
 
@@ -142,8 +142,8 @@ class ConsoleNode(GroundStation):
         now = time.monotonic()
         with self.lock:
             orders = self.book.lines(self.picture.names, self.picture.status, now)
-            told = {"status": self.picture.told(now), "orders": orders, "proposal": self.proposal}
-            return told | ({} if self.journal.told is None else {"journal": self.journal.told})
+            update = {"status": self.picture.statuses(now), "orders": orders, "proposal": self.proposal}
+            return update | ({} if self.journal.latest is None else {"journal": self.journal.latest})
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
         """Queue an order. Return why it is refused, or ''."""
@@ -151,9 +151,9 @@ class ConsoleNode(GroundStation):
             body = self._side.asked(words, to)
         except SwarmError as error:
             return str(error)
-        told = " ".join([*words, *(["for", ", ".join(to)] if to else [])])
+        text = " ".join([*words, *(["for", ", ".join(to)] if to else [])])
         with self.lock:
-            return self.book.give(told, body, time.monotonic())
+            return self.book.give(text, body, time.monotonic())
 
     def dismiss(self, place: Sequence[float]) -> None:
         """Dismiss a proposed goal, unless a newer one has replaced it."""

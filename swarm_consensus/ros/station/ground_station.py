@@ -65,9 +65,9 @@ class GroundStation(Node):
         The operator's key and the verifier of the robots' frames.
     robot
         The simulated robot or robots whose topics to use; '' for the radio topic.
-    told
+    on_ruling
         Called with each reply.
-    heard
+    on_frame
         Called with each authenticated frame.
     goals
         Whether to sign every goal on ``/goal_pose``, regardless of its publisher.
@@ -77,13 +77,13 @@ class GroundStation(Node):
         self,
         side: OperatorStation,
         robot: str | Sequence[str] = "",
-        told: Callable[[Ruling], None] = lambda _: None,
-        heard: Callable[[Frame], None] = lambda _: None,
+        on_ruling: Callable[[Ruling], None] = lambda _: None,
+        on_frame: Callable[[Frame], None] = lambda _: None,
         goals: bool = True,
         **node: Any,
     ) -> None:
         super().__init__("ground_station", start_parameter_services=False, **node)
-        self._side, self._told, self._heard = side, told, heard
+        self._side, self._ruling_callback, self._frame_callback = side, on_ruling, on_frame
         self._number = 0
         self._packet = b""
         self._sending = False
@@ -121,7 +121,7 @@ class GroundStation(Node):
         frame = self._side.ears.frame(frame_from_ros(data), int(time.time()))
         if frame is None:
             return
-        self._heard(frame)
+        self._frame_callback(frame)
         for note in notes_of(frame, RULING):
             answer = read_answer(note)
             if answer is None or (answer[0].author, answer[0].number) != (self._side.key.public.raw, self._number):
@@ -136,7 +136,7 @@ class GroundStation(Node):
             elif self._sending:
                 self._sending = not answer[1].index
                 self._ruling.publish(String(data=said(answer[1])))
-                self._told(answer[1])
+                self._ruling_callback(answer[1])
 
     def _on_goal(self, message: PoseStamped) -> None:
         frame, place = message.header.frame_id, message.pose.position
@@ -174,7 +174,7 @@ def run(arguments: list[str]) -> None:
             f"any goal published on /goal_pose is signed as {name}; 'swarm console' asks for confirmation"
         )
         publish_map(node, load(Path(given["scenario"])))
-        node._told = lambda ruling: node.get_logger().info(said(ruling)) and None
+        node._ruling_callback = lambda ruling: node.get_logger().info(said(ruling)) and None
         loop = EventLoop()
         loop.add(node)
         try:
@@ -191,13 +191,13 @@ def ask_once(side: OperatorStation, robot: str, wait: float, tell: Callable[[Rul
     final: list[Ruling] = []
 
     def station(end: Callable[[], None]) -> GroundStation:
-        def told(ruling: Ruling) -> None:
+        def on_ruling(ruling: Ruling) -> None:
             tell(ruling)
             if ruling.index:
                 final.append(ruling)
                 end()
 
-        node = GroundStation(side, robot, told, goals=False)
+        node = GroundStation(side, robot, on_ruling, goals=False)
         node.create_timer(wait, end)
         return node
 

@@ -9,7 +9,7 @@ from typing import Any
 from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.console.journal import told_journal
+from swarm_consensus.console.journal import journal_for_page
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.qos import QUERIES
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
@@ -26,7 +26,7 @@ class JournalReader:
     """
 
     def __init__(self, node: Node, call: Callable[[str], Call]) -> None:
-        self.told: dict[str, Any] | None = None  # the last journal, formatted for the page
+        self.latest: dict[str, Any] | None = None  # the last journal, formatted for the page
         self._node, self._call = node, call
         self._under_way: Call | None = None
         self._free = 0.0  # s, earliest time of the next query
@@ -44,15 +44,15 @@ class JournalReader:
             self._end(robot, str(error))
             return
         if robot not in self._topics:
-            asked, told = call.topics
-            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, asked, QUERIES)
-            self._node.create_subscription(UInt8MultiArray, told, self._on_page, QUERIES, raw=True)
+            queries, replies = call.topics
+            self._topics[robot] = self._node.create_publisher(UInt8MultiArray, queries, QUERIES)
+            self._node.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
 
     def _on_page(self, data: bytes) -> None:
         if self._under_way is not None:
             self._under_way.asker.take_page(frame_from_ros(data), time.monotonic())
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Send the request that is due, and store the journal once it is complete."""
         call = self._under_way
         if call is None:
@@ -64,7 +64,7 @@ class JournalReader:
         if call.asker.done:
             try:
                 with believed(call):
-                    self.told = told_journal(call)
+                    self.latest = journal_for_page(call)
                 self._under_way = None
             except SwarmError as error:
                 self._end(call.robot, str(error))
@@ -72,4 +72,4 @@ class JournalReader:
             self._end(call.robot, call.asker.fault or f"no answer within {WAIT_S:g} s")
 
     def _end(self, robot: str, wrong: str) -> None:
-        self.told, self._under_way = {"robot": robot, "wrong": wrong, "lines": []}, None
+        self.latest, self._under_way = {"robot": robot, "wrong": wrong, "lines": []}, None

@@ -30,7 +30,7 @@ class PreflightNode(Node):
 
     def __init__(self, names: Sequence[str], wait: float, end: Callable[[], None], **node: Any) -> None:
         super().__init__("preflight", start_parameter_services=False, enable_rosout=False, **node)
-        self.told: dict[str, Readiness] = {}
+        self.readiness: dict[str, Readiness] = {}
         self.modes: dict[str, str] = {}
         self._names, self._until, self._end = names, time.monotonic() + wait, end
         for name in names:
@@ -42,14 +42,14 @@ class PreflightNode(Node):
         values = {pair.key: pair.value for status in message.status[:1] for pair in status.values}
         measured = decode(values.get(MEASURED, ""))
         if measured is not None and measured.robot == name:
-            self.told[name] = measured
+            self.readiness[name] = measured
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
         if message.status:
             self.modes[name] = message.status[0].message
 
     def _look(self) -> None:
-        complete = sum(not each.battery_pending for each in self.told.values())
+        complete = sum(not each.battery_pending for each in self.readiness.values())
         if complete == len(self._names) or time.monotonic() >= self._until:
             self._end()
 
@@ -60,4 +60,4 @@ def listen(names: Sequence[str], wait: float) -> tuple[dict[str, Readiness], dic
     Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
     """
     node = visit(lambda end: PreflightNode(names, wait, end))
-    return node.told, node.modes
+    return node.readiness, node.modes

@@ -39,9 +39,9 @@ class QueryNode(Node):
         super().__init__("asker", start_parameter_services=False, enable_rosout=False, **node)
         self._asker, self._wait, self._end, self._steady = call.asker, wait, end, steady
         self._over = False
-        asked, told = call.topics
-        self._asked = self.create_publisher(UInt8MultiArray, asked, QUERIES)
-        self.create_subscription(UInt8MultiArray, told, self._on_page, QUERIES, raw=True)
+        queries, replies = call.topics
+        self._asked = self.create_publisher(UInt8MultiArray, queries, QUERIES)
+        self.create_subscription(UInt8MultiArray, replies, self._on_page, QUERIES, raw=True)
         self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_page(self, data: bytes) -> None:

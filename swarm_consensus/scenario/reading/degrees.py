@@ -20,7 +20,7 @@ from swarm_consensus.scenario.vehicles import Origin
 FARTHEST = 50.0  # km from the origin, where the tangent plane is off by half a metre
 RELATIVE = {"slots_m"}  # offsets from a formation's centre, not positions
 _DIGITS = 4  # decimals of a converted coordinate in m
-_TOLD = 3  # points that are listed with the same problem
+_LISTED = 3  # points that are listed with the same problem
 _HOW = "{{latitude_deg: {:.7g}, longitude_deg: {:.7g}}}"
 
 
@@ -48,9 +48,9 @@ class InMetres:
         self.read: set[str] = set()  # paths of the points that were in degrees
         self.unread: list[str] = []  # paths of the points that cannot be converted; they become [0, 0]
         self.content = self._read(content, SCENARIO, "")
-        self.problems += self._astray[:_TOLD]
-        if len(self._astray) > _TOLD:
-            self.problems.append(f"origin is as far from other places, {len(self._astray) - _TOLD} more")
+        self.problems += self._astray[:_LISTED]
+        if len(self._astray) > _LISTED:
+            self.problems.append(f"origin is also too far from {len(self._astray) - _LISTED} more of the positions")
 
     def worded(self, problem: str) -> str:
         """Adapt a message about [x, y, z] to a point that was given in degrees."""
@@ -107,8 +107,8 @@ class InMetres:
             self._is_told = True
             where = _spelt(GeoPlace(value["latitude_deg"], value["longitude_deg"], 0.0))
             yield (
-                f"{path} is in degrees, but the file does not say where on earth its zero is: add the line  "
-                f"origin: {where}  or another place near by"
+                f"{path} is in degrees, but the file has no geodetic origin: add the line  "
+                f"origin: {where}  or another point nearby"
             )
 
     def _turned(self, value: dict[Any, Any]) -> str:

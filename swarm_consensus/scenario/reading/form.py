@@ -22,9 +22,7 @@ from swarm_consensus.scenario.partly import Partly
 
 SCENARIO = inspect.type_info(Scenario)
 _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?)?\s*")
-_GRID = (
-    "; in a grid of the earth, as UTM? Count metres from a point of the site, and say where on earth that is: origin"
-)
+_GRID = "; is it a UTM coordinate? Measure in metres from a point on the site, and give that point as origin"
 _UNITS = {"_m_s2": "m/s²", "_rad_s": "rad/s", "_m_s": "m/s", "_rad": "rad", "_deg": "degrees", "_m": "m", "_s": "s"}
 
 

@@ -12,8 +12,9 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from swarm_consensus.scenario import Choice, Expect, Lie, Quantity, Scenario, Vehicle
+from swarm_consensus.scenario import Choice, Scenario, Vehicle
 from swarm_consensus.scenario.numbers import READERS
+from swarm_consensus.scenario.systems import scaled_by_systems
 
 _Part = TypeVar("_Part", bound=msgspec.Struct)
 
@@ -42,7 +43,6 @@ TIMES = {
     "stay_s",
 }
 ENDS = {"restart_s": "crash_s", "until_s": ""}  # end times with their start times; that of until_s is from_s or at_s
-_PLACES = ("position", "altitude")  # sources of quantities that are lengths
 _DIGITS = 9  # decimals kept, to remove floating-point noise
 
 
@@ -53,18 +53,12 @@ def grown(scenario: Scenario, size: float, pace: float, *, upwards: bool) -> Sce
     """
     growth = _Growth(size, pace, upwards, scenario.control.lost_after_s)
     larger = growth.part(scenario)
-    battery, lengths = larger.battery, {each.name for each in scenario.quantities if each.source in _PLACES}
+    battery = larger.battery
     if battery is not None:  # keep the state of charge the same at corresponding times
         battery = msgspec.structs.replace(
             battery, capacity_j=battery.capacity_j * pace, motion_j_m=_rounded(battery.motion_j_m * pace / size)
         )
-    return msgspec.structs.replace(
-        larger,
-        battery=battery,
-        quantities=[_quantity(each, size) if each.name in lengths else each for each in larger.quantities],
-        lies=[_lie(each, size, pace) if each.quantity in lengths else each for each in larger.lies],
-        expect=_expect(larger.expect, size, lengths),
-    )
+    return scaled_by_systems(msgspec.structs.replace(larger, battery=battery), size, pace)
 
 
 class _Growth:
@@ -85,7 +79,7 @@ class _Growth:
         if value is None or (isinstance(part, Choice) and part.kind not in READERS.get(name, (part.kind,))):
             return value  # an unused field must keep its default
         if name.endswith("_m") and name not in self._kept:
-            return _times(value, self._size)
+            return multiplied(value, self._size)
         if name in TIMES:
             return math.ceil(value * self._pace) if isinstance(value, int) else _rounded(value * self._pace)
         if name in ENDS:
@@ -106,28 +100,10 @@ def _rounded(value: float) -> float:
     return round(value, _DIGITS)
 
 
-def _times(value: Any, factor: float) -> Any:
+def multiplied(value: Any, factor: float) -> Any:
     """Multiply a number, or all numbers in lists and mappings."""
     if isinstance(value, Mapping):
-        return {key: _times(each, factor) for key, each in value.items()}
+        return {key: multiplied(each, factor) for key, each in value.items()}
     if isinstance(value, (list, tuple)):
-        return type(value)(_times(each, factor) for each in value)
+        return type(value)(multiplied(each, factor) for each in value)
     return _rounded(value * factor)
-
-
-def _quantity(quantity: Quantity, size: float) -> Quantity:
-    return msgspec.structs.replace(quantity, biases=_times(quantity.biases, size))
-
-
-def _lie(lie: Lie, size: float, pace: float) -> Lie:
-    lengths = {name: _times(getattr(lie, name), size) for name in ("value", "amplitude", "other")}
-    return msgspec.structs.replace(lie, **lengths, rate_per_s=_times(lie.rate_per_s, size / pace))
-
-
-def _expect(expect: Expect, size: float, lengths: set[str]) -> Expect:
-    bounds = {
-        field: {name: _times(bound, size) if name in lengths else bound for name, bound in given.items()}
-        for field in ("agreed_within", "apart_by", "mean_within")
-        if (given := getattr(expect, field))
-    }
-    return msgspec.structs.replace(expect, **bounds)

@@ -22,7 +22,7 @@ from swarm_consensus.scenario.roster import names_of
 SIZES = (1.0, 1.25, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0, 12.0, 15.0, 20.0, 25.0, 30.0, 40.0, 50.0, 100.0)
 _NEARLY = 1.05  # factor of additional crowding that is accepted without scaling
 _STEPS = 4  # the time factor grows in quarters
-_TOLD = 3  # problems that are listed if no scale removes them
+_LISTED = 3  # problems that are listed if no scale removes them
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,10 +37,10 @@ class Refit:
     def words(self, duration: float) -> str:
         """Describe the scaling in one line; `duration` is in s."""
         if self.size > 1.0:
-            return f"{self.size:g} times as large, for {duration:g} s: {self.vehicle} needs the room"
+            return f"{self.size:g} times as large, for {duration:g} s: {self.vehicle} needs more space"
         if self.pace > 1.0:
-            return f"as large as it is, for {duration:g} s: {self.vehicle} needs the time"
-        return f"as large as it is: {self.vehicle} has the room"
+            return f"same size, for {duration:g} s: {self.vehicle} needs more time"
+        return f"same size: {self.vehicle} fits"
 
 
 def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
@@ -51,11 +51,11 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
 
     Raises `InputError` if the vehicle is unknown, no robot is of its kind, or no scale suits it.
     """
-    known, told = sorted({*presets(), *scenario.vehicles}), source and f"{source}: "
+    known, prefix = sorted({*presets(), *scenario.vehicles}), source and f"{source}: "
     if vehicle not in known:
         names = f"{', '.join(known[:-1])} or {known[-1]}"
-        raise InputError([f"{told}--vehicle is {vehicle!r}, must be {names}{nearest(vehicle.lower(), known)}"])
-    asked = f"{told}--vehicle is {vehicle}"
+        raise InputError([f"{prefix}--vehicle is {vehicle!r}, must be {names}{nearest(vehicle.lower(), known)}"])
+    asked = f"{prefix}--vehicle is {vehicle}"
     model = model_of(scenario, vehicle)
     before = [model_of(scenario, entry.vehicle) for entry in scenario.robots]
     if all(old.kind != model.kind for old in before):
@@ -73,14 +73,14 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
         problems = check(fitted.scenario)
         if not problems and scenario.origin is not None and size > 1.0:
             raise InputError(
-                [f"{asked}, which needs {size:g} times the room, but origin ties the world to real ground"]
+                [f"{asked}, which needs a world {size:g} times as large, but origin ties it to a real site"]
             )
         if not problems:
             return fitted
         if unmended is None:  # a problem of the largest scale exists at every scale
             unmended = check(change.at(SIZES[-1]).scenario)
             if unmended:
-                raise InputError(f"{asked}, but then {problem}" for problem in unmended[:_TOLD])
+                raise InputError(f"{asked}, but then {problem}" for problem in unmended[:_LISTED])
     most = f"must be at most {SIZES[-1]:g}"
     raise InputError([f"{asked}, for which the world would have to be {change.crowding:.0f} times as large, {most}"])
 

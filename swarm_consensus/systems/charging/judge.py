@@ -74,7 +74,7 @@ class DockJudge(Judge):
             self._out.pop(robot, None)  # after a restart its log is empty at first, which proves nothing about permits
             for queue, token in self._owned(robot):
                 self._orphaned.append(_OrphanedLease(robot, queue, token, record.time))
-                self._tell(record.time, f"{self._names[robot]} dies with {self._kind} {token} of {queue}")
+                self._tell(record.time, f"{self._names[robot]} crashes while it holds {self._kind} {token} of {queue}")
         self._alive = record.alive
         for robot, status in enumerate(record.status):
             if status is not None and record.alive[robot]:
@@ -134,7 +134,7 @@ class DockJudge(Judge):
             if late > self.slowest_back:
                 self.slowest_back = late
                 self._where_back = f"{lost.queue} {lost.token}, of {self._names[lost.robot]}"
-            self._tell(record.time, f"{self._kind} {lost.token} of {lost.queue} is back, as {who[0]} knows")
+            self._tell(record.time, f"{self._kind} {lost.token} of {lost.queue} is free again, according to {who[0]}")
         self._orphaned = left
         self._out |= reported
 
@@ -170,7 +170,7 @@ class DockJudge(Judge):
             slowest = math.inf if late else self.slowest_back
             where = f"{late[0].queue} {late[0].token}, of {self._names[late[0].robot]}" if late else ""
             held = slowest <= within and self.backs + len(self._orphaned) > 0
-            value = "never" if late else f"{slowest:.2f} s" if self.backs else "no holder died"
+            value = "never" if late else f"{slowest:.2f} s" if self.backs else "no holder crashed"
             yield Expectation(name, f"at most {within:g} s", value, held, where or self._where_back)
         if expect.tours_done is not None:
             yield self._tours(expect.tours_done)

@@ -66,7 +66,7 @@ class Surveyor:
         self._chart = chart
         self._last: Array | None = None
 
-    def look(self, odometry: Odometry | None, readings: Sequence[float]) -> bool:
+    def measure(self, odometry: Odometry | None, readings: Sequence[float]) -> bool:
         """Take a measurement if one is due; return whether it was."""
         at = self._chart.reading
         if odometry is None or at >= len(readings) or not np.isfinite(readings[at]):
@@ -105,7 +105,7 @@ class RunningMap(Settling):
 
     def tick(self, now: ChoiceInput) -> Raw:
         """Take a measurement if one is due, and do one round."""
-        if self._surveyor.look(now.odometry, now.readings):
+        if self._surveyor.measure(now.odometry, now.readings):
             self.negotiator.replace(self._surveyor.survey.term())
         offer_entry = super().tick(now)
         if self._peak is None or now.tick >= self._due:

@@ -24,7 +24,7 @@ class ChoicesComponent(SystemComponent):
         config = robot.config
         self.chooser = Chooser(config.index, orders, config.max_age, config.lost_after)
         self._awaited = config.task.agreed_speed
-        self._said: tuple[Raw, ...] = ()
+        self._outgoing: tuple[Raw, ...] = ()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Choices):
@@ -32,7 +32,7 @@ class ChoicesComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         lost, charge = context.neighbours.lost, context.charge
-        self._said = (self.chooser.tick(context.tick, context.odometry, context.readings, lost, charge),)
+        self._outgoing = (self.chooser.tick(context.tick, context.odometry, context.readings, lost, charge),)
 
     def reason_to_hold(self) -> str | None:
         """Wait until the swarm has converged on its speed, if the mission uses an agreed one."""
@@ -40,7 +40,7 @@ class ChoicesComponent(SystemComponent):
         return None if awaited is None or self.chooser.settled(awaited) else f"settling {awaited}"
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        return self._said
+        return self._outgoing
 
     def value(self, name: str) -> Array | None:
         return self.chooser.value(name)

@@ -139,7 +139,7 @@ class MapJudge:
             surveyor = self._surveyors[i]
             if surveyor is None:
                 surveyor = self._surveyors[i] = Surveyor(self._orders)
-            new |= surveyor.look(record.odometry[i], record.readings[i])
+            new |= surveyor.measure(record.odometry[i], record.readings[i])
         return new
 
     def _solve(self) -> Array:
@@ -284,7 +284,7 @@ class ChoiceJudge(Judge):
     def _chosen(self, judge: AnyChoice, bound: float, unit: str, late: NDArray[np.bool_]) -> Expectation:
         name, wait = f"chosen_within {judge.choice.name}", self._scenario.expect.chosen_after_s
         words = f"at most {bound:g}{unit} from the central optimum"
-        words += "" if wait is None else f", {wait:g} s after the start and each change on"
+        words += "" if wait is None else f", from {wait:g} s after the start and after each change"
         error, times = np.array(judge.track.error)[late], np.array(self._time)[late]
         if not len(error) or np.isnan(error).any():
             return Expectation(name, words, "a robot reports no value", False, "")
@@ -302,7 +302,7 @@ class ChoiceJudge(Judge):
 
     def _flown(self, judge: AnyChoice, bound: float, late: NDArray[np.bool_]) -> Expectation:
         """Compare each running robot's top speed over 1 s, outside tasks, with the optimal common speed at the time."""
-        name, words = "flown_within_m_s", f"top speed at most {bound:g} m/s from the best common one"
+        name, words = "flown_within_m_s", f"top speed at most {bound:g} m/s from the optimal common speed"
         span = self._scenario.control.rate_hz
         rows = np.flatnonzero(late)
         rows = rows[rows >= span]

@@ -20,6 +20,10 @@ _FLOOR = 1e-12  # smallest error on the logarithmic axis
 _FLAT = 1e-9  # a field with a smaller relative range counts as constant
 
 
+def summary(scenario: Scenario) -> Iterator[str]:
+    return (f"chooses {choice.name} ({choice.kind})" for choice in scenario.choices)
+
+
 def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
     """Yield each caption and plot whose series the run folder has."""
     for choice in scenario.choices:

@@ -21,7 +21,7 @@ class DecisionsComponent(SystemComponent):
     def __init__(self, orders: DecisionsConfig, robot: RobotContext) -> None:
         config, secrets = robot.config, robot.secrets
         if config.trust is None or secrets is None:
-            raise KeyFault("decisions are voted on with keys, and this robot was given none")
+            raise KeyFault("decisions need signed votes, but this robot has no key")
         keys = Keys(secrets.key, tuple(identity.key for identity in config.trust.roster))
         relay = relay_of(robot, orders.mesh)
         self.decisions = Decisions(config.index, orders, keys, relay.mesh, robot.disk, config.fence, config.obstacles)

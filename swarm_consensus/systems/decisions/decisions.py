@@ -102,7 +102,7 @@ def read_ballot(data: bytes | None) -> VotingRecord | None:
     try:
         return _ballot_decoder.decode(data)
     except UNREADABLE:
-        raise StorageError("the file of a decision is not what this robot wrote") from None
+        raise StorageError("the file of a decision is corrupt") from None
 
 
 class Decisions:

@@ -74,7 +74,7 @@ class DecisionsJudge(Judge):
             return
         holders[holder] = None
         if len(holders) == 1:
-            self._tell(time, f"{holder} has proof that {liar} signed two votes that exclude each other")
+            self._tell(time, f"{holder} has proof that {liar} signed two conflicting votes")
         if liar in {self._names[robot] for robot in self._honest}:
             self.wrong = (
                 self.wrong or f"at {time:.2f} s {holder} accuses honest {liar} of equivocation in decision '{decision}'"
@@ -119,7 +119,7 @@ class DecisionsJudge(Judge):
         found = not self.wrong and not late
         reported = "; ".join(f"{value} by {len(who)} of {len(self._honest)}" for value, who in values.items())
         detail = self.wrong or (f"not in time: {', '.join(late)}" if late else "")
-        bound = f"the honest decide alike by {self._by():g} s" if wanted else "the honest do not decide alike"
+        bound = f"honest robots agree by {self._by():g} s" if wanted else "honest robots disagree"
         return Expectation("decided_alike", bound, reported or "nothing", found == wanted, detail)
 
     def _met(self, within: float) -> Expectation:
@@ -127,14 +127,14 @@ class DecisionsJudge(Judge):
         time, distance, who, why = max(judged, key=lambda each: each[1], default=(0.0, math.inf, "no tick", ""))
         bound = f"at most {within:g} m from {self._by():g} s on"
         held = distance <= within
-        detail = f"{who} at {time:.2f} s{f', held up by: {why}' if why and not held else ''}"
+        detail = f"{who} at {time:.2f} s{f', blocked by: {why}' if why and not held else ''}"
         return Expectation("met_within_m", bound, f"{distance:.3f} m", held, detail)
 
     def notes(self) -> Iterator[str]:
         """Yield which robots were caught equivocating, and which hold the proof."""
         for (decision, liar), holders in sorted(self.proven.items()):
             yield (
-                f"{liar} signed votes that exclude each other in decision '{decision}'; "
+                f"{liar} signed conflicting votes in decision '{decision}'; "
                 f"{', '.join(holders)} {'keeps' if len(holders) == 1 else 'keep'} the proof"
             )
 

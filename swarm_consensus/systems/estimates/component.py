@@ -24,7 +24,7 @@ class EstimatesComponent(SystemComponent):
     def __init__(self, orders: Sequence[QuantityConfig], robot: RobotContext) -> None:
         config = robot.config
         self.quantities = Quantities(config.index, orders, config.max_age, config.lost_after)
-        self._said: tuple[Raw, ...] = ()
+        self._outgoing: tuple[Raw, ...] = ()
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Values):
@@ -32,10 +32,10 @@ class EstimatesComponent(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         lost = context.neighbours.lost
-        self._said = (self.quantities.tick(context.tick, context.readings, context.reference, lost),)
+        self._outgoing = (self.quantities.tick(context.tick, context.readings, context.reference, lost),)
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        return self._said
+        return self._outgoing
 
     def value(self, name: str) -> Array | None:
         return self.quantities.value(name)

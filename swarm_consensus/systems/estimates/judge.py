@@ -116,7 +116,7 @@ class EstimatesJudge(Judge):
             if name in expect.honest_range:
                 detail = f"first at {course.left[0]:.2f} s, {course.left[1]}" if course.left else ""
                 value = f"{course.farthest:.3g}{unit} outside" if course.left else "inside"
-                bound = "inside the honest range of the start"
+                bound = "inside the initial range of the honest values"
                 yield Expectation(f"honest_range {name}", bound, value, course.left is None, detail)
 
     def _judged(self, series: Sequence[float]) -> tuple[Array, Array]:

@@ -17,7 +17,13 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 HEADING = "Quantities"
+_MOST_LIES = 3  # in the summary
 _FLOOR = 1e-16  # smallest spread on the logarithmic axis: the resolution of a float near 1
+
+
+def summary(scenario: Scenario) -> Iterator[str]:
+    yield from (f"agrees on {quantity.name} ({quantity.law})" for quantity in scenario.quantities)
+    yield from (f"{lie.robot} lies about {lie.quantity} ({lie.kind})" for lie in scenario.lies[:_MOST_LIES])
 
 
 def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
@@ -25,10 +31,10 @@ def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
     for quantity in scenario.quantities:
         if f"value_{quantity.name}" not in series:
             continue
-        title = f"Quantity {quantity.name}, law {quantity.law}"
+        title = f"Quantity {quantity.name}, algorithm {quantity.law}"
         for component in range(series[f"value_{quantity.name}"].shape[2]):
             axis = f" {'xy'[component]}" if quantity.source == "position" else ""
-            yield f"{title}{axis}: what each robot believes", partial(_values, quantity, series, component)
+            yield f"{title}{axis}: each robot's estimate", partial(_values, quantity, series, component)
         yield f"{title}: spread of the honest values", partial(_spread, scenario, quantity, series)
 
 

@@ -52,9 +52,9 @@ def read(raw: Raw, size: int) -> ValueEntry | None:
     return entry if entry is None or len(entry.value) == size else ValueEntry((math.nan,) * size, 0)
 
 
-def write(told: ValueEntry) -> Raw:
+def write(entry: ValueEntry) -> Raw:
     """Encode an entry for `Values`."""
-    return Raw(_encoder.encode(told))
+    return Raw(_encoder.encode(entry))
 
 
 def values_in(messages: Iterable[Message], sizes: Sequence[int]) -> tuple[tuple[float, ...], ...]:
@@ -128,13 +128,13 @@ class Quantities:
             return _NOTHING
         if one.rounds is None:
             one.rounds = LAWS[one.orders.law](self._own, one.orders, one.source)
-        told = self._received(place, one)
+        received = self._received(place, one)
         neighbour_values = NeighbourValues(
-            said=np.array([each.value for _, each in told]).reshape(-1, one.orders.size),
-            degree=np.array([each.degree for _, each in told], dtype=float),
-            mask=np.ones(len(told), dtype=bool),
+            values=np.array([each.value for _, each in received]).reshape(-1, one.orders.size),
+            degree=np.array([each.degree for _, each in received], dtype=float),
+            mask=np.ones(len(received), dtype=bool),
             own_degree=one.degree,
-            inputs=[(at, each.inputs) for at, each in told],
+            inputs=[(at, each.inputs) for at, each in received],
             most=one.most,
             silence=self._silence,
         )
@@ -144,15 +144,15 @@ class Quantities:
         if not _sound(value):  # diverged: restart
             one.rounds = None
             return _NOTHING
-        columns = zip(value, *[each.value for _, each in told if each.value[0] == each.value[0]], strict=True)
+        columns = zip(value, *[each.value for _, each in received if each.value[0] == each.value[0]], strict=True)
         one.spread = max([max(column) - min(column) for column in columns])
         return write(ValueEntry(tuple(value), one.degree, passed_on))
 
     def _received(self, place: int, one: _QuantityState) -> list[tuple[int, ValueEntry]]:
         """Return the received entries of one quantity, each with the tick of its round: one before its frame's."""
         entries = [(tick - 1, entries[place]) for tick, entries in self._inbox.values() if place < len(entries)]
-        told = [(tick, read(raw, one.orders.size)) for tick, raw in entries]
-        return [(tick, each) for tick, each in told if each is not None]
+        received = [(tick, read(raw, one.orders.size)) for tick, raw in entries]
+        return [(tick, each) for tick, each in received if each is not None]
 
 
 def _sense(one: _QuantityState, readings: Sequence[float], position: Array) -> None:

@@ -38,7 +38,7 @@ class QuantityConfig:
 class NeighbourValues:
     """The neighbours' values of one quantity, received since the previous round."""
 
-    said: Array  # (k, d), NaN for malformed values
+    values: Array  # (k, d), NaN for malformed values
     degree: Array  # (k,) each sender's degree
     mask: NDArray[np.bool_]  # (k,) all true
     own_degree: int  # this robot's degree, as broadcast in the previous round
@@ -87,7 +87,7 @@ class Average(_Mixing):
 
     def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the weighted average."""
-        self.value = average.mix(self.value, news.said, news.metropolis(), news.mask)
+        self.value = average.mix(self.value, news.values, news.metropolis(), news.mask)
         return ()
 
 
@@ -102,7 +102,7 @@ class Tracking(_Mixing):
 
     def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the weighted average, and add the change of the input."""
-        mixed = average.mix(self.value, news.said, news.metropolis(), news.mask)
+        mixed = average.mix(self.value, news.values, news.metropolis(), news.mask)
         self.value = tracking.step(mixed, source, self.before, self.orders.leak)
         self.before = source
         return ()
@@ -121,7 +121,7 @@ class Integrating(_Mixing):
         """Take one Euler step of one tick."""
         gains = self.orders.gains
         assert gains is not None, "the law has gains"
-        pulled = average.pull(self.value, news.said, np.ones(len(news.mask)), news.mask)
+        pulled = average.pull(self.value, news.values, np.ones(len(news.mask)), news.mask)
         rate = integral.command(gains, pulled, self.learnt) + integral.leak(gains, self.value, source)
         self.learnt = integral.learn(gains, pulled, self.learnt)
         self.value = self.value + gains.step * rate
@@ -135,7 +135,7 @@ class Resilient(_Mixing):
 
     def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Discard the extreme values and average the rest."""
-        self.value = resilient.step(self.value, news.said, news.mask, self.orders.liars)
+        self.value = resilient.step(self.value, news.values, news.mask, self.orders.liars)
         return ()
 
 
@@ -146,7 +146,7 @@ class Maximum(_Mixing):
 
     def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the maximum."""
-        self.value = extremes.maximum(np.maximum(self.value, source), news.said, news.mask)
+        self.value = extremes.maximum(np.maximum(self.value, source), news.values, news.mask)
         return ()
 
 
@@ -157,7 +157,7 @@ class Minimum(_Mixing):
 
     def step(self, tick: int, source: Array, news: NeighbourValues) -> tuple[Input, ...]:
         """Take the minimum."""
-        self.value = extremes.minimum(np.minimum(self.value, source), news.said, news.mask)
+        self.value = extremes.minimum(np.minimum(self.value, source), news.values, news.mask)
         return ()
 
 
@@ -172,9 +172,9 @@ class Mean:
         """Merge the relayed inputs, and select those to relay."""
         for sent_at, inputs in news.inputs:
             self._census.step(sent_at, inputs)
-        said = self._census.tick(tick, source, news.most, news.silence)
+        message = self._census.tick(tick, source, news.most, news.silence)
         self.value = self._census.mean()
-        return said
+        return message
 
 
 LAWS: dict[str, Maker] = {

@@ -203,7 +203,7 @@ def test_command_type_matches_the_base() -> None:
     command = VelocityCommand(np.array([0.5, 0.0, 0.0]), 0.1)
     publisher.send(command, 0)
     assert deserialize_message(base.sent["cmd_vel"][0], Twist).linear.x == 0.5
-    assert publisher.look() == ""
+    assert publisher.check_subscribers() == ""
     publisher.send(command, RATE)
     told = deserialize_message(base.sent["cmd_vel"][1], TwistStamped)
     assert (told.header.stamp.sec, told.header.frame_id, told.twist.angular.z) == (1, "r0/base_link", 0.1)
@@ -220,7 +220,7 @@ def test_command_type_matches_the_base() -> None:
     ],
 )
 def test_missing_or_mismatched_subscriber_is_reported(kinds: tuple[str, ...], stamped: bool | None, words: str) -> None:
-    assert commands(Base(*kinds), stamped).look().endswith(words)
+    assert commands(Base(*kinds), stamped).check_subscribers().endswith(words)
 
 
 def test_world_frame_commands_are_east_and_north() -> None:

@@ -57,7 +57,7 @@ def test_request_is_re_signed_above_a_station_with_a_fast_clock(
     clock = [1.8e9]
     monkeypatch.setattr(ground_station.time, "time", lambda: clock[0])
     side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), order(what))
-    station = GroundStation(side, told=heard.append, enable_rosout=False)
+    station = GroundStation(side, on_ruling=heard.append, enable_rosout=False)
     first = number_of(station)
     clock[0] += 1.0
     station._on_frame(answer(first, first + ahead))

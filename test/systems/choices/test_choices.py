@@ -174,7 +174,7 @@ def test_maps_become_the_central_fit_while_robots_move() -> None:
         surveyor = Surveyor(chart())
         for tick in range(350):
             x, y = swarm.place(robot, tick)
-            surveyor.look(at(x, y), (swarm.reading(x, y),))
+            surveyor.measure(at(x, y), (swarm.reading(x, y),))
         assert surveyor.survey.count == 25  # every 0.25 m of 6 m
         term = surveyor.survey.term()
         central[0][:] += term.hessian
@@ -187,10 +187,10 @@ def test_maps_become_the_central_fit_while_robots_move() -> None:
 
 def test_a_robot_that_stands_still_measures_once() -> None:
     surveyor = Surveyor(chart())
-    assert [surveyor.look(at(0.0, 0.0), (1.0,)), surveyor.look(at(0.1, 0.0), (9.0,))] == [True, False]
-    assert not surveyor.look(None, (1.0,))
-    assert not surveyor.look(at(5.0, 0.0), (float("nan"),))
-    assert not surveyor.look(at(5.0, 0.0), ())
+    assert [surveyor.measure(at(0.0, 0.0), (1.0,)), surveyor.measure(at(0.1, 0.0), (9.0,))] == [True, False]
+    assert not surveyor.measure(None, (1.0,))
+    assert not surveyor.measure(at(5.0, 0.0), (float("nan"),))
+    assert not surveyor.measure(at(5.0, 0.0), ())
 
 
 def test_power_goes_where_it_is_worth_most_and_no_further() -> None:

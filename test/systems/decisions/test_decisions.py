@@ -268,7 +268,7 @@ def test_a_robot_whose_file_was_altered_does_not_vote() -> None:
     council.disks[1].files[file_of("q")] = b"\x00nonsense"
     council.restart(1)
     council.step(60)
-    assert council.robots[1].stopped == "the file of a decision is not what this robot wrote"
+    assert council.robots[1].stopped == "the file of a decision is corrupt"
     assert [value for value in council.values() if value] == ["0.000 0.500"] * 3
 
 
@@ -324,7 +324,7 @@ def test_view_change_works_with_a_fragmented_proposal(monkeypatch: pytest.Monkey
 def test_a_robot_does_what_was_decided(orders, at, value: bytes, mode: str) -> None:  # type: ignore[no-untyped-def]
     part = DecisionTask(DecisionConfig("q", "mission", b"x", (0,), 0), value=value)
     config = orders(count=1, systems=(Equipment(DecisionsComponent, DecisionsConfig((part,))),))
-    with pytest.raises(KeyFault, match="decisions are voted on with keys, and this robot was given none"):
+    with pytest.raises(KeyFault, match="decisions need signed votes, but this robot has no key"):
         Agent(config)
     config = replace(config, trust=Trust(b"x", "none", (Identity(KEYS[0].public),)))
     robot = Agent(config, secrets=Secrets(KEYS[0], 1, MemoryMarks()))

@@ -114,7 +114,7 @@ def test_only_honest_robots_must_agree_in_time() -> None:
     assert verdict["decided_alike"] == (True, "")
     assert verdict["met_within_m"][0]  # d at 3 m is 2 m away
     verdict = decide({2.0: "-1.000 0.000"}).verdict()
-    assert verdict["met_within_m"] == (False, "d at 5.00 s, held up by: near b")
+    assert verdict["met_within_m"] == (False, "d at 5.00 s, blocked by: near b")
 
 
 def test_late_or_missing_decision_fails() -> None:
@@ -137,11 +137,9 @@ def test_changed_or_conflicting_decision_fails() -> None:
 def test_proofs_of_the_captured_are_told_and_a_proof_against_an_honest_one_fails_the_run() -> None:
     watch = decide({1.0: "1.000 0.000"}, {"a": ("b",), "d": ("b",)})
     assert watch.verdict()["decided_alike"][0]
-    assert list(watch.judge.notes()) == [
-        "b signed votes that exclude each other in decision 'meeting'; a, d keep the proof"
-    ]
+    assert list(watch.judge.notes()) == ["b signed conflicting votes in decision 'meeting'; a, d keep the proof"]
     assert watch.judge.metrics()["proven_liars"] == "b"
-    assert "a has proof that b signed two votes that exclude each other" in watch.told
+    assert "a has proof that b signed two conflicting votes" in watch.told
     held, detail = decide({1.0: "1.000 0.000"}, {"a": ("c",)}).verdict()["decided_alike"]
     assert (held, detail) == (False, "at 0.00 s a accuses honest c of equivocation in decision 'meeting'")
 
@@ -298,5 +296,5 @@ def test_what_is_no_run_with_decisions_is_reported(folder: Path, tmp_path: Path)
         read_decisions(folder)
     (folder / "world.yaml").write_text(WORLD + DECIDE)
     FolderDisk(folder / "facts" / "a").save(file_of("meeting"), b"nonsense")
-    with pytest.raises(StorageError, match=r"a/decision_meeting: the file of a decision is not what this robot wrote"):
+    with pytest.raises(StorageError, match=r"a/decision_meeting: the file of a decision is corrupt"):
         read_decisions(folder)

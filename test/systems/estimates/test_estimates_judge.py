@@ -140,8 +140,8 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_the_report_draws_each_quantity_and_says_who_lies(folder: Path) -> None:
     page = (folder / "report.html").read_text()
     labels = re.findall(r'role="img" aria-label="([^"]+)"', page)
-    assert "Quantity load, law average: what each robot believes" in labels
-    assert "Quantity load, law average: spread of the honest values" in labels
+    assert "Quantity load, algorithm average: each robot's estimate" in labels
+    assert "Quantity load, algorithm average: spread of the honest values" in labels
     assert "agrees on load (average); c lies about load (constant)" in page
     assert "c (lies)" in page
 

@@ -121,7 +121,7 @@ PROBLEMS = [
     # the complete graph of five is (3,5)-robust and no more: floor((5 + 1) / 2)
     (
         both(MEETING, liars=3),
-        "quantities[0].liars is 3: in the whole swarm they need links that are (4,4)-robust, the start is 3-robust",
+        "quantities[0].liars is 3: that many in the swarm need a (4,4)-robust network; the initial one is 3-robust",
     ),
     # also without maintained links, since the values still travel over the radio
     (
@@ -131,8 +131,8 @@ PROBLEMS = [
     (
         both(MEETING, liars=2, among="neighbours"),
         (
-            "quantities[0].liars is 2: among each robot's neighbours they need links that are 5-robust, the start is "
-            "3-robust: it bears 1"
+            "quantities[0].liars is 2: that many per neighbourhood need a 5-robust network; the initial one is "
+            "3-robust: it tolerates 1"
         ),
     ),
 ]
@@ -152,7 +152,7 @@ def test_a_start_of_drawn_robots_bears_the_liars_or_is_refused() -> None:
         links = start_links(wide, place(wide, np.random.default_rng(seed))).astype(float)
         assert check(scenario(robots=[group], **both(MEETING))) == []
         assert robustness(links).liars >= 1
-    with pytest.raises(InputError, match=r"liars is 4: in the whole swarm they need links that are \(5,5\)-robust"):
+    with pytest.raises(InputError, match=r"liars is 4: that many in the swarm need a \(5,5\)-robust network"):
         place(scenario(robots=[group], **both(MEETING, liars=4)), np.random.default_rng(0))  # 8 bear 3 at the most
 
 

@@ -1,0 +1,36 @@
+"""Scales the quantities that are lengths, when a world is scaled for another vehicle."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+
+from swarm_consensus.scenario import Expect, Lie, Quantity, Scenario
+from swarm_consensus.scenario.reading.growth import multiplied
+
+
+def scaled_fields(scenario: Scenario, size: float, pace: float) -> Iterator[tuple[str, object]]:
+    """Yield the fields of the scenario that change, each with its new value."""
+    lengths = {each.name for each in scenario.quantities if each.source in ("position", "altitude")}
+    yield "quantities", [_quantity(each, size) if each.name in lengths else each for each in scenario.quantities]
+    yield "lies", [_lie(each, size, pace) if each.quantity in lengths else each for each in scenario.lies]
+    yield "expect", _expect(scenario.expect, size, lengths)
+
+
+def _quantity(quantity: Quantity, size: float) -> Quantity:
+    return msgspec.structs.replace(quantity, biases=multiplied(quantity.biases, size))
+
+
+def _lie(lie: Lie, size: float, pace: float) -> Lie:
+    lengths = {name: multiplied(getattr(lie, name), size) for name in ("value", "amplitude", "other")}
+    return msgspec.structs.replace(lie, **lengths, rate_per_s=multiplied(lie.rate_per_s, size / pace))
+
+
+def _expect(expect: Expect, size: float, lengths: set[str]) -> Expect:
+    bounds = {
+        field: {name: multiplied(bound, size) if name in lengths else bound for name, bound in given.items()}
+        for field in ("agreed_within", "apart_by", "mean_within")
+        if (given := getattr(expect, field))
+    }
+    return msgspec.structs.replace(expect, **bounds)
