@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import numpy as np
 from numpy.typing import NDArray
-from scipy.linalg import eigh
-from scipy.linalg.lapack import dpotrf, dpotrs
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.stretch import Ends
@@ -54,6 +52,8 @@ def spectra(
 
 def _second(laplacian: Array) -> Array:
     """Return the second-smallest eigenvalue of each Laplacian, (g,); fast if consecutive ones are similar."""
+    from scipy.linalg import eigh  # noqa: PLC0415 - slow to import, and only large swarms need it
+
     found: list[float] = []
     vector = None
     for each in laplacian:
@@ -72,6 +72,8 @@ def _smallest_near(matrix: Array, vector: Array) -> tuple[float, Array] | None:
 
     The Rayleigh quotient is an upper bound, and a shift that leaves a Cholesky factor is a lower bound.
     """
+    from scipy.linalg.lapack import dpotrs  # noqa: PLC0415
+
     factor, fails = _factor(matrix, float(vector @ matrix @ vector) - _BELOW)
     if fails:
         return None
@@ -84,6 +86,8 @@ def _smallest_near(matrix: Array, vector: Array) -> tuple[float, Array] | None:
 
 def _factor(matrix: Array, shift: float) -> tuple[Array, int]:
     """Return the Cholesky factor of ``matrix - shift * I`` and LAPACK's status, which is 0 on success."""
+    from scipy.linalg.lapack import dpotrf  # noqa: PLC0415
+
     shifted = matrix.copy()
     shifted.reshape(-1)[:: len(matrix) + 1] -= shift
     factor, fails = dpotrf(shifted.T, clean=False, overwrite_a=True)

@@ -179,9 +179,7 @@ class RobotNode(Node):
             if self.get_parameter("use_sim_time").value:  # normal before a simulation starts and after it ends
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
             else:
-                self.get_logger().warning(
-                    "stopped: no new tick, because the clock was set back", throttle_duration_sec=5.0
-                )
+                self.get_logger().warning("stopped: the clock was set back", throttle_duration_sec=5.0)
         self._seen = self._inputs.tick
         unheard = self._commands.check_subscribers()
         self._unheard = self._unheard + 1 if unheard else 0

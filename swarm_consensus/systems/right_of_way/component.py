@@ -29,7 +29,7 @@ from swarm_consensus.robot.component import Override, SystemComponent
 from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.right_of_way.intents import LAST, TOPIC, Intent, Other, Place, encoded_place, meant, read
+from swarm_consensus.systems.right_of_way.intents import LAST, TOPIC, Intent, Other, Place, meant, on_wire, read
 from swarm_consensus.systems.right_of_way.lanes import NOBODY, Lanes, Passage, lanes_of
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.order import LATE, platoon_since, queues, rivals
@@ -158,7 +158,7 @@ class RightOfWay(SystemComponent):
         passage = self._next(lanes, way, here)
         mine = self._intent(tick, here, goal, way, passage)
         if mine.home and mine.inside and lanes.at(goal) == self._entered[0]:
-            mine = replace(mine, lane=encoded_place(goal))  # the lane that it returns to
+            mine = replace(mine, lane=on_wire(goal))  # the lane that it returns to
         first: list[Other] = []
         self._queues = False
         if passage is not None:
@@ -289,9 +289,9 @@ class RightOfWay(SystemComponent):
         if self._stuck and self._waits < 0 and tick - max(self._moved, self._turn) > TURN * self._rate:
             self._since = self._turn = tick
         return Intent(
-            lane=None if passage is None else encoded_place(here) if inside else _along(way, 0.5 * (begins + ends)),
-            entry=encoded_place(here if passage is None else passage.entry),
-            exit=encoded_place(here if passage is None else passage.exit),
+            lane=None if passage is None else on_wire(here) if inside else _along(way, 0.5 * (begins + ends)),
+            entry=on_wire(here if passage is None else passage.entry),
+            exit=on_wire(here if passage is None else passage.exit),
             aim=_along(way, LEAST if passage is None else max(LEAST, ends + BEYOND)),
             eta=eta,
             inside=inside,
@@ -343,18 +343,16 @@ class RightOfWay(SystemComponent):
         if place is None:
             return mine
         if not mine.inside:
-            return replace(mine, aim=encoded_place(place))
+            return replace(mine, aim=on_wire(place))
         # it inherits the rank of the robots that it makes way for
         return self._back_out(replace(mine, rank=min(mine.rank, *[other.says.rank for other in first])), here, place)
 
     def _back_out(self, mine: Intent, here: Array, place: Array) -> Intent:
         """Return the intent to back out of the lane, and give this robot the lowest priority in that lane."""
         self._entered = self._entered[0], LAST
-        return replace(
-            mine, waits=self._waits, entry=encoded_place(here), exit=encoded_place(place), aim=encoded_place(place)
-        )
+        return replace(mine, waits=self._waits, entry=on_wire(here), exit=on_wire(place), aim=on_wire(place))
 
 
 def _along(way: shapely.LineString, distance: float) -> tuple[int, int]:
     """Return the point at a distance in m along a path, rounded as in an intent."""
-    return encoded_place(shapely.get_coordinates(way.interpolate(distance))[0])
+    return on_wire(shapely.get_coordinates(way.interpolate(distance))[0])

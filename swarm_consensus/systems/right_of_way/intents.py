@@ -51,7 +51,7 @@ def read(words: bytes | msgspec.Raw) -> Intent | None:
         return None
 
 
-def encoded_place(place: Array) -> Place:
+def on_wire(place: Array) -> Place:
     """Encode a position, (2,) m, in whole centimetres."""
     x, y = place.tolist()
     return round(100.0 * x), round(100.0 * y)

@@ -414,7 +414,7 @@ def test_the_program_exits_with_2_and_without_a_traceback() -> None:
     ("bare", "rclpy", "said"),
     [
         (True, "", "numpy, scipy, shapely, daqp, librt, msgspec, mypy_extensions, pynacl, pyyaml, rich not found by "),
-        (False, "raise ImportError('The C extension is not there')", "ROS 2 is not for Python 3."),
+        (False, "raise ImportError('The C extension is not there')", "ROS 2 was not built for Python 3."),
     ],
 )
 def test_missing_dependency_is_named(tmp_path: Path, node: str, bare: bool, rclpy: str, said: str) -> None:
