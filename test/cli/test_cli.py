@@ -62,7 +62,7 @@ def test_a_world_is_run_with_another_vehicle(world: Path, tmp_path: Path, capsys
     folder = tmp_path / "run"
     arguments = ("run", str(world), "--vehicle", "outdoor_rover", "--duration", "2", *MEMORY, "--out", str(folder))
     status(*arguments)
-    assert "pair, 4 times as large, for 2 s: outdoor_rover needs the room" in capsys.readouterr().out
+    assert "pair, 4 times as large, for 2 s: outdoor_rover needs more space" in capsys.readouterr().out
     assert status("check", str(folder / "world.yaml")) == 0
     out = capsys.readouterr().out
     assert "outdoor_rover: stopping distance from 1 m/s is 0.70 m" in out

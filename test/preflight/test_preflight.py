@@ -93,7 +93,7 @@ def test_healthy_robot_passes() -> None:
         ({"place": None, "blind": "odometry stale"}, "odometry", "its driver says the same again and again"),
         ({"odometer": odometer(rate=2.0)}, "odometry", "2.0 Hz, must be at least 4"),
         ({"odometer": odometer(jump=0.4)}, "odometry", "jumps by 0.40 m, must stay below 0.18"),
-        ({"place": (0.0, 0.9, 0.0)}, "odometry", "odom says 0.0, 0.9, the scenario 0.0, 0.0"),
+        ({"place": (0.0, 0.9, 0.0)}, "odometry", "odom says 0.0, 0.9, the world file 0.0, 0.0"),
         ({"takers": ()}, "commands", "nothing takes its commands"),
         ({"takers": (TWIST + "Stamped",)}, "commands", "gives a Twist, but the driver expects a TwistStamped"),
         ({"charge": 0.1}, "battery", "at 10%"),
