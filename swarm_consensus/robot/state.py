@@ -66,7 +66,7 @@ class OrdersStatus:
     goal: tuple[float, float] | None = None  # m, the ordered goal; None: the mission's
 
 
-class Report:
+class StatusReport:
     """A shipped system's part of a `Status`. Subclasses are in ``systems/*/status.py``, with a function `read`."""
 
     __slots__ = ()
@@ -80,7 +80,7 @@ class Report:
         return {}
 
 
-_Report = TypeVar("_Report", bound=Report)
+_Report = TypeVar("_Report", bound=StatusReport)
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
@@ -97,7 +97,7 @@ class Status:
     dropped: int  # frames refused since the start: garbage, replayed, wrong version, ...
     lambda2: float | None = None  # algebraic connectivity of the maintained links; None if unknown
     values: tuple[Value, ...] = ()  # estimates of the consensus quantities
-    reports: tuple[Report, ...] = ()  # of the log, decisions, files and docks
+    reports: tuple[StatusReport, ...] = ()  # of the log, decisions, files and docks
     facts: Any = None  # superseded
     orders: OrdersStatus | None = None  # None without operators
     refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause

@@ -23,8 +23,8 @@ from swarm_consensus.robot.state import (
     Obeyed,
     Odometry,
     OrdersStatus,
-    Report,
     Status,
+    StatusReport,
     Value,
     VelocityCommand,
 )
@@ -164,7 +164,7 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["errand"] = status.errand
     if status.out:
         values["permits_out"] = " ".join(map(str, status.out))
-    for report in status.reports_of(Report):
+    for report in status.reports_of(StatusReport):
         values |= report.entries()
     if status.orders is not None:
         values |= _order_values(status.orders)

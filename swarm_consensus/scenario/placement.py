@@ -227,7 +227,7 @@ def _draw(scenario: Scenario, ground: Ground, rng: np.random.Generator) -> tuple
 def _shortage(entry: Robot, held: int) -> str:
     return (
         f"robots: group '{entry.group}' has count {entry.count}, but its spawn area holds only {held}, "
-        "each clear of the others, the obstacles and the fence"
+        "each clear of the others, the obstacles and the geofence; reduce count or enlarge the area"
     )
 
 

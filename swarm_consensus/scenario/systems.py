@@ -21,7 +21,7 @@ from swarm_consensus.scenario.partly import Unread
 
 if TYPE_CHECKING:
     from swarm_consensus.robot.equipment import Equipment
-    from swarm_consensus.robot.state import Report
+    from swarm_consensus.robot.state import StatusReport
 
 GROUP = "swarm_consensus.systems"
 # Each shipped system with the keys that enable it. Components of later systems may depend on earlier ones.
@@ -132,7 +132,7 @@ def systems_of(scenario: Scenario) -> tuple[System, ...]:
 
 
 def link_problems(scenario: Scenario, links: NDArray[bool_]) -> Iterator[str]:
-    """Report what the shipped systems require of the initial links, (n, n), beyond connectivity."""
+    """StatusReport what the shipped systems require of the initial links, (n, n), beyond connectivity."""
     for system in shipped():
         if system.concerns(scenario):
             yield from _call(system.name, "resilience", "link_problems", scenario, links)
@@ -146,7 +146,7 @@ def scaled_by_systems(scenario: Scenario, size: float, pace: float) -> Scenario:
     return scenario
 
 
-def read_reports(entries: Mapping[str, str]) -> tuple[Report, ...]:
+def read_reports(entries: Mapping[str, str]) -> tuple[StatusReport, ...]:
     """Return the shipped systems' reports among the keys and values of a status message."""
     return tuple([report for name in SHIPPED for report in _call(name, "status", "read", entries)])
 

@@ -147,7 +147,7 @@ def test_failing_device_ends_the_run_and_reports_the_source_line(module: str) ->
 
 @pytest.mark.parametrize("where", ["judge", "appointing"])
 def test_failing_evaluator_ends_the_run_and_reports_the_source_line(module: str, where: str) -> None:
-    with pytest.raises(PluginError, match=rf"judge of system tool failed: .*\.py:\d+: ValueError: {where}"):
+    with pytest.raises(PluginError, match=rf"evaluator of system tool failed: .*\.py:\d+: ValueError: {where}"):
         run(module, does="fails", where=where)
 
 

@@ -15,12 +15,11 @@ from typing import Any
 
 import pytest
 from sortie_rig import Rig, site
-from swarm_consensus.vehicles.mavlink.newer_messages import decoded
 
 from swarm_consensus.simulation.autopilots.ardupilot import SimulatedArduPilot
 from swarm_consensus.simulation.autopilots.firmware import Firmware
 from swarm_consensus.simulation.autopilots.px4 import SimulatedPx4
-from swarm_consensus.vehicles.mavlink.link import dialect
+from swarm_consensus.vehicles.mavlink.link import decoded, dialect
 from swarm_consensus.vehicles.mavlink.parameters import names_of
 from swarm_consensus.vehicles.mavlink.pilot import Pilot
 from swarm_consensus.vehicles.mavlink.requests import decode

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from swarm_consensus.robot.state import Report
+from swarm_consensus.robot.state import StatusReport
 
 
 @dataclass(frozen=True, slots=True)
-class Permit(Report):
+class Permit(StatusReport):
     """A lease on a dock, as its holder knows it."""
 
     queue: str
@@ -25,7 +25,7 @@ class Permit(Report):
 
 
 @dataclass(frozen=True, slots=True)
-class GrantedLeases(Report):
+class GrantedLeases(StatusReport):
     """The leases of all robots, according to one robot's replica of the log."""
 
     tokens: tuple[int, ...]  # fencing tokens
@@ -34,12 +34,12 @@ class GrantedLeases(Report):
         return {"permits_out": " ".join(map(str, self.tokens))}
 
 
-def lease_reports(held: tuple[Permit, ...], granted: tuple[int, ...]) -> tuple[Report, ...]:
+def lease_reports(held: tuple[Permit, ...], granted: tuple[int, ...]) -> tuple[StatusReport, ...]:
     """Return the reports of a robot's own leases, and of the fencing tokens of all leases."""
     return (*held, GrantedLeases(granted)) if granted else held
 
 
-def read(entries: Mapping[str, str]) -> tuple[Report, ...]:
+def read(entries: Mapping[str, str]) -> tuple[StatusReport, ...]:
     """Return the reports whose keys are among the entries of a status."""
     held = tuple(
         Permit(key.removeprefix("permit "), *map(int, text.split()))

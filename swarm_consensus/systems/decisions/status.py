@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from swarm_consensus.robot.state import Report
+from swarm_consensus.robot.state import StatusReport
 
 
 @dataclass(frozen=True, slots=True)
-class Decided(Report):
+class Decided(StatusReport):
     """The state of a Byzantine decision on one robot."""
 
     name: str
@@ -22,7 +22,7 @@ class Decided(Report):
         return {f"decision {name}": self.value, f"view {name}": str(self.view), f"liars {name}": " ".join(self.liars)}
 
 
-def read(entries: Mapping[str, str]) -> Iterator[Report]:
+def read(entries: Mapping[str, str]) -> Iterator[StatusReport]:
     """Yield the reports whose keys are among the entries of a status."""
     for key, value in entries.items():
         kind, _, name = key.partition(" ")

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 
-from swarm_consensus.robot.state import Report
+from swarm_consensus.robot.state import StatusReport
 
 
 @dataclass(frozen=True, slots=True)
-class BundleStatus(Report):
+class BundleStatus(StatusReport):
     """The state of a distributed file on one robot."""
 
     name: str
@@ -26,7 +26,7 @@ class BundleStatus(Report):
         return {f"bundle_{name}": str(value) for name, value in fields.items()}
 
 
-def read(entries: Mapping[str, str]) -> Iterator[Report]:
+def read(entries: Mapping[str, str]) -> Iterator[StatusReport]:
     """Yield the report whose keys are among the entries of a status, if there is one."""
     if any(key.startswith("bundle_") for key in entries):
         yield BundleStatus(

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 
-from swarm_consensus.robot.state import Report
+from swarm_consensus.robot.state import StatusReport
 
 
 @dataclass(frozen=True, slots=True)
-class LogStatus(Report):
+class LogStatus(StatusReport):
     """The state of the replicated log on one robot."""
 
     leader: str  # leader of the current term; '' if unknown
@@ -27,7 +27,7 @@ class LogStatus(Report):
         return {f"log {name}": str(value) for name, value in asdict(self).items()}
 
 
-def read(entries: Mapping[str, str]) -> Iterator[Report]:
+def read(entries: Mapping[str, str]) -> Iterator[StatusReport]:
     """Yield the report whose keys are among the entries of a status, if there is one."""
     if any(key.startswith("log_") for key in entries):
         term, commit, index = (int(entries[f"log_{name}"]) for name in ("term", "commit", "index"))
