@@ -152,7 +152,7 @@ def test_ros_message_generators_are_not_imported() -> None:
         (("run", "swap", "--transport", "memroy"), "did you mean 'memory'?"),
         (("run", "swap", "--fast"), "--fast"),
         (("run", "swap", "--robots", "3", *MEMORY), "one by one"),
-        (("run", "swap", "--video", *MEMORY), "PyBullet"),
+        (("run", "swap", "--video", *MEMORY), "--video needs --physics pybullet"),
         (("run", "swap", "--gui", "--transport", "memory", "--physics", "pybullet"), "DISPLAY"),
         (("run", "swap", "--gui", "--transport", "memory", "--physics", "mujoco"), "--video"),
         (("run", "swap", "--physics", "mujuco"), "did you mean 'mujoco'?"),
@@ -297,7 +297,7 @@ def test_utm_coordinates_are_diagnosed(tmp_path: Path, capsys: pytest.CaptureFix
     world = tmp_path / "utm.yaml"
     world.write_text(WORLD.replace("[-1, 0]", "[-1, 4649710]"))
     assert status("check", str(world)) == 2
-    assert "as UTM? Count metres from a point of the site" in capsys.readouterr().err
+    assert "a UTM coordinate? Measure in metres from a point on the site" in capsys.readouterr().err
 
 
 def test_worlds_lists_what_ships(capsys: pytest.CaptureFixture[str]) -> None:
@@ -390,5 +390,5 @@ def test_piped_output_does_not_truncate_names(
     )
     assert main(["run", str(tmp_path / "one.yaml"), "--out", str(tmp_path / "run"), *MEMORY]) == 1
     told = capsys.readouterr().out
-    assert f"not {name}, {name}_2; farthest {name}" in told
+    assert f"not arrived: {name}, {name}_2; farthest {name}" in told
     assert f"{name} - {name}_2" in told
