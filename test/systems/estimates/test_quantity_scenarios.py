@@ -126,7 +126,7 @@ PROBLEMS = [
     # also without maintained links, since the values still travel over the radio
     (
         both(MEETING, liars=3) | {"control": {"redundancy": 0}},
-        "quantities[0].liars is 3: in the whole swarm they need",
+        "quantities[0].liars is 3: that many in the swarm need",
     ),
     (
         both(MEETING, liars=2, among="neighbours"),
