@@ -88,8 +88,8 @@ def test_degrees_without_an_origin_are_rejected_with_a_suggested_origin() -> Non
         parse(yaml.safe_dump(world, sort_keys=False), "field.yaml")
     (problem,) = caught.value.problems
     assert problem == (
-        "field.yaml: bounds_m[0] is in degrees, but the file does not say where on earth its zero is: add the line  "
-        "origin: {latitude_deg: 51.999, longitude_deg: 3.999}  or another place near by (line 4)"
+        "field.yaml: bounds_m[0] is in degrees, but the file has no geodetic origin: add the line  "
+        "origin: {latitude_deg: 51.999, longitude_deg: 3.999}  or another point nearby (line 4)"
     )
 
 

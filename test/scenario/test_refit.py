@@ -137,7 +137,7 @@ def test_unknown_or_inapplicable_vehicle_is_rejected(world: str, vehicle: str, s
 
 def test_georeferenced_world_is_not_scaled() -> None:
     text = find_world("swap").read_text() + "\norigin: {latitude_deg: 52, longitude_deg: 4}\n"
-    with pytest.raises(InputError, match="needs 4 times the room, but origin ties the world to real ground"):
+    with pytest.raises(InputError, match="needs a world 4 times as large, but origin ties it to a real site"):
         with_vehicle(parse(text, "swap"), "copter_450")
 
 

@@ -27,7 +27,7 @@ from swarm_consensus.scenario.placement import (
     stand,
     start_links,
 )
-from swarm_consensus.scenario.resilience import liar_problems
+from swarm_consensus.scenario.systems import link_problems
 
 _TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
 _LISTED = 20  # overlapping pairs that are listed; the rest are counted
@@ -159,7 +159,7 @@ def _split_problems(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Iterat
                     f"robot, but it is disconnected at the start without '{robots[node].name}'; move the "
                     "robots closer together, or set control.redundancy to 1"
                 )
-        yield from liar_problems(scenario, links > 0.0)
+        yield from link_problems(scenario, links > 0.0)
         return
     position = distances(np.array([robot.position for robot in robots]))
     apart = np.maximum(position, distances(np.array([robot.reference for robot in robots])))
