@@ -12,6 +12,9 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.errors import UNREADABLE
 
+# Names of the shipped state machines whose commands `swarm log` decodes. They are part of the stored format.
+REPORTS, LOCKS, PERMITS, JOBS = "reports", "locks", "permit", "job"
+
 
 class _Addressed(msgspec.Struct, array_like=True, frozen=True):
     """A command and the name of its state machine."""

@@ -8,26 +8,24 @@ from types import MappingProxyType
 import msgspec
 from numpy.random import Generator
 
+from swarm_consensus.agreement.host import LogClient, LogHost
 from swarm_consensus.agreement.lease import LeaseSettings
-from swarm_consensus.agreement.machines import Machines, pack
+from swarm_consensus.agreement.lease_client import LockClient
+from swarm_consensus.agreement.machines import LOCKS
 from swarm_consensus.agreement.raft.messages import Count, Member, Message
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.agreement.replica import LogStorage, Replica
-from swarm_consensus.agreement.requests import Requests
+from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.schedule import Every
 from swarm_consensus.agreement.semaphore import Ask, Place, Semaphores
 from swarm_consensus.agreement.semaphore import read as read_permit
-from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.trigger import Attempt, End, Foreman, JobState, MissedRule, Times, Triggers
 from swarm_consensus.agreement.trigger import pack as pack_job
 from swarm_consensus.agreement.trigger import read as read_job
-from swarm_consensus.agreement.turns import LOCKS, LockClient
 from swarm_consensus.errors import UNREADABLE
 
 LINES, JOBS = "lines", "jobs"  # names of state machines
 MOST = 10_000  # capacity of the ledger, lines
 WAITED = 256  # uncollected results that are retained
-SLEPT = 4  # at most this many election timeouts are replayed after a jump in time
 
 
 class AddedLine(msgspec.Struct, array_like=True, frozen=True):
@@ -49,7 +47,6 @@ class KeptLine(msgspec.Struct, array_like=True, frozen=True):
 _encoder = msgspec.msgpack.Encoder()
 _line_decoder = msgspec.msgpack.Decoder(AddedLine)
 _lines_decoder = msgspec.msgpack.Decoder(list[KeptLine])
-_request_decoder = msgspec.msgpack.Decoder(tuple[str, bytes])
 
 
 class NamedLocks(Semaphores):
@@ -115,15 +112,55 @@ class LineLedger:
         self.lines = _lines_decoder.decode(state)
 
 
-class LogParticipant:
-    """One member's replica and pending requests.
+class _LineClient(LogClient):
+    """Collects the results of a member's lines."""
+
+    def __init__(self) -> None:
+        self.results: dict[int, int] = {}
+
+    def answered(self, command: bytes, result: bytes) -> None:
+        self.results[_line_decoder.decode(command).number] = msgspec.msgpack.decode(result) if result else 0
+        if len(self.results) > WAITED:
+            del self.results[next(iter(self.results))]
+
+
+class _JobClient(LogClient):
+    """Begins the jobs that are due while the member leads, and collects the attempts that it must run."""
+
+    def __init__(self, own: int, triggers: Triggers, rate: int, patience: int) -> None:
+        self.schedules: dict[str, Times] = {}
+        self.missed: dict[str, MissedRule] = {}
+        self.due: dict[str, Attempt] = {}
+        self._own, self._triggers, self._rate = own, triggers, rate
+        self._foreman = Foreman(own, self.schedules, 0, patience, self.missed)
+        self._last_attempt: dict[str, int] = {}  # by job: token of this member's latest attempt
+        self._tick = -1
+
+    def begin(self, tick: int, jump: int = 0) -> None:
+        if self._tick < 0:
+            self._foreman.since = tick // self._rate
+        self._tick = max(tick, self._tick)
+
+    def act(self, leads: bool) -> None:
+        known = {name: self._triggers.jobs.get(name) or JobState() for name in self.schedules}
+        for request in self._foreman.due(known, self._tick // self._rate, self._tick, leads):
+            self.submit(pack_job(request))
+        for name, job in known.items():
+            attempt = job.open
+            if attempt is not None and attempt.robot == self._own and attempt.token > self._last_attempt.get(name, 0):
+                self._last_attempt[name] = attempt.token
+                self.due[name] = attempt
+
+
+class LogParticipant(LogHost):
+    """The log of a stand-alone member.
 
     `own` is the member's index, and `rng` must be seeded differently on each member. `settings`, `lease` and `places`
     (the permits of each lock that has more than one) must be the same on all. `rate` is in ticks per second. A job that
     has not ended after `patience` ticks is reassigned.
     """
 
-    turns: type[LockClient] = LockClient
+    lock_client: type[LockClient] = LockClient
 
     def __init__(
         self,
@@ -137,108 +174,51 @@ class LogParticipant:
         patience: int = 1200,
     ) -> None:
         lease.validate()
-        self.ledger = LineLedger()
-        self.results: dict[int, int] = {}  # by request number: the line's position, or 0 if rejected
-        self.due: dict[str, Attempt] = {}  # by job: the attempt that this member must run
-        self._own, self._rate = own, rate
-        locks, self._jobs = NamedLocks(places), NamedJobs(())
-        machines = Machines({LOCKS: locks, LINES: self.ledger, JOBS: self._jobs})
-        self._storage = storage
-        self._replica = Replica(own, settings, storage, Sessions(machines), rng)
-        self._requests = Requests(own, again=6 * max(settings.delay_ticks, 1))
-        self._turns = self.turns(own, lease, locks, lambda data: self._submit(LOCKS, data))
-        self._lines = 0  # number of lines submitted
-        self._schedules: dict[str, Times] = {}
-        self._missed: dict[str, MissedRule] = {}
-        self._last_attempt: dict[str, int] = {}  # by job: token of this member's latest attempt
-        self._foreman: Foreman | None = None
-        self._patience = patience
-        self._most = SLEPT * settings.election_ticks
-        self._tick = 0
-
-    @property
-    def wanted(self) -> set[str]:
-        """The locks that this member requests or holds. Add a name to request that lock."""
-        return self._turns.wanted
+        self.ledger, locks, jobs = LineLedger(), NamedLocks(places), NamedJobs(())
+        super().__init__(own, settings, storage, {LOCKS: locks, LINES: self.ledger, JOBS: jobs})
+        self._locks, self._lines = self.lock_client(own, lease, locks), _LineClient()
+        self._jobs = _JobClient(own, jobs, rate, patience)
+        self.attach(LOCKS, self._locks)
+        self.attach(LINES, self._lines)
+        self.attach(JOBS, self._jobs)
+        self.start(rng)
+        self.wanted = self._locks.wanted  # the locks that this member requests or holds; add a name to request it
+        self.results = self._lines.results  # by request number: the line's position, or 0 if rejected
+        self.due = self._jobs.due  # by job: the attempt that this member must run; the caller removes it
+        self._appended = 0  # number of lines submitted
 
     def token(self, lock: str, tick: int) -> int:
         """Return the lock's fencing token if the lease is valid in this tick, else 0."""
-        return self._turns.token(lock, tick)
+        return self._locks.token(lock, tick)
 
     def give_back(self, lock: str) -> None:
         """Release a lock at once, even though the log shows it as held until the release is applied."""
-        self._turns.give_back(lock)
+        self._locks.give_back(lock)
 
     def append(self, line: bytes) -> int:
         """Submit a line; return its key in `results`, or 0 if too many requests are pending."""
-        self._lines += 1
-        number = self._tick * 2**16 + self._lines % 2**16
-        return number if self._submit(LINES, _encoder.encode(AddedLine(self._own, number, line))) else 0
+        self._appended += 1
+        number = self._tick * 2**16 + self._appended % 2**16
+        return number if self._lines.submit(_encoder.encode(AddedLine(self._own, number, line))) else 0
 
     def keep_job(self, name: str, every: int, missed: MissedRule) -> None:
         """Schedule a job at each multiple of `every` seconds, to run on the leader at that time."""
-        self._schedules[name], self._missed[name] = Every(every), missed
+        self._jobs.schedules[name], self._jobs.missed[name] = Every(every), missed
 
     def end_job(self, name: str, attempt: Attempt, done: bool) -> None:
         """Report the outcome of an attempt."""
         self.due.pop(name, None)
-        self._submit(JOBS, pack_job(End(name, attempt.token, "done" if done else "failed")))
+        self._jobs.submit(pack_job(End(name, attempt.token, "done" if done else "failed")))
 
     @property
     def leader(self) -> int | None:
         """The leader's index, if known."""
-        return self._replica.node.state.leader
+        return self.state.leader
 
     def act(self, tick: int, received: Iterable[Message]) -> list[Message]:
         """Advance to `tick`, process the received messages, and return the messages to send.
 
         Raises `StorageError` if storage fails; no message that depends on unpersisted state has then been returned.
         """
-        node = self._replica.node
-        if self._foreman is None:
-            self._turns.start(tick)
-            self._tick = tick - 1
-            self._foreman = Foreman(self._own, self._schedules, tick // self._rate, self._patience, self._missed)
-        for _ in range(min(max(tick - self._tick, 0), self._most)):
-            node.tick()
-        self._tick = max(tick, self._tick)
-        for message in received:
-            node.step(message)
-        self._turns.act(self._tick, node.lead is not None)
-        self._update_jobs(self._foreman, node.lead is not None)
-        data = self._requests.due(self._tick)
-        if data is not None and not node.propose(data):
-            self._requests.failed()
-        output = self._replica.pump()
-        for answer in self._requests.match(output.outcomes):
-            self._record_result(answer.data, answer.answer if answer.known else b"")
-        return output.messages
-
-    def close(self) -> None:
-        self._storage.close()
-
-    def _submit(self, machine: str, data: bytes) -> bool:
-        return self._requests.ask(pack(machine, data))
-
-    def _update_jobs(self, foreman: Foreman, leads: bool) -> None:
-        known = {name: self._jobs.jobs.get(name) or JobState() for name in self._schedules}
-        for request in foreman.due(known, self._tick // self._rate, self._tick, leads):
-            self._submit(JOBS, pack_job(request))
-        for name, job in known.items():
-            attempt = job.open
-            if attempt is not None and attempt.robot == self._own and attempt.token > self._last_attempt.get(name, 0):
-                self._last_attempt[name] = attempt.token
-                self.due[name] = attempt
-
-    def _record_result(self, data: bytes, answer: bytes) -> None:
-        """Record the result of a line or the completion of a renewal; other results are visible in the state."""
-        try:
-            machine, line = _request_decoder.decode(data)
-            if machine == LOCKS:
-                self._turns.answered(line)
-            if machine == LINES:
-                self.results[_line_decoder.decode(line).number] = msgspec.msgpack.decode(answer) if answer else 0
-                if len(self.results) > WAITED:
-                    del self.results[next(iter(self.results))]
-        except UNREADABLE:
-            return
+        self.begin(tick)
+        return self.step(received).messages

@@ -292,7 +292,8 @@ class Member:
         received = [message for data in self._transport.receive() if (message := self._read(data))]
         with self._changed:
             outgoing = self._core.act(self._now(), received)
-            due, self._core.due = self._core.due, {}
+            due = self._core.due.copy()
+            self._core.due.clear()
             self._changed.notify_all()
         for message in outgoing:
             self._transport.send(self.names[message.to], _encoder.encode(message))

@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 
 from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.participant import LineLedger, LogParticipant
 from swarm_consensus.agreement.raft.membership import members
@@ -13,7 +14,6 @@ from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.semaphore import PermitGrant
 from swarm_consensus.agreement.trigger import MissedRule
-from swarm_consensus.agreement.turns import LockClient
 
 SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2, snapshot_entries=40)
 DOCK = "dock"
@@ -22,15 +22,14 @@ DOCK = "dock"
 class Trusting(LockClient):
     """Mutant: holds a lock for as long as its replica shows the grant."""
 
-    def _grant(self, lock: str) -> PermitGrant | None:
-        place = self._locks.places.get(lock)
-        return next((grant for grant in place.grants if grant.robot == self._own), None) if place else None
+    def grant(self, queue: str) -> PermitGrant | None:
+        return self._held(queue)
 
 
 class Naive(LogParticipant):
     """A participant that uses the mutant lock client."""
 
-    turns = Trusting
+    lock_client = Trusting
 
 
 class Yard:

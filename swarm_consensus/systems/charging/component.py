@@ -7,6 +7,8 @@ from typing import Any
 
 from msgspec import Raw
 
+from swarm_consensus.agreement.machines import PERMITS
+from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Situation
 from swarm_consensus.network.kinds import DOCK, PacketHandler
@@ -19,11 +21,12 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanner, ChargingTask, packed_token
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
+from swarm_consensus.systems.charging.permits import DockPermits, check_stored
 from swarm_consensus.systems.shared_log.component import LogComponent
 
 
 class ChargingComponent(SystemComponent):
-    """`orders` configures docks that arbitrate on their own; with None, the replicated log grants the leases."""
+    """The docks arbitrate on their own; see `with_log` for leases from the replicated log."""
 
     priority = Priority.ALWAYS
 
@@ -35,16 +38,33 @@ class ChargingComponent(SystemComponent):
         self._tick = 0
         self._place: Array | None = None  # (2,) m, where the robot is
 
+    @classmethod
+    def with_log(cls, orders: DockConfig, robot: RobotContext) -> ChargingComponent:
+        """Register the permits with the replicated log, and return a component that takes its leases from there."""
+        log = robot.components.find(LogComponent)
+        assert log is not None
+        log.machines[PERMITS] = semaphores = Semaphores(orders.counts)
+        log.clients[PERMITS] = DockPermits(robot.config.index, orders, semaphores)
+        return cls(None, robot)
+
     def complete(self) -> None:
-        """Connect the planner to the source of leases: the log or the docks."""
-        robot, log = self._robot, self._robot.components.find(LogComponent)
-        rights: Rights | None = self.claims if log is None or self.claims is not None else log.facts.permits
-        assert rights is not None
+        """Connect the planner to the source of leases. Raises `StorageError` if the stored log is for other docks."""
+        robot = self._robot
+        rights: Rights = self._permits() if self.claims is None else self.claims
         planner = robot.planner
         self.charging = ChargingPlanner(
             robot.config, rights, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
         )
         self._fence = robot.geofence.corners
+
+    def _permits(self) -> DockPermits:
+        log = self._robot.components.find(LogComponent)
+        assert log is not None
+        client, semaphores = log.facts.clients[PERMITS], log.machines[PERMITS]
+        assert isinstance(client, DockPermits)
+        assert isinstance(semaphores, Semaphores)
+        check_stored(semaphores)
+        return client
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         claims, rate = self.claims, self._robot.config.rate

@@ -7,16 +7,16 @@ from math import cos, pi, sin
 
 import numpy as np
 
-from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.scenario import Claims, Dock, Permits, Scenario
+from swarm_consensus.scenario import Dock, Permits, Scenario
 from swarm_consensus.scenario.models import models_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.charging import docks
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 from swarm_consensus.systems.charging.reserve import SLACK
+from swarm_consensus.systems.shared_log.configuration import lease_of
 
 TOGETHER = "docks"  # name of the queue, if all docks share one
 
@@ -35,16 +35,6 @@ def spots(dock: Dock, reach: float) -> Array:
     angles = [2.0 * pi * number / dock.places for number in range(dock.places)]
     x, y = dock.position_m[:2]
     return np.array([[x + radius * cos(angle), y + radius * sin(angle)] for angle in angles])
-
-
-def lease_of(given: Permits | Claims, clock_drift: float, rate: int) -> LeaseSettings:
-    """Return the timing of a lease in ticks."""
-    return LeaseSettings(
-        lease_ticks=round(given.lease_s * rate),
-        renew_ticks=max(round(given.renew_s * rate), 1),
-        delay_ticks=max(round(given.delay_s * rate), 1),
-        clock_drift=clock_drift,
-    )
 
 
 def queues_of(given: Permits, docks: list[Dock]) -> tuple[tuple[str, tuple[Berth, ...]], ...]:
@@ -95,9 +85,10 @@ def docks_of(scenario: Scenario) -> tuple[docks.DockModel, ...]:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    claims = claims_of(scenario)
-    has_rights = claims is not None or permits_of(scenario) is not None
-    if has_rights and scenario.battery is not None:
+    claims, permits = claims_of(scenario), permits_of(scenario)
+    if (claims or permits) is not None and scenario.battery is not None:
         from swarm_consensus.systems.charging.component import ChargingComponent  # noqa: PLC0415 - checks do not need it
 
-        yield Equipment(ChargingComponent, claims, keeps_files=False)
+        yield Equipment(
+            ChargingComponent if claims else ChargingComponent.with_log, claims or permits, keeps_files=False
+        )

@@ -13,18 +13,16 @@ from pathlib import Path
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.agreement.machines import Machines
+from swarm_consensus.agreement.machines import LOCKS, PERMITS, Machines
 from swarm_consensus.agreement.quorum import majority
 from swarm_consensus.agreement.raft.messages import COMMAND
 from swarm_consensus.agreement.semaphore import GiveBack, PermitGrant, Place, Reclaim, Semaphores, read
 from swarm_consensus.agreement.sessions import Sessions
-from swarm_consensus.agreement.turns import LOCKS
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
 from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_log
 
 ENDS: dict[type, str] = {GiveBack: "returned", Reclaim: "lease over"}

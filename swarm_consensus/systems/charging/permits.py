@@ -7,69 +7,34 @@ module does not know the robot's position; the planner in `charging_task` decide
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Protocol
 
-from swarm_consensus.agreement.lease import Grantor, Holder
-from swarm_consensus.agreement.machines import pack as addressed
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.agreement.lease_client import LeaseClient, Queues
 from swarm_consensus.agreement.semaphore import (
-    Ask,
     ExchangePermit,
     GiveBack,
     PermitGrant,
     Place,
-    Reclaim,
-    Renew,
-    Request,
+    Semaphores,
     deadlocked,
-    pack,
     who_yields,
 )
 from swarm_consensus.systems.charging.docks import Berth, DockConfig
 
-PERMITS = "permit"  # name of the state machine
 
-
-class PermitBook(Protocol):
-    """The outstanding permits in one robot's copy of the log, such as `Semaphores`."""
-
-    @property
-    def places(self) -> Mapping[str, Place]:
-        """Queues by name."""
-        ...
-
-
-class DockPermits:
-    """The permits that robot `own` wants and holds, according to its copy of the log.
-
-    In each tick call `begin`, let the planner set `wanted`, then call `due`.
-    """
+class DockPermits(LeaseClient):
+    """The permits that robot `own` wants and holds, according to its copy of the log. The planner sets `wanted`."""
 
     keeps_turn = True  # queues are first come, first served
 
-    def __init__(self, own: int, orders: DockConfig, semaphores: PermitBook) -> None:
+    def __init__(self, own: int, orders: DockConfig, semaphores: Queues, *, final: bool = False) -> None:
+        super().__init__(own, orders.lease, semaphores, final=final, strict=False)
         self.orders = orders
         # queues in which to wait or hold a permit; None while unknown after a start
         self.wanted: frozenset[str] | None = None
         self.charge = 1.0  # unused: the charge gives no priority
         self.elsewhere = False
-        self.semaphores = semaphores
-        self._own = own
         self._berths = dict(orders.queues)
-        self._tick = 0
-        self._grantor = Grantor(orders.lease)
-        self._holders: dict[str, Holder] = {}
-        self._asked: dict[tuple[str, ...], bytes] = {}  # unanswered requests
-
-    def begin(self, tick: int) -> None:
-        """Advance to a tick; the first call marks the robot's start."""
-        if not self._holders:
-            self._holders = {name: Holder(self.orders.lease, since=tick) for name in self._berths}
-        self._tick = tick
-
-    def grant(self, queue: str) -> PermitGrant | None:
-        """Return this robot's permit in a queue, if it has one."""
-        grants = self.semaphores.places[queue].grants
-        return next((grant for grant in grants if grant.robot == self._own), None)
 
     def berth(self, queue: str, grant: PermitGrant) -> Berth:
         """Return the slot of a permit."""
@@ -82,11 +47,10 @@ class DockPermits:
 
     def left(self, queue: str) -> int:
         """Return how many more ticks this robot may use its permit, by its own clock."""
-        grant = self.grant(queue)
-        if grant is None or not self._holders or not self._holders[queue].may_use(self._tick, grant.renewed):
+        grant = self.valid_grant(queue, self._tick)
+        if grant is None:
             return 0
-        asked = ("exchange", queue) in self._asked or ("give", queue) in self._asked
-        if asked or self._own in self.semaphores.places[queue].waiting:
+        if self._is_pending(ExchangePermit, queue) or self._is_pending(GiveBack, queue) or self._waits(queue):
             return 0  # another robot may already hold it
         return grant.renewed + self.orders.lease.hold_ticks - self._tick
 
@@ -117,39 +81,17 @@ class DockPermits:
         """The deadlocked robots, which wait for each other until one releases its permits."""
         return deadlocked(self._docks)
 
-    def due(self, leads: bool) -> Iterator[bytes]:
-        """Yield the commands to propose in this tick."""
-        for name, place in self.semaphores.places.items():
-            wants = self._wants(name)
-            if wants is None:
-                continue
-            mine, waits = self.grant(name), self._own in place.waiting
-            if wants:
-                moves = self._moves(name)
-                if waits == (mine is not None) and not moves:  # join the queue, or cancel an exchange
-                    yield from self._ask(Ask(name, self._own), "ask", name)
-                elif mine is not None and not waits and moves:
-                    yield from self._ask(ExchangePermit(name, mine.token, self._tick), "exchange", name)
-                elif mine is not None and self._holders[name].renewal_due(self._tick):
-                    yield from self._ask(Renew(name, mine.token, self._tick), "renew", name)
-            elif mine is not None or waits:
-                yield from self._ask(GiveBack(name, self._own, self._tick), "give", name)
-        for over in self._grantor.overdue(self.semaphores.places, self._tick, leads):
-            yield from self._ask(over, "reclaim", over.place, str(over.token))
-
     def _wants(self, queue: str) -> bool | None:
-        """Return whether the robot wants a permit of a queue; None if that is not known yet."""
         return None if self.wanted is None else queue in self.wanted
 
-    def _moves(self, queue: str) -> bool:
-        """Return whether the robot wants to exchange its slot for another of the same queue."""
+    def _wants_exchange(self, queue: str) -> bool:
         return self.elsewhere
 
-    def _ask(self, request: Request | Reclaim, *key: str) -> Iterator[bytes]:
-        if key not in self._asked:
-            self._asked[key] = addressed(PERMITS, pack(request))
-            yield self._asked[key]
 
-    def answered(self, command: bytes) -> None:
-        """Record that a command was applied or rejected, so that it may be proposed again."""
-        self._asked = {key: asked for key, asked in self._asked.items() if asked != command}
+def check_stored(semaphores: Semaphores) -> None:
+    """Raise `StorageError` if the restored log has more permits than the docks have slots."""
+    if semaphores.shrunk:
+        raise StorageError(
+            f"the stored log has more permits for '{semaphores.shrunk}' than the dock has places; docks cannot change "
+            "during a log: give all robots a new folder for it"
+        )

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal
 
 import numpy as np
 
+from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import Executor, JobRuling, pack_ruling
 from swarm_consensus.network.frame import notes_of
-from swarm_consensus.robot.devices import Voice, plain
+from swarm_consensus.robot.devices import EXECUTOR, Voice, plain
 from swarm_consensus.robot.link_security import FrameVerifier
-from swarm_consensus.simulation.device import Device, Now
-from swarm_consensus.systems.jobs.worker import JOBS, read_effort
+from swarm_consensus.scenario.identities import verifier_of, voice_of
+from swarm_consensus.simulation.device import Device, Now, Site
+from swarm_consensus.systems.jobs.worker import read_effort
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,12 +32,12 @@ class Effect:
 class JobExecutor(Device):
     """The executor of all jobs of a scenario; it never loses its state.
 
-    `ears` verifies frames and `voice` signs replies. Each request and reply is lost with probability `loss`.
+    `verifier` verifies frames and `voice` signs replies. Each request and reply is lost with probability `loss`.
     """
 
-    def __init__(self, ears: FrameVerifier, rng: np.random.Generator, loss: float, voice: Voice = plain) -> None:
+    def __init__(self, verifier: FrameVerifier, rng: np.random.Generator, loss: float, voice: Voice = plain) -> None:
         self.executor = Executor()
-        self._verifier = ears
+        self._verifier = verifier
         self._rng = rng
         self._loss = loss
         self._voice = voice
@@ -80,3 +82,11 @@ class JobExecutor(Device):
 
     def _is_lost(self) -> bool:
         return bool(self._rng.random() < self._loss)
+
+
+def devices(site: Site) -> Iterator[Device]:
+    """Yield the executor if the scenario has jobs."""
+    scenario = site.scenario
+    if scenario.agreement is not None and scenario.agreement.jobs:
+        loss, voice = scenario.radio.loss, voice_of(scenario, EXECUTOR)
+        yield JobExecutor(verifier_of(scenario), site.rngs["answers"], loss, voice)

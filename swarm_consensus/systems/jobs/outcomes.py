@@ -7,7 +7,7 @@ from pathlib import Path
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus.agreement.machines import Machines
+from swarm_consensus.agreement.machines import JOBS, Machines
 from swarm_consensus.agreement.raft.messages import COMMAND
 from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.agreement.trigger import JobState, Triggers
@@ -15,7 +15,6 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Job as JobOrders
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.find import load
-from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.reading import SharedLog, read_log, when
 
 

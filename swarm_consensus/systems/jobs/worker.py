@@ -13,13 +13,15 @@ import msgspec
 from msgspec import Raw
 
 from swarm_consensus.agreement import trigger
+from swarm_consensus.agreement.host import LogClient
+from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import Attempt, End, Foreman, JobRuling, MissedRule, Notice, Times, Triggers
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.devices import EXECUTOR, Devices
 
-JOBS = "job"  # topic of requests to the executor, and name of the state machine
+SET_S = 86_400  # s; a longer jump means that the clock was set, and after a shorter one missed jobs are caught up
 AGAIN_S = 0.5  # retransmission interval
 Values = Callable[[str], Array | None]  # returns the robot's current estimate of a quantity
 
@@ -42,6 +44,20 @@ class Condition:
     quantity: str
     above: float  # in the quantity's unit
     quiet: int  # minimum ticks between two occurrences
+
+
+@dataclass(frozen=True, slots=True)
+class JobConfig:
+    """The jobs by name; identical on all robots."""
+
+    schedules: tuple[tuple[str, Times], ...] = ()  # with times in s from tick 0
+    conditions: tuple[tuple[str, Condition], ...] = ()
+    missed: tuple[tuple[str, MissedRule], ...] = ()  # policy for missed occurrences
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The scheduled jobs, then the conditional ones."""
+        return tuple(name for name, _ in (*self.schedules, *self.conditions))
 
 
 class Jobs:
@@ -170,6 +186,29 @@ class Jobs:
 
 def nothing(_: str) -> None:
     """Return no value for any quantity."""
+
+
+class JobClient(LogClient):
+    """Connects a robot's job worker to the log. The arguments are as for `Jobs`."""
+
+    def __init__(self, own: int, config: JobConfig, rate: int, patience: int, devices: Devices | None = None) -> None:
+        self.worker = Jobs(own, config.schedules, config.conditions, rate, patience, devices, config.missed)
+        self.values: Values = nothing  # for the conditions
+        self._rate = rate
+        self._tick = -1
+
+    def begin(self, tick: int, jump: int = 0) -> None:
+        if self._tick < 0 or jump:  # a clock that is set just after boot may jump by months, for which no job was due
+            self.worker.start(tick, was_set=jump > SET_S * self._rate)
+        self._tick = max(tick, self._tick)
+
+    def act(self, leads: bool) -> None:
+        for command in self.worker.act(self._tick, leads, self.values):
+            self.submit(command)
+
+    def hear_executor(self, packet: bytes) -> None:
+        """Handle a packet from a job executor."""
+        self.worker.take_ruling(packet, max(self._tick, 0) // self._rate)
 
 
 def read_effort(note: Note) -> Effort | None:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from swarm_consensus.agreement.claim import Held
+from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.trigger import JobRuling, pack_ruling
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import MTU, Frame, FrameError, decode, encode, notes_of
@@ -24,7 +25,7 @@ from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Device, Now
 from swarm_consensus.systems.charging.dock_claims import CLAIM, pack_answer, read_note
-from swarm_consensus.systems.jobs.worker import JOBS, read_effort
+from swarm_consensus.systems.jobs.worker import read_effort
 
 MEMORY = 2000  # packets that each attacker stores
 FAR = 4.0  # m, position error of a forged beacon

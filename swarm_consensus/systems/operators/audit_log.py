@@ -75,6 +75,12 @@ class AuditLog:
         return head
 
 
+class BadSignature(str):
+    """The description of a fault that a wrong public key or swarm name would also cause."""
+
+    __slots__ = ()
+
+
 def fault(lines: Sequence[bytes], key: PublicKey, swarm: bytes) -> str:
     """Verify an audit log against the robot's key; return a description of the first fault, or ''."""
     tree, first = MerkleTree(), 0  # `first`: the first line that no head covers yet
@@ -84,7 +90,7 @@ def fault(lines: Sequence[bytes], key: PublicKey, swarm: bytes) -> str:
             if read_line(line) is None:
                 return f"line {place} is neither a ruling nor a signed head"
         elif not key.verify(PURPOSE, _covered(swarm, signed.head), signed.signature):
-            return f"the head in line {place} is not signed by this robot{_sound(first)}"
+            return BadSignature(f"the head in line {place} is not signed by this robot{_sound(first)}")
         elif signed.head != Head(place, tree.root()):
             return _disorder(first, place, signed.head.size)
         else:

@@ -7,27 +7,21 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, Protocol
 
-from msgspec import Raw
-
-from swarm_consensus.agreement.machines import pack
+from swarm_consensus.agreement.host import LogClient
+from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
+from swarm_consensus.agreement.machines import LOCKS, REPORTS, pack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.sessions import Machine
-from swarm_consensus.agreement.turns import GIVEN, LOCKS, told
 from swarm_consensus.arrays import Array
-from swarm_consensus.network.kinds import RULING, PacketHandler
 from swarm_consensus.plugins import PluginError
-from swarm_consensus.robot.component import Priority, Switch, SystemComponent
+from swarm_consensus.robot.component import Switch, SystemComponent
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.systems.charging.permits import PERMITS
-from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.guarded_machine import GuardedMachine
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.query_server import QueryServer
 from swarm_consensus.systems.shared_log.relay import relay_of
-
-_BUILT_IN = ("reports", JOBS, LOCKS, PERMITS)  # state machines of `LogNode` itself
 
 
 class Reader(Protocol):
@@ -51,20 +45,21 @@ class Reader(Protocol):
 
 
 class LogComponent(SystemComponent):
-    """Raises `StorageError` if the stored log cannot be read, or belongs to other docks."""
+    """Raises `StorageError` if the stored log cannot be read."""
 
-    priority = Priority.TASK
+    _reserved: tuple[str, ...] = (REPORTS, LOCKS)  # state machines that the node adds itself
 
     def __init__(self, orders: LogConfig, robot: RobotContext) -> None:
         config = robot.config
         self.orders = orders
         self.storage: LogStorage = robot.storage or MemoryStorage(orders.config(len(config.roster)))
         self.machines: dict[str, Machine] = {}  # state machines that other systems add, in their initial state
+        self.clients: dict[str, LogClient] = {}  # by state machine: what submits its commands in each tick
         self._guarded: list[GuardedMachine] = []
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
         self._relay, self._robot = relay_of(robot, orders.mesh), robot
-        self._devices = Devices(config.trust)
+        self.devices = Devices(config.trust)  # authenticates the devices that act on entries of the log
         self._tick = 0
 
     def register(self, name: str, machine: Machine) -> None:
@@ -72,7 +67,7 @@ class LogComponent(SystemComponent):
 
         If the machine raises an exception, it gets no further commands and the robot stays stopped.
         """
-        if name in self.machines or name in _BUILT_IN:
+        if name in self.machines or name in self._reserved:
             raise ValueError(f"the log already has a state machine named {name!r}: choose another name")
         self.machines[name] = guarded = GuardedMachine(name, machine)
         self._guarded.append(guarded)
@@ -104,14 +99,10 @@ class LogComponent(SystemComponent):
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""
         config, orders, mesh = self._robot.config, self.orders, self._relay.mesh
         own, count = config.index, len(config.roster)
-        self.facts = LogNode(own, count, orders, config.rate, mesh, self.storage, self.machines, self._devices, alone)
+        self.facts = LogNode(own, count, orders, config.rate, mesh, self.storage, self.machines, alone)
+        for machine, client in self.clients.items():
+            self.facts.attach(machine, client)
         self._relay.readers.append(self.facts.take_in)
-
-    def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
-        return {RULING: self._hear_executor} if self.facts.has_jobs else {}
-
-    def _hear_executor(self, packet: bytes) -> None:
-        self.facts.hear_executor(packet)  # looked up late: the robot may change squads
 
     def begin(self, tick: int) -> None:
         self._tick = tick
@@ -120,13 +111,9 @@ class LogComponent(SystemComponent):
     def act(self, position: Array | None) -> None:
         if self.reader is not None:
             self.facts.want(*self.reader.wanted(self._tick))
-        self.facts.act(self._robot.components.value)
+        self.facts.act()
         if self.reader is not None:
             self.reader.served(self.facts.reads)
-
-    def say(self, room: int) -> tuple[Raw, ...]:
-        """Send job attempts to their executors."""
-        return self.facts.efforts(room)
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Return a page of the log or of the journal."""
@@ -138,17 +125,16 @@ class LogComponent(SystemComponent):
 
     def _switch_lock(self, name: str, on: bool) -> tuple[bool, str]:
         if on:
-            return told(self.facts.take_lock(name))
-        assert self.facts.locks is not None
+            return lock_reply(self.facts.take_lock(name))
         self.facts.locks.give_back(name)
-        return True, GIVEN
+        return True, RELEASED
 
     def status(self) -> Mapping[str, Any]:
         return {"facts": self.facts.standing(self._robot.config.names)}
 
     def refused(self) -> Mapping[str, int]:
         questions = Counter({f"question {cause}": count for cause, count in self.query_server.refused.items()})
-        return questions + self._devices.refused
+        return questions + self.devices.refused
 
     def close(self) -> None:
         self.facts.close()

@@ -3,21 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Protocol
 
+from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.schedule import Every, Schedule
-from swarm_consensus.agreement.trigger import MissedRule, Times
+from swarm_consensus.agreement.trigger import Times
 from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.scenario import Agreement, Job, Permits, Scenario, When
+from swarm_consensus.scenario import Agreement, Job, Permits, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.roster import members, robot_names
-from swarm_consensus.systems.charging.configuration import lease_of, permits_of
-from swarm_consensus.systems.jobs.worker import Condition
 from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
 VOTERS = 5  # default number of voters; fewer robots use the largest odd number
+
+
+class LeaseTimes(Protocol):
+    """A section of the world file that configures leases; all times are in s."""
+
+    @property
+    def lease_s(self) -> float: ...
+    @property
+    def renew_s(self) -> float: ...
+    @property
+    def delay_s(self) -> float: ...
 
 
 def voters_of(agreement: Agreement, names: list[str]) -> list[str]:
@@ -59,8 +70,14 @@ def times_of(job: Job) -> Times:
     return Schedule(job.schedule) if job.schedule is not None else Every(job.every_s or 0)
 
 
-def condition_of(when: When, rate: int) -> Condition:
-    return Condition(when.quantity, when.above, max(round(when.quiet_s * rate), 1))
+def lease_of(given: LeaseTimes, clock_drift: float, rate: int) -> LeaseSettings:
+    """Return the timing of a lease in ticks."""
+    return LeaseSettings(
+        lease_ticks=round(given.lease_s * rate),
+        renew_ticks=max(round(given.renew_s * rate), 1),
+        delay_ticks=max(round(given.delay_s * rate), 1),
+        clock_drift=clock_drift,
+    )
 
 
 def log_config_of(scenario: Scenario) -> LogConfig | None:
@@ -73,11 +90,7 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
         voters=tuple(names.index(name) for name in voters_of(agreement, names)),
         settings=settings_of(agreement, rate),
         mesh=mesh_of(scenario, agreement),
-        jobs=tuple((job.name, times_of(job)) for job in agreement.jobs if job.when is None),
-        conditions=tuple((job.name, condition_of(job.when, rate)) for job in agreement.jobs if job.when is not None),
-        missed=tuple((job.name, MissedRule(job.missed == "latest", job.expires_s or 0)) for job in agreement.jobs),
         replace=0 if agreement.replace_s is None else round(agreement.replace_s * rate),
-        permits=permits_of(scenario),
         report=0 if agreement.report_s is None else max(round(agreement.report_s * rate), 1),
         locks=tuple(agreement.locks),
         lock_lease=lease_of(agreement.permits or Permits(), agreement.clock_drift, rate),
@@ -85,8 +98,8 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    facts = log_config_of(scenario)
-    if facts is not None and layout_of(scenario).is_one:  # otherwise another system hosts the log
+    log = log_config_of(scenario)
+    if log is not None and layout_of(scenario).is_one:  # otherwise another system hosts the log
         from swarm_consensus.systems.shared_log.component import LogComponent  # noqa: PLC0415 - checks do not need it
 
-        yield Equipment(LogComponent, facts, keeps_files=False, founders=facts.config(len(robots)))
+        yield Equipment(LogComponent, log, keeps_files=False, founders=log.config(len(robots)))

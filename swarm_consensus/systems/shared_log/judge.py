@@ -22,7 +22,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.shared_log.configuration import log_config_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of, times_of
 from swarm_consensus.systems.shared_log.layout import layout_of
 
 REPORT_S = 0.5  # s, status period over DDS
@@ -65,8 +65,9 @@ class LogJudge(Judge):
         self.slowest = 0.0  # s, longest time from a change until the whole majority had a new commit
         self.slowest_when = ""
         self.terms = 0
-        self._jobs = orders.jobs
-        self._has_jobs = bool(orders.jobs or orders.conditions)
+        jobs = () if scenario.agreement is None else scenario.agreement.jobs
+        self._jobs = [(job.name, times_of(job)) for job in jobs if job.when is None]
+        self._has_jobs = bool(jobs)
         self.effects: dict[tuple[str, int], list[float]] = {}  # by job and occurrence: times of its effects, s
         self.refused = 0  # attempts that the executor rejected
         self.stopped: dict[str, str] = {}  # robots whose replica has stopped, with the reason

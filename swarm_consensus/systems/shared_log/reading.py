@@ -15,17 +15,14 @@ from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement import semaphore, trigger
-from swarm_consensus.agreement.machines import read_report, unpack
+from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS, read_report, unpack
 from swarm_consensus.agreement.quorum import majority
 from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, Entry, Saved
 from swarm_consensus.agreement.sessions import Command, Open
-from swarm_consensus.agreement.turns import LOCKS
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.charging.permits import PERMITS
-from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
 
@@ -166,7 +163,7 @@ def say(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) 
 
 def _describe_command(machine: str, data: bytes, names: Sequence[str], rate: int) -> str:
     """Describe a state machine command; return '' if it is unknown or malformed."""
-    if machine == "reports":
+    if machine == REPORTS:
         report = read_report(data)
         return "" if report is None else f"{name_of(names, report.robot)} reports at {report.tick / rate:.2f} s"
     if machine in (PERMITS, LOCKS):

@@ -6,12 +6,13 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any, cast
 
-from swarm_consensus.agreement.turns import GIVEN, told
+from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
+from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.component import Switch
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.squads.ledger import CommonMachine
+from swarm_consensus.systems.squads.ledger import SQUAD, CommonMachine
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.orders import SquadConfig
@@ -21,15 +22,18 @@ from swarm_consensus.systems.squads.permits import LOCK
 class SquadsComponent(LogComponent):
     """Raises `StorageError` if a stored log cannot be read."""
 
+    _reserved = (REPORTS, LOCKS, PERMITS, SQUAD)
+
     def __init__(self, orders: SquadConfig, robot: RobotContext) -> None:
         self.squads = orders
         super().__init__(log_config(orders, orders.first_state().squads[robot.config.index]), robot)
 
     def _join(self, alone: int) -> None:
         robot, config, mesh = self._robot, self._robot.config, self._relay.mesh
-        own, rate, machines = config.index, config.rate, cast("dict[str, CommonMachine]", self.machines)
-        more = self._devices, alone, machines
-        self._member = SquadMember(own, self.squads, rate, mesh, self.storage, robot.disk, *more)
+        # Each squad's log has permits and jobs of its own, with clients that know which of them the squad owns.
+        common = {name: machine for name, machine in self.machines.items() if name not in (PERMITS, JOBS)}
+        more = self.devices, alone, cast("dict[str, CommonMachine]", common)
+        self._member = SquadMember(config.index, self.squads, config.rate, mesh, self.storage, robot.disk, *more)
         self._changes = 0  # global changes in force at the last confirmed read
         self.facts = self._member.log
         self._relay.readers.append(self._member.take_in)
@@ -64,9 +68,9 @@ class SquadsComponent(LogComponent):
         permits = self._member.permits
         assert permits is not None
         if on:
-            return told(permits.take_lock(name))
+            return lock_reply(permits.take_lock(name))
         permits.give_lock_back(name)
-        return True, GIVEN
+        return True, RELEASED
 
     def status(self) -> Mapping[str, Any]:
         """Report the squad's log, and the global state that it follows."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import fields, replace
 
 import numpy as np
 from scipy.optimize import linear_sum_assignment
@@ -13,11 +13,13 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, start_links
+from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
+from swarm_consensus.systems.jobs.configuration import job_config_of
 from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.squads.formation import farther, form_squads
 from swarm_consensus.systems.squads.logs import AROUND, log_config
-from swarm_consensus.systems.squads.orders import SquadConfig
+from swarm_consensus.systems.squads.orders import SquadConfig, SquadLogConfig
 from swarm_consensus.systems.squads.permits import LOCK
 
 SMALL = 5  # robots; a smaller squad has one delegate, a larger one also a deputy
@@ -27,9 +29,11 @@ SILENCE = 4  # election timeouts after which a silent voter is replaced, by defa
 
 def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig | None:
     """Return the settings of all robots; None if the world has no squads."""
-    given, log = scenario.squads, log_config_of(scenario)
-    if given is None or log is None:
+    given, single = scenario.squads, log_config_of(scenario)
+    if given is None or single is None:
         return None
+    shared = {field.name: getattr(single, field.name) for field in fields(single)}
+    log = SquadLogConfig(**shared, permits=permits_of(scenario), jobs=job_config_of(scenario))
     rate = scenario.control.rate_hz
     places = np.array([robot.position[:2] for robot in robots])
     links = start_links(scenario, robots)

@@ -7,6 +7,7 @@ from functools import cached_property
 
 import numpy as np
 
+from swarm_consensus.agreement.machines import JOBS, PERMITS
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.agreement.trigger import Triggers
@@ -15,8 +16,6 @@ from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.charging.permits import PERMITS
-from swarm_consensus.systems.jobs.worker import JOBS
 from swarm_consensus.systems.shared_log.layout import LogLayout
 from swarm_consensus.systems.squads.configuration import squads_of
 from swarm_consensus.systems.squads.ledger import SQUAD, OwnJobs, OwnPermits, SquadLedger, describe_squad_command
@@ -53,7 +52,7 @@ class SquadLogs(LogLayout):
         if permits is None and config.log.permits is not None:
             permits = Semaphores(config.log.permits.counts)
         if triggers is None:
-            triggers = Triggers([name for name, _ in (*config.log.jobs, *config.log.conditions)])
+            triggers = Triggers(config.log.jobs.names)
         assert permits is None or isinstance(permits, Semaphores)
         assert isinstance(triggers, Triggers)
         if permits is not None and config.log.permits is not None:  # locks advance the token counter too

@@ -11,7 +11,7 @@ from dataclasses import replace
 from hashlib import blake2b
 from types import MappingProxyType
 
-from swarm_consensus.agreement.machines import pack, unpack
+from swarm_consensus.agreement.machines import JOBS, PERMITS, pack, unpack
 from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config
@@ -19,10 +19,10 @@ from swarm_consensus.agreement.replica import LogStorage
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Command, Machine, Open, Outcome
 from swarm_consensus.agreement.sessions import pack as pack_request
+from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.robot.devices import Devices
-from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.charging.permits import PERMITS, DockPermits
-from swarm_consensus.systems.jobs.worker import JOBS
+from swarm_consensus.systems.charging.permits import check_stored
+from swarm_consensus.systems.jobs.worker import JobClient
 from swarm_consensus.systems.shared_log.log_node import SESSION, LogConfig, LogNode, Post
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement, next_config
 from swarm_consensus.systems.squads.barriers import BARRIERS, Barriers
@@ -95,7 +95,8 @@ class SquadLog(LogNode):
     """One robot's replica of its squad's log.
 
     `permits` is the robot's permit client, which outlives a change of squads, or None without docks. `machines` are the
-    state machines that all squads replicate, each in its initial state. The other arguments are as for `LogNode`.
+    state machines that all squads replicate, each in its initial state. `devices` authenticates the replies of job
+    executors. The other arguments are as for `LogNode`.
     """
 
     ledger: SquadLedger
@@ -116,36 +117,32 @@ class SquadLog(LogNode):
     ) -> None:
         self._common = machines
         self.squad, self.delegates = squad, config.delegates
-        self._config, self._mine = config, permits
+        self._config = config
+        self.jobs = JobClient(own, config.log.jobs, rate, orders.settings.election_ticks, devices)
+        self._semaphores = None if config.log.permits is None else Semaphores(config.log.permits.counts)
         self._guests: list[bytes] = []
         self._session = self._nonce = self._number = self._asked = 0
         count = sum(map(len, config.squads))
-        super().__init__(own, count, orders, rate, post, storage, machines, devices, alone_after)
+        super().__init__(own, count, orders, rate, post, storage, machines, alone_after)
+        self.jobs.worker.is_ours = self.ledger.owns
+        self.attach(JOBS, self.jobs)
+        if permits is not None and self._semaphores is not None:
+            check_stored(self._semaphores)
+            permits.settle(self._semaphores, self.ledger)
+            self.attach(PERMITS, permits)
 
     def _replacement(self, orders: LogConfig) -> VoterReplacement:
         return _SquadMembership(self._own, orders, self)
 
-    def _dealings(self, orders: DockConfig, semaphores: Semaphores) -> DockPermits:
-        assert self._mine is not None
-        return self._mine
-
-    def _fenced(self, machines: dict[str, Machine]) -> Mapping[str, Machine]:
-        semaphores, triggers = machines.get(PERMITS), self._jobs.triggers
-        assert semaphores is None or isinstance(semaphores, Semaphores)
-        common = self._common
-        self.ledger = ledger = SquadLedger(self.squad, self._config, semaphores, triggers, dict(machines), common)
-        self._jobs.is_ours = ledger.owns
+    def _fenced(self, machines: Mapping[str, Machine]) -> Mapping[str, Machine]:
+        semaphores, triggers, common = self._semaphores, self.jobs.worker.triggers, self._common
+        machines = {**machines, JOBS: triggers, **({} if semaphores is None else {PERMITS: semaphores})}
+        self.ledger = ledger = SquadLedger(self.squad, self._config, semaphores, triggers, machines, common)
         fenced = {**machines, SQUAD: ledger, JOBS: OwnJobs(triggers, ledger)}
         fenced |= {name: OwnedByAll(machine) for name, machine in common.items()}
-        if semaphores is not None and self._mine is not None:
+        if semaphores is not None:
             fenced[PERMITS] = OwnPermits(semaphores, ledger)
-            self._mine.settle(semaphores, ledger)
         return fenced
-
-    @property
-    def leads(self) -> bool:
-        """Whether this robot is the leader of its squad's log."""
-        return self._replica is not None and self._replica.node.lead is not None
 
     @property
     def voters(self) -> Collection[int]:
@@ -215,14 +212,9 @@ class RootLog(LogNode):
         self, own: int, config: SquadConfig, rate: int, post: Post, storage: LogStorage, alone_after: int = 0
     ) -> None:
         self.barriers, self._squads = Barriers(config), config
-        machines = {BARRIERS: self.barriers}
+        machines: dict[str, Machine] = {BARRIERS: self.barriers, JOBS: Triggers(())}  # every stored log has jobs
         count = sum(map(len, config.squads))
         super().__init__(own, count, root_config(config), rate, post, storage, machines, alone_after=alone_after)
 
     def _replacement(self, orders: LogConfig) -> VoterReplacement:
         return _RootMembership(self._own, self._squads, orders.replace)
-
-    @property
-    def leads(self) -> bool:
-        """Whether this robot is the leader of the root log."""
-        return self._replica is not None and self._replica.node.lead is not None

@@ -15,7 +15,8 @@ from types import MappingProxyType
 
 import msgspec
 
-from swarm_consensus.agreement.machines import pack, unpack
+from swarm_consensus.agreement.host import retry_ticks
+from swarm_consensus.agreement.machines import PERMITS, pack, unpack
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config
 from swarm_consensus.agreement.replica import LogStorage
@@ -27,9 +28,8 @@ from swarm_consensus.network.frame import pack_ids, unpack_ids
 from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.disk import Disk
-from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.jobs.worker import Values, nothing
-from swarm_consensus.systems.shared_log.log_node import ROUND_TRIPS, LogConfig
+from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.squads import barriers, ledger, logs
 from swarm_consensus.systems.squads.ledger import CommonMachine
 from swarm_consensus.systems.squads.logs import RootLog, SquadLog, log_config, root_config, small
@@ -97,8 +97,10 @@ class SquadMember:
         Storage for the log of the robot's initial squad.
     files
         Storage for everything else.
-    devices, alone_after
-        As for `LogNode`.
+    devices
+        Authenticates the replies of job executors; if it is None, all are accepted.
+    alone_after
+        As for `LogHost`.
     machines
         State machines that all squads replicate, by name, each in its initial state.
 
@@ -125,7 +127,7 @@ class SquadMember:
         self._machines = machines
         self._first = {name: machine.snapshot() for name, machine in machines.items()}
         self._own, self._rate, self._mesh, self._files, self._devices = own, rate, mesh, files, devices
-        self._again = ROUND_TRIPS * 2 * max(config.log.settings.delay_ticks, 1)
+        self._again = retry_ticks(config.log.settings)
         docks = config.log.permits
         self.permits = None if docks is None else SquadPermits(own, docks, config, self._again)
         self._words = LogChannel(mesh, WORDS)
@@ -224,7 +226,8 @@ class SquadMember:
             self._reach = Reach()
         squad = self._kin_of(self._own) - {self._own}
         self._post.among = self.log.leads and self._reach.suffices(self._mesh, squad, self._tick)
-        self.log.act(values)
+        self.log.jobs.values = values
+        self.log.act()
         self.log.serve()
         if self.root is not None:
             self.root.act()

@@ -9,6 +9,8 @@ import msgspec
 from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.systems.charging.docks import DockConfig
+from swarm_consensus.systems.jobs.worker import JobConfig
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
 LEAST = 4  # robots per squad: one delegate and three voters
@@ -61,12 +63,20 @@ class GlobalState(msgspec.Struct, array_like=True, frozen=True):
 
 
 @dataclass(frozen=True, slots=True)
+class SquadLogConfig(LogConfig):
+    """A log's configuration, with the docks and jobs that the squads divide among themselves."""
+
+    permits: DockConfig | None = None  # None if there are neither docks nor locks
+    jobs: JobConfig = JobConfig()
+
+
+@dataclass(frozen=True, slots=True)
 class SquadConfig:
     """Configuration of squads; identical on all robots."""
 
     squads: tuple[tuple[int, ...], ...]  # initial robot indexes of each squad
     delegates: frozenset[int]  # may vote in the root log, and never in a squad's
-    log: LogConfig  # template of each squad's log, apart from its members
+    log: SquadLogConfig  # template of each squad's log, apart from its members
     barrier: int  # ticks between two barriers
     wait: int  # ticks after which a squad that has not reported is absent
     owners: tuple[int, ...] = ()  # initial owner of each of `things`
@@ -80,7 +90,7 @@ class SquadConfig:
     @property
     def things(self) -> tuple[str, ...]:
         """Names of everything that squads own: docks, then jobs."""
-        return (*self.docks, *(name for name, _ in (*self.log.jobs, *self.log.conditions)))
+        return (*self.docks, *self.log.jobs.names)
 
     def first_state(self) -> GlobalState:
         """Return the global state before the first barrier."""

@@ -10,11 +10,11 @@ Application locks are queues like those of docks, but have no slots.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
-from swarm_consensus.agreement.machines import unpack
-from swarm_consensus.agreement.semaphore import GiveBack, PermitGrant, Place, Reclaim, Semaphores, read
+from swarm_consensus.agreement.machines import PERMITS, pack
+from swarm_consensus.agreement.semaphore import Place, Reclaim, Request, Semaphores
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.charging.permits import DockPermits
 from swarm_consensus.systems.squads.ledger import SquadLedger
@@ -30,13 +30,12 @@ class _Queues:
 
     def __init__(self, orders: DockConfig) -> None:
         self.counts = orders.counts
-        self.told: dict[str, tuple[int, QueueView]] = {}  # by dock of another squad: arrival tick and view
+        self.views: dict[str, tuple[int, QueueView]] = {}  # by dock of another squad: arrival tick and view
         self.home: tuple[Semaphores, SquadLedger] | None = None
         self._places: dict[str, Place] = {}
         self._seen: object = None  # global state for which `_places` is valid; None: invalid
 
-    def renew(self) -> None:
-        """Invalidate the cache."""
+    def invalidate(self) -> None:
         self._seen = None
 
     @property
@@ -52,7 +51,7 @@ class _Queues:
         return self._places
 
     def _remote(self, dock: str) -> Place:
-        _, view = self.told.get(dock, (0, None))
+        _, view = self.views.get(dock, (0, None))
         grants, waiting = ([], []) if view is None else (list(view.grants), list(view.waiting))
         return Place(self.counts[dock], grants, waiting)
 
@@ -62,21 +61,20 @@ class SquadPermits(DockPermits):
 
     def __init__(self, own: int, orders: DockConfig, squads: SquadConfig, again: int) -> None:
         self._queues = _Queues(orders)
-        super().__init__(own, orders, self._queues)
+        super().__init__(own, orders, self._queues, final=True)
         self.orders = replace(orders, queues=tuple([each for each in orders.queues if not each[0].startswith(LOCK)]))
         self._has_locks = len(self.orders.queues) < len(orders.queues)
         self._locks: set[str] = set()  # lock queues that applications want or hold
         self._ending: set[str] = set()  # released locks whose release has not committed yet
         self.abroad: list[tuple[str, bytes]] = []  # outgoing requests for other squads' docks
         self._squads, self._again = squads, again
-        self._gone: dict[str, int] = {}  # by dock: highest released token
-        self._since: dict[bytes, int] = {}  # tick at which each remote request was sent
+        self._sent: dict[bytes, int] = {}  # tick at which each remote request was sent
 
     def settle(self, semaphores: Semaphores, ledger: SquadLedger) -> None:
         """Switch to a squad's log."""
-        self._queues.home, self._queues.told = (semaphores, ledger), {}
-        self._queues.renew()
-        self._asked, self._since = {}, {}
+        self._queues.home, self._queues.views = (semaphores, ledger), {}
+        self._queues.invalidate()
+        self._pending, self._sent = {}, {}
 
     @property
     def _ledger(self) -> SquadLedger:
@@ -86,29 +84,24 @@ class SquadPermits(DockPermits):
     def take_view(self, view: QueueView) -> None:
         """Handle another squad's report of a queue."""
         dock = self._squads.docks[view.dock] if view.dock < len(self._squads.docks) else ""
-        _, known = self._queues.told.get(dock, (0, None))
+        _, known = self._queues.views.get(dock, (0, None))
         version = (view.title.epoch, view.index)
         fits = dock and all(0 <= grant.slot < self._queues.counts[dock] for grant in view.grants)
         if fits and (known is None or version >= (known.title.epoch, known.index)):
-            self._queues.told[dock] = (self._tick, view)
-            self._queues.renew()
+            self._queues.views[dock] = (self._tick, view)
+            self._queues.invalidate()
 
-    def begin(self, tick: int) -> None:
+    def begin(self, tick: int, jump: int = 0) -> None:
         """Advance to a tick, and drop reports that are older than a lease."""
         super().begin(tick)
         oldest = tick - self.orders.lease.lease_ticks
-        for dock in [dock for dock, (when, _) in self._queues.told.items() if when <= oldest]:
-            del self._queues.told[dock]
-            self._queues.renew()
-
-    def grant(self, queue: str) -> PermitGrant | None:
-        """Return this robot's permit in a queue, unless it has released it."""
-        found = super().grant(queue)
-        return None if found is None or found.token <= self._gone.get(queue, 0) else found
+        for dock in [dock for dock, (when, _) in self._queues.views.items() if when <= oldest]:
+            del self._queues.views[dock]
+            self._queues.invalidate()
 
     def load(self, queue: str) -> float:
         """Return the holders and waiters per permit; for a remote dock without a report, as of the last barrier."""
-        if self._ledger.owns(queue) or queue in self._queues.told:
+        if self._ledger.owns(queue) or queue in self._queues.views:
             return super().load(queue)
         tally = self._ledger.state.tallies[self._squads.things.index(queue)]
         return (tally + FAR) / self.orders.counts[queue]
@@ -123,7 +116,7 @@ class SquadPermits(DockPermits):
         """Return the tick at which the granting squad's ownership expires; None if there is no limit yet."""
         if self._ledger.owns(queue):
             return self._ledger.until(queue)
-        _, view = self._queues.told.get(queue, (0, None))
+        _, view = self._queues.views.get(queue, (0, None))
         return 0 if view is None else self._squads.until(view.title.last)
 
     # locks
@@ -143,8 +136,8 @@ class SquadPermits(DockPermits):
     def _wants(self, queue: str) -> bool | None:
         return queue in self._locks - self._ending if queue.startswith(LOCK) else super()._wants(queue)
 
-    def _moves(self, queue: str) -> bool:
-        return super()._moves(queue) and not queue.startswith(LOCK)
+    def _wants_exchange(self, queue: str) -> bool:
+        return super()._wants_exchange(queue) and not queue.startswith(LOCK)
 
     @property
     def _docks(self) -> Mapping[str, Place]:
@@ -154,26 +147,22 @@ class SquadPermits(DockPermits):
     def _end_locks(self) -> None:
         """Make locks available again once their release has committed."""
         for queue in list(self._ending):
-            if super().grant(queue) is None and self._own not in self._queues.places[queue].waiting:
+            if self._held(queue) is None and not self._waits(queue):
                 self._ending.discard(queue)
 
-    def due(self, leads: bool) -> Iterator[bytes]:
-        """Yield this tick's commands for the own squad's log; those for other squads are added to `abroad`."""
-        for command in [each for each, since in self._since.items() if self._tick - since >= self._again]:
-            del self._since[command]
+    def act(self, leads: bool) -> None:
+        """Submit this tick's commands to the own squad's log; those for other squads are added to `abroad`."""
+        for command in [each for each, sent in self._sent.items() if self._tick - sent >= self._again]:
+            del self._sent[command]
             self.answered(command)
         self._end_locks()
-        for command in super().due(leads):
-            found = unpack(command)
-            request = None if found is None else read(found[1])
-            assert request is not None
-            if isinstance(request, GiveBack):
-                held = super().grant(request.place)
-                self._gone[request.place] = max(self._gone.get(request.place, 0), 0 if held is None else held.token)
-            if self._ledger.owns(request.place):
-                yield command
-            elif isinstance(request, Reclaim):
-                self.answered(command)  # only the owner reclaims
-            else:
-                self._since[command] = self._tick
-                self.abroad.append((request.place, command))
+        super().act(leads)
+
+    def _route(self, request: Request | Reclaim, command: bytes) -> bool:
+        if self._ledger.owns(request.place):
+            return self.submit(command)
+        if isinstance(request, Reclaim):
+            return False  # only the owner reclaims
+        self._sent[command] = self._tick
+        self.abroad.append((request.place, pack(PERMITS, command)))
+        return True

@@ -179,8 +179,8 @@ def test_without_letting_older_permits_go_first_two_take_one_place(
 
 def equipped(orders: Callable[..., AgentConfig], **changes: object) -> AgentConfig:
     task = Task("patrol", points=np.array([[6.0, 0.0]]))
-    log = LogConfig((0,), permits=ORDERS)
-    systems = (Equipment(LogComponent, log, founders=log.config(1)), Equipment(ChargingComponent, None))
+    log = LogConfig((0,))
+    systems = (Equipment(LogComponent, log, founders=log.config(1)), Equipment(ChargingComponent.with_log, ORDERS))
     config = orders(count=1, kind="rover", task=task, battery=BATTERY, systems=systems)
     return replace(config, **changes)  # type: ignore[arg-type]
 

@@ -10,13 +10,13 @@ import msgspec
 import pytest
 
 from swarm_consensus.agreement.lease import Holder, TokenGate
+from swarm_consensus.agreement.machines import LOCKS
 from swarm_consensus.agreement.machines import pack as addressed
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry, Saved, Snapshot, Vote
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, PermitGrant, Renew, pack
 from swarm_consensus.agreement.sessions import Command, Open
 from swarm_consensus.agreement.sessions import pack as pack_session
-from swarm_consensus.agreement.turns import LOCKS
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Verdict

@@ -13,12 +13,14 @@ from simulator.lone import LoneFacts
 
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.lease import LeaseSettings
+from swarm_consensus.agreement.machines import PERMITS
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.settings import Settings
+from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.network.frame import Parcels
 from swarm_consensus.systems.charging import permits
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel
-from swarm_consensus.systems.charging.permits import DockPermits
+from swarm_consensus.systems.charging.permits import DockPermits, check_stored
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
 SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6)
@@ -34,7 +36,8 @@ class Swarm:
     """Fully connected robots that only request permits."""
 
     def __init__(self, count: int = 3, orders: DockConfig | None = None) -> None:
-        self.orders = LogConfig((0, 1, 2), SETTINGS, permits=orders or DockConfig(DOCKS, QUEUES, LEASE))
+        self.orders = LogConfig((0, 1, 2), SETTINGS)
+        self.docks = orders or DockConfig(DOCKS, QUEUES, LEASE)
         self.disks = [MemoryStorage(self.orders.config(count)) for _ in range(count)]
         self.count, self.tick, self.off = count, 100, set[int]()
         self.robots = [self.make(i) for i in range(count)]
@@ -43,30 +46,16 @@ class Swarm:
             self.permits(robot).wanted = frozenset()
 
     def make(self, robot: int) -> LoneFacts:
-        return LoneFacts(robot, self.count, self.orders, 20, self.disks[robot])
+        semaphores = Semaphores(self.docks.counts)
+        node = LoneFacts(robot, self.count, self.orders, 20, self.disks[robot], {PERMITS: semaphores})
+        check_stored(semaphores)
+        node.attach(PERMITS, DockPermits(robot, self.docks, semaphores))
+        return node
 
     def permits(self, robot: int) -> DockPermits:
-        found = self.robots[robot].permits
-        assert found is not None
-        return found
-
-    def step(self) -> None:
-        """Advance one tick; a robot in `off` is disconnected, but its clock runs."""
-        self.tick += 1
-        before, self.said = self.said, [b""] * self.count
-        for i, facts in enumerate(self.robots):
-            facts.begin(self.tick)
-            for j in range(self.count):
-                if j != i and not {i, j} & self.off:
-                    facts.meet(j)
-                    if before[j]:
-                        facts.hear(j, _decoder.decode(before[j]))
-            facts.act()
-            self.said[i] = b"".join(map(bytes, facts.take(1000)))
-
-    def users(self, queue: str) -> set[int]:
-        """Robots that may use a permit of a queue in this tick, each by its own clock and its own copy of the log."""
-        return {robot for robot in range(self.count) if self.permits(robot).left(queue) > 0}
+        client = self.robots[robot].clients[PERMITS]
+        assert isinstance(client, DockPermits)
+        return client
 
     def run(self, ticks: int) -> Iterator[int]:
         for _ in range(ticks):
@@ -133,7 +122,7 @@ def test_a_disk_that_knows_more_places_is_refused_at_the_start() -> None:
     for _ in swarm.run(1600):  # a snapshot takes 256 entries
         pass
     assert swarm.disks[0].load().snapshot.index
-    swarm.orders = LogConfig((0, 1, 2), SETTINGS, permits=DockConfig(DOCKS, (("a", ((0, 0),)),), LEASE))
+    swarm.docks = DockConfig(DOCKS, (("a", ((0, 0),)),), LEASE)
     with pytest.raises(StorageError, match="more permits for 'a' than the dock has places"):
         swarm.make(0)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.agreement import trigger
-from swarm_consensus.agreement.machines import Machines, pack
+from swarm_consensus.agreement.machines import JOBS, Machines, pack
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry, Ready, Saved, Snapshot, Vote
 from swarm_consensus.agreement.sessions import Command, Open, Sessions
@@ -17,7 +17,6 @@ from swarm_consensus.agreement.trigger import Attempt, Begin, End, Request, Trig
 from swarm_consensus.cli import main
 from swarm_consensus.robot.folder_disk import open_disk
 from swarm_consensus.systems.jobs.outcomes import carried_out
-from swarm_consensus.systems.shared_log.log_node import JOBS
 from swarm_consensus.systems.shared_log.reading import SharedLog, when
 
 NAMES = ("a", "b", "c")

@@ -16,9 +16,9 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.jobs import configuration as jobs_configuration
 from swarm_consensus.systems.jobs import device as office
 from swarm_consensus.systems.jobs.worker import Condition, Jobs
-from swarm_consensus.systems.shared_log import configuration as agreement
 from swarm_consensus.systems.shared_log.judge import LogJudge
 
 TEXT = """
@@ -212,5 +212,5 @@ def test_an_executor_that_believes_what_it_is_told_is_caught_by_the_world(monkey
 
 @pytest.mark.slow
 def test_robots_that_are_never_quiet_are_caught_by_the_world(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(agreement, "condition_of", lambda when, rate: Condition(when.quantity, when.above, 1))
+    monkeypatch.setattr(jobs_configuration, "condition_of", lambda when, rate: Condition(when.quantity, when.above, 1))
     assert not found()["job_effects alarm"]

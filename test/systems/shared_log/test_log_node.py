@@ -12,7 +12,7 @@ from msgspec import Raw
 from simulator.lone import LoneFacts
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.machines import Machines, Report, Reports, pack, pack_report, read_report, unpack
+from swarm_consensus.agreement.machines import JOBS, Machines, Report, Reports, pack, pack_report, read_report, unpack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.people import Person
 from swarm_consensus.agreement.raft.chunks import digest_of
@@ -33,6 +33,7 @@ from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.requests import MOST, Requests
 from swarm_consensus.agreement.schedule import Every
 from swarm_consensus.agreement.sessions import Outcome
+from swarm_consensus.agreement.trigger import Triggers
 from swarm_consensus.network.frame import (
     ROOM,
     Frame,
@@ -51,6 +52,7 @@ from swarm_consensus.robot import agent
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.state import LogStatus
+from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.operators.commands import Commands, bring
 from swarm_consensus.systems.operators.roles import Order, sign
 from swarm_consensus.systems.shared_log import relay
@@ -173,29 +175,36 @@ def test_follower_catches_up_from_a_large_snapshot_under_load() -> None:
     assert swarm.settled(leader) - swarm.settled(gone) < 20
 
 
+def with_hourly_job(disk: MemoryStorage | None = None) -> tuple[LoneFacts, Triggers]:
+    """Return the node of a single voter, and its jobs."""
+    client = JobClient(0, JobConfig((("report", Every(3600)),)), 20, SETTINGS.election_ticks)
+    node = LoneFacts(0, 1, LogConfig((0,), SETTINGS), 20, disk, {JOBS: client.worker.triggers})
+    node.attach(JOBS, client)
+    return node, client.worker.triggers
+
+
 @pytest.mark.parametrize("wrong", [5, 1200])
 def test_no_job_was_due_while_the_clock_was_wrong(wrong: int) -> None:
     """A robot without a battery for its clock starts in the past, until the network tells it the time."""
-    orders = LogConfig((0,), SETTINGS, jobs=(("report", Every(3600)),))
-    facts, day = LoneFacts(0, 1, orders, 20), 24 * 3600 * 20
+    (facts, triggers), day = with_hourly_job(), 24 * 3600 * 20
     for tick in (*range(100, 100 + wrong), *range(90 * day - 4000, 90 * day + 200)):
         facts.begin(day + tick)
         facts.act()
-    assert [each.number for each in facts._jobs.triggers.jobs["report"].attempts][:1] == [91 * 24 * 3600]
+    assert [each.number for each in triggers.jobs["report"].attempts][:1] == [91 * 24 * 3600]
 
 
 def test_restart_does_not_catch_up_jobs_skipped_by_a_clock_jump() -> None:
-    orders, day = LogConfig((0,), SETTINGS, jobs=(("report", Every(3600)),)), 24 * 3600 * 20
+    orders, day = LogConfig((0,), SETTINGS), 24 * 3600 * 20
     disk = MemoryStorage(orders.config(1))
     for ticks in (
         (*range(100, 700), *range(90 * day + 1000, 90 * day + 1400)),
         range(90 * day + 2000, 90 * day + 2600),
     ):
-        facts = LoneFacts(0, 1, orders, 20, disk)
+        facts, triggers = with_hourly_job(disk)
         for tick in ticks:
             facts.begin(day + tick)
             facts.act()
-    job = facts._jobs.triggers.jobs["report"]
+    job = triggers.jobs["report"]
     assert job.attempts == []
     assert job.done // (24 * 3600) == 91
 
@@ -325,7 +334,7 @@ def test_forwarded_commands_are_batched_under_congestion() -> None:
         facts.take(1000)
     facts.mesh.send([1], bytes(500))
     term, before = replica.node.state.term, replica.node.state.log.last
-    facts._heard = [Forward(term, 1, 0, b"%d" % number) for number in range(BACKLOG + 6)]
+    facts._received = [Forward(term, 1, 0, b"%d" % number) for number in range(BACKLOG + 6)]
     facts.act()
     assert (replica.node.state.log.last, facts.shed) == (before, 6)
     while facts.mesh.lags:
@@ -345,7 +354,7 @@ def test_a_command_that_waits_in_the_log_is_not_appended_again() -> None:
     assert replica
     before = replica.node.state.log.last
     for _ in range(5):
-        facts._heard = [Forward(replica.node.state.term, asker, leader, pack("reports", b"x"))]
+        facts._received = [Forward(replica.node.state.term, asker, leader, pack("reports", b"x"))]
         swarm.step()
     assert replica.node.state.log.last == before + 1
 
@@ -360,7 +369,7 @@ def test_committed_command_is_not_appended_again_before_its_sender_knows() -> No
     before = replica.node.state.log.last
     for off, ticks, copies in (({asker}, 50, 1), (set(), 20, 1), (set(), 20, 2)):  # in the end its answer was lost
         swarm.off = off
-        facts._heard = [Forward(replica.node.state.term, asker, leader, pack("reports", b"x"))]
+        facts._received = [Forward(replica.node.state.term, asker, leader, pack("reports", b"x"))]
         swarm.step(ticks)
         assert swarm.settled(leader) == before + copies
 
@@ -396,7 +405,7 @@ def test_stopped_replica_buffers_no_messages() -> None:
     assert replica
     replica.stopped = StorageError("the disk is full")
     swarm.step(100)
-    assert not swarm.robots[0]._heard
+    assert not swarm.robots[0]._received
 
 
 def test_a_clock_that_jumps_by_months_costs_a_tick_no_more_than_one_that_was_away_for_seconds() -> None:

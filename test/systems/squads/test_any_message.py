@@ -10,9 +10,8 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from simulator.squads import SquadCluster, squad_config
 
-from swarm_consensus.agreement.machines import pack
+from swarm_consensus.agreement.machines import PERMITS, pack
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, PermitGrant, Reclaim, Renew
-from swarm_consensus.systems.charging.permits import PERMITS
 from swarm_consensus.systems.squads import barriers, ledger
 from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS, Hurried, Lost, PermitRequest, Placed, QueueView
 from swarm_consensus.systems.squads.orders import GlobalChange, GlobalState, Title

@@ -1,0 +1,136 @@
+"""One member's end of a replicated log: its replica, its state machines and the clients that submit commands to them.
+
+The host has no clock and no network. A robot (`LogNode`) and a stand-alone member (`LogParticipant`) each add their
+own transport.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TypeAlias
+
+from numpy.random import Generator
+
+from swarm_consensus.agreement.machines import Machines, pack, unpack
+from swarm_consensus.agreement.raft.messages import Message
+from swarm_consensus.agreement.raft.settings import Settings
+from swarm_consensus.agreement.raft.state import State
+from swarm_consensus.agreement.replica import LogStorage, Replica, ReplicaNews
+from swarm_consensus.agreement.requests import Requests
+from swarm_consensus.agreement.sessions import Machine, Sessions
+
+ROUND_TRIPS = 3  # after which a command is proposed again
+REPLAYED = 4  # election timeouts; a longer time jump counts as this long, since all timers have expired by then
+Submit: TypeAlias = Callable[[bytes], bool]  # queues a command; returns False if the queue is full
+
+
+def retry_ticks(settings: Settings) -> int:
+    """Return the interval at which a command without a result is proposed again."""
+    return ROUND_TRIPS * 2 * max(settings.delay_ticks, 1)
+
+
+class LogClient:
+    """Submits one member's commands to one state machine. Override what you need."""
+
+    submit: Submit  # set by `LogHost.attach`
+
+    def begin(self, tick: int, jump: int = 0) -> None:
+        """Start a tick. `jump` is the number of ticks since the last one if the clock jumped, else 0."""
+
+    def act(self, leads: bool) -> None:
+        """Submit the commands that are due in this tick."""
+
+    def answered(self, command: bytes, result: bytes) -> None:
+        """Receive the result of a submitted command; it is empty if the session expired before it was known."""
+
+
+class LogHost:
+    """The log of member `own`. Call `start` once, then `begin` and `step` in each tick.
+
+    `machines` are the state machines by name, each in its initial state and the same on all members. `alone_after` is
+    as in `swarm_consensus.agreement.raft.node.Node`. Raises `StorageError` if the stored log is unreadable.
+    """
+
+    def __init__(
+        self, own: int, settings: Settings, storage: LogStorage, machines: Mapping[str, Machine], alone_after: int = 0
+    ) -> None:
+        self.clients: dict[str, LogClient] = {}  # by state machine, in the order in which they act
+        self._own, self._settings, self._storage, self._alone_after = own, settings, storage, alone_after
+        self._machines = Machines(machines)
+        Sessions(self._machines).restore(storage.load().snapshot.state)  # fail now rather than in flight
+        self._requests = Requests(own, again=retry_ticks(settings))
+        self._replica: Replica | None = None
+        self._begun = False
+        self._tick = 0  # never decreases, even if the clock is set back
+        self._elapsed = 0  # ticks by which the next step advances the replica
+
+    def attach(self, machine: str, client: LogClient) -> None:
+        """Add the client of a state machine, before the first tick."""
+        client.submit = lambda command: self._requests.ask(pack(machine, command))
+        self.clients[machine] = client
+
+    def start(self, rng: Generator) -> None:
+        """Start the replica from storage. `rng` must be seeded differently on each member and at each start."""
+        sessions = Sessions(self._machines)
+        self._replica = Replica(self._own, self._settings, self._storage, sessions, rng, alone_after=self._alone_after)
+
+    def begin(self, tick: int) -> None:
+        """Advance to a tick."""
+        passed = tick - self._tick if self._begun else 1
+        most = REPLAYED * self._settings.election_ticks
+        self._elapsed = min(max(passed, 0), most)
+        self._tick, self._begun = max(tick, self._tick), True
+        for client in self.clients.values():
+            client.begin(tick, passed if passed > most else 0)
+
+    def step(self, received: Iterable[Message]) -> ReplicaNews:
+        """Process the elapsed ticks, then the received messages, then this member's commands.
+
+        Raises `StorageError` if storage fails; no message that depends on unpersisted state has then been returned.
+        """
+        replica = self._replica
+        assert replica is not None
+        for _ in range(self._elapsed):
+            replica.node.tick()
+        self._deliver(replica, received)
+        self._propose(replica)
+        output = replica.pump()
+        for answer in self._requests.match(output.outcomes):
+            machine, command = unpack(answer.data) or ("", b"")
+            if machine in self.clients:
+                self.clients[machine].answered(command, answer.answer if answer.known else b"")
+        return output
+
+    @property
+    def leads(self) -> bool:
+        """Whether this member is the leader."""
+        return self._replica is not None and self._replica.node.lead is not None
+
+    @property
+    def state(self) -> State:
+        """The replica's state; before `start`, the stored state."""
+        if self._replica is None:
+            return State(self._own, self._settings, self._storage.load())
+        return self._replica.node.state
+
+    def close(self) -> None:
+        """Close the storage."""
+        self._storage.close()
+
+    # A transport that is short of bandwidth overrides these.
+
+    def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
+        for message in received:
+            replica.node.step(message)
+
+    def _propose(self, replica: Replica) -> None:
+        for client in self.clients.values():
+            client.act(self.leads)
+        data = self._requests.due(self._tick)
+        entry = b"" if data is None else self._deduplicate(replica, data, self._own)
+        if entry and not replica.node.propose(entry):
+            self._requests.failed()
+
+    def _deduplicate(self, replica: Replica, data: bytes, proposer: int) -> bytes:
+        """Return what to append for a command; b'' for nothing."""
+        return data
