@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.agreement.raft.errors import AgreementError, SettingsError
+from swarm_consensus.errors import SwarmError
 
-
-class AgreementError(SwarmError):
-    """A request was rejected; the message gives the reason."""
-
-
-class SettingsError(InputError):
-    """Invalid settings or membership, with one message per problem."""
+__all__ = ["AgreementError", "SettingsError", "StorageError"]
 
 
 class StorageError(SwarmError):

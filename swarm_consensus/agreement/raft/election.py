@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from numpy.random import Generator
 
-from swarm_consensus.agreement.quorum import founding_quorum, has_majority
+from swarm_consensus.agreement.raft.quorum import founding_quorum, has_majority
 
 MOST = 4  # largest back-off factor of the election timeout
 

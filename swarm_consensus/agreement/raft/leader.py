@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from swarm_consensus.agreement.errors import AgreementError
-from swarm_consensus.agreement.quorum import reached_by_majority
+from swarm_consensus.agreement.raft.errors import AgreementError
 from swarm_consensus.agreement.raft.membership import check_step, entry_of
 from swarm_consensus.agreement.raft.messages import (
     COMMAND,
@@ -18,6 +17,7 @@ from swarm_consensus.agreement.raft.messages import (
     ReadReply,
     TimeoutNow,
 )
+from swarm_consensus.agreement.raft.quorum import reached_by_majority
 from swarm_consensus.agreement.raft.reads import ReadRounds, Waiting
 from swarm_consensus.agreement.raft.replication import Progress
 from swarm_consensus.agreement.raft.state import State

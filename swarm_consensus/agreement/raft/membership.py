@@ -38,7 +38,7 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
-from swarm_consensus.agreement.errors import AgreementError, SettingsError
+from swarm_consensus.agreement.raft.errors import AgreementError, SettingsError
 from swarm_consensus.agreement.raft.messages import MEMBERS, Config, Entry, Snapshot
 from swarm_consensus.errors import UNREADABLE
 

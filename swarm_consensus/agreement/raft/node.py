@@ -16,9 +16,8 @@ from __future__ import annotations
 
 from numpy.random import Generator
 
-from swarm_consensus.agreement.errors import AgreementError
-from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.election import ElectionBallot, ElectionTimer
+from swarm_consensus.agreement.raft.errors import AgreementError
 from swarm_consensus.agreement.raft.follower import Follower
 from swarm_consensus.agreement.raft.handover import Handover
 from swarm_consensus.agreement.raft.leader import Leader
@@ -40,6 +39,7 @@ from swarm_consensus.agreement.raft.messages import (
     VoteReply,
     VoteRequest,
 )
+from swarm_consensus.agreement.raft.quorum import has_majority
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 

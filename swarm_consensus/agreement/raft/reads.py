@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import msgspec
 
-from swarm_consensus.agreement.quorum import reached_by_majority
+from swarm_consensus.agreement.raft.quorum import reached_by_majority
 
 
 class Waiting(msgspec.Struct, frozen=True):

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from swarm_consensus.agreement.errors import SettingsError
+from swarm_consensus.agreement.raft.errors import SettingsError
 
 LARGEST_MESSAGE = 1000  # bytes of entries or snapshot that fit into a 1400-byte frame next to the beacon
 SMALLEST_MESSAGE = 64

@@ -29,12 +29,12 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.safety import Closed
-from swarm_consensus.robot.state import Permit
 from swarm_consensus.robot.vehicle import pace
 from swarm_consensus.robot.yield_requests import FIRST, LEAVES, turn
 from swarm_consensus.systems.charging.docks import Rights
 from swarm_consensus.systems.charging.occupancy import Occupancy
 from swarm_consensus.systems.charging.reserve import AWAY, DETOUR, SLACK, leave_s, reserve
+from swarm_consensus.systems.charging.status import Permit
 
 FULL = 0.95  # state of charge at which a robot leaves
 AGAIN = 0.6  # state of charge at which a robot that could not leave, e.g. when halted, charges again

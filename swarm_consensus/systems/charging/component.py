@@ -22,6 +22,7 @@ from swarm_consensus.systems.charging.charging_task import TOPIC, ChargingPlanne
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, Rights
 from swarm_consensus.systems.charging.permits import DockPermits, check_stored
+from swarm_consensus.systems.charging.status import lease_reports
 from swarm_consensus.systems.shared_log.component import LogComponent
 
 
@@ -113,7 +114,7 @@ class ChargingComponent(SystemComponent):
         return shown if self.claims is None else (*shown, *self.claims.due())
 
     def status(self) -> Mapping[str, Any]:
-        return {"errand": self.errand.what, "permits": self.charging.told(), "out": self.charging.rights.out()}
+        return {"errand": self.errand.what, "reports": lease_reports(self.charging.told(), self.charging.rights.out())}
 
     def refused(self) -> Mapping[str, int]:
         return self._devices.refused

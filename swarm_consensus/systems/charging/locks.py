@@ -20,7 +20,7 @@ from swarm_consensus.agreement.semaphore import GiveBack, PermitGrant, Place, Re
 from swarm_consensus.agreement.sessions import Sessions
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of, read_log

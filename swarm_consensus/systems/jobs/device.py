@@ -55,7 +55,7 @@ class JobExecutor(Device):
 
     def seen(self) -> Mapping[str, Any]:
         """Return this tick's attempts."""
-        return {"effects": self._effects}
+        return {"observations": self._effects}
 
     def execute(self, frames: Sequence[bytes | None]) -> tuple[Effect, ...]:
         """Process one frame per robot, and return the attempts."""

@@ -14,7 +14,7 @@ from swarm_consensus.agreement.trigger import JobState, Triggers
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Job as JobOrders
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.shared_log.reading import SharedLog, read_log, when
 
 

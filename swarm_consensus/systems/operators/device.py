@@ -59,7 +59,7 @@ class GroundStations(Device):
 
     def seen(self) -> Mapping[str, Any]:
         """Return this tick's replies."""
-        return {"told": self._replies}
+        return {"observations": self._replies}
 
 
 class _Station:

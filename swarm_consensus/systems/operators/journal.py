@@ -14,13 +14,14 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.audit_log import fault
 from swarm_consensus.systems.operators.commands import JournalLine, read_line
 from swarm_consensus.systems.operators.journal_gaps import gaps
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
+from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.reading import SharedLog
 
 EMPTY = "is empty: without a signed head it does not prove that there were no orders"
@@ -176,3 +177,10 @@ def _files(folder: Path) -> tuple[Scenario, list[Path]]:
         what = "this run has no journal, because its world file has no section operators"
         raise InputError([f"{folder}: {what}"])
     return scenario, files
+
+
+def flaw(done: Call) -> str:
+    """Verify the journal that the robot sent; return a description of the fault, or ''."""
+    if done.signer is None:
+        return "its lines are not verified: with --seal none there is no key to check its signed heads"
+    return fault(done.asker.lines, done.signer, done.swarm)

@@ -51,7 +51,7 @@ class OrdersJudge(Judge):
 
     def look(self, record: TickRecord) -> None:
         self._restraints.look(record)
-        for told in record.told:
+        for told in record.observed(StationReply):
             if told.ruling.index:
                 self._note_ruling(record.time, told)
         for robot, on in enumerate(record.alive.tolist()):

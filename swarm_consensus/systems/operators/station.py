@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import Literal, TypeAlias
 
 import numpy as np
 
@@ -18,16 +18,17 @@ from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import group_secret, simulated_key, swarm_of, trust_of
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members
 from swarm_consensus.systems.operators.order_syntax import TO_SOME, Behave, Fence, Form, Goto, OrderValidator, order
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.places import goals_and_sites
 from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, sign
+from swarm_consensus.systems.shared_log import queries
 
-Seal = Literal["identity", "group", "none", "simulated"]
+Seal: TypeAlias = queries.Seal
 USAGE = {
     "goto": "X Y [Z], m",
     "behaviour": "NAME [ROBOT]",

@@ -130,7 +130,8 @@ class LogComponent(SystemComponent):
         return True, RELEASED
 
     def status(self) -> Mapping[str, Any]:
-        return {"facts": self.facts.standing(self._robot.config.names)}
+        report = self.facts.standing(self._robot.config.names)
+        return {} if report is None else {"reports": (report,)}
 
     def refused(self) -> Mapping[str, int]:
         questions = Counter({f"question {cause}": count for cause, count in self.query_server.refused.items()})

@@ -1,4 +1,4 @@
-"""Evaluator for the replicated log: consistency, minority commits, recovery time and job effects.
+"""Evaluator for the replicated log: consistency, minority commits and recovery time.
 
 Each robot's status reports its commit index and a digest of the applied entries. Partitions and crashes are taken from
 the scenario's faults, not from the robots.
@@ -22,8 +22,9 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
-from swarm_consensus.systems.shared_log.configuration import log_config_of, times_of
+from swarm_consensus.systems.shared_log.configuration import log_config_of
 from swarm_consensus.systems.shared_log.layout import layout_of
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 REPORT_S = 0.5  # s, status period over DDS
 
@@ -65,23 +66,13 @@ class LogJudge(Judge):
         self.slowest = 0.0  # s, longest time from a change until the whole majority had a new commit
         self.slowest_when = ""
         self.terms = 0
-        jobs = () if scenario.agreement is None else scenario.agreement.jobs
-        self._jobs = [(job.name, times_of(job)) for job in jobs if job.when is None]
-        self._has_jobs = bool(jobs)
-        self.effects: dict[tuple[str, int], list[float]] = {}  # by job and occurrence: times of its effects, s
-        self.refused = 0  # attempts that the executor rejected
         self.stopped: dict[str, str] = {}  # robots whose replica has stopped, with the reason
 
     def look(self, record: TickRecord) -> None:
         self._note_changes(record)
-        for effect in record.effects:
-            if effect.verdict == "go":
-                self.effects.setdefault((effect.job, effect.number), []).append(record.time)
-            else:
-                self.refused += 1
         self.alive = record.alive
         for robot, status in enumerate(record.status):
-            reported = status.facts if status is not None else None
+            reported = status.report_of(LogStatus) if status is not None else None
             if status is None or reported is None or not record.alive[robot]:
                 continue
             log = self._log_of(status)
@@ -106,7 +97,7 @@ class LogJudge(Judge):
         self.terms = max(self.terms, term[1])
         known = self._leaders.setdefault(term, leader) if leader else leader
         if leader and known != leader:
-            self._contradict(time, f"{known} and {leader} lead in term {term[1]}, as {self._names[robot]} has it")
+            self._contradict(time, f"{known} and {leader} both lead term {term[1]}, according to {self._names[robot]}")
 
     def _contradict(self, time: float, what: str) -> None:
         self.diverged = self.diverged or (time, what)
@@ -183,10 +174,6 @@ class LogJudge(Judge):
             )
         if expect.commits_at_least is not None:
             yield self._commits(expect.commits_at_least)
-        if expect.jobs_within_s is not None:
-            yield self._done(expect.jobs_within_s)
-        for name, count in expect.job_effects.items():
-            yield self._effects(name, count)
         if expect.resumes_within_s is not None:
             yield self._resumes(expect.resumes_within_s)
 
@@ -197,43 +184,6 @@ class LogJudge(Judge):
         worst = living[self.commit[living].argmin()]
         found = int(self.commit[worst])
         return Expectation("commits_at_least", f"at least {least}", str(found), found >= least, self._names[worst])
-
-    def _done(self, within: float) -> Expectation:
-        """Check that each occurrence due early enough took effect once and in time, and that no other did."""
-        end = self._scenario.duration_s
-        due, slowest, where, wrong = 0, 0.0, "", ""
-        known = set()
-        for name, times in self._jobs:
-            second = times.after(0)
-            while second <= end:
-                known.add((name, second))
-                when = self.effects.get((name, second), [])
-                late = (when[0] if when else math.inf) - second
-                if second <= end - within or when:
-                    due += 1
-                    if late > slowest:
-                        slowest, where = late, f"{name} of {second} s"
-                if len(when) > 1:
-                    wrong = wrong or f"{name} of {second} s took effect {len(when)} times"
-                second = times.after(second)
-        scheduled = {name for name, _ in self._jobs}
-        never_due = {each for each in self.effects if each[0] in scheduled} - known
-        if never_due:
-            wrong = wrong or f"{min(never_due)[0]} of {min(never_due)[1]} s was never due"
-        held = not wrong and slowest <= within
-        done = sum(each in known for each in self.effects)
-        value = f"{done} of {due}, slowest {'never' if math.isinf(slowest) else f'{slowest:.2f} s'}"
-        return Expectation("jobs_within_s", f"each once, within {within:g} s", value, held, wrong or where)
-
-    def _effects(self, job: str, count: int) -> Expectation:
-        """Check how often a job took effect."""
-        times = {number: when for (name, number), when in sorted(self.effects.items()) if name == job}
-        found = sum(map(len, times.values()))
-        twice = next((number for number, when in times.items() if len(when) > 1), None)
-        held = found == count and twice is None
-        detail = "" if twice is None else f"occurrence {twice} took effect {len(times[twice])} times"
-        reported = detail or ", ".join(f"at {when[0]:.2f} s" for when in times.values())
-        return Expectation(f"job_effects {job}", f"exactly {count}, each once", str(found), held, reported)
 
     def _resumes(self, most: float) -> Expectation:
         interval, slowest, when = self._interval, self.slowest, self.slowest_when
@@ -249,7 +199,6 @@ class LogJudge(Judge):
             "log_terms": self.terms,
             "log_digest": self._digests[index][0] if self._digests else "",
             "log_slowest_resume_s": round(self.slowest, 3),
-            **({"jobs_done": len(self.effects), "jobs_refused": self.refused} if self._has_jobs else {}),
             **(
                 {"log_stopped": "; ".join(f"{who}: {why}" for who, why in self.stopped.items())} if self.stopped else {}
             ),

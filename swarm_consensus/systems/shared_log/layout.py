@@ -13,6 +13,7 @@ from swarm_consensus.robot.state import Status
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.scenario.systems import shipped
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 
 class LogLayout:
@@ -37,7 +38,8 @@ class LogLayout:
 
     def settled(self, status: Status) -> int:
         """Return the number of the newest order that a robot knows to be committed."""
-        return 0 if status.facts is None else status.facts.commit
+        log = status.report_of(LogStatus)
+        return 0 if log is None else log.commit
 
 
 ONE = LogLayout()

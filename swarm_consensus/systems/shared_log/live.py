@@ -17,13 +17,11 @@ from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import KeyFault, PublicKey
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.find import find_world, load
 from swarm_consensus.scenario.identities import simulated_key, swarm_of, trust_of
+from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.operators.audit_log import fault
-from swarm_consensus.systems.operators.station import Seal
 from swarm_consensus.systems.shared_log.layout import layout_of
-from swarm_consensus.systems.shared_log.queries import is_page_signed_by
+from swarm_consensus.systems.shared_log.queries import Seal, is_page_signed_by
 from swarm_consensus.systems.shared_log.query_client import QueryClient, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, name_of
 
@@ -121,13 +119,6 @@ def log_of(done: Call) -> SharedLog:
     assert asker.known is not None
     rate, commit = done.scenario.control.rate_hz, asker.known.commit
     return SharedLog(done.names, rate, {done.robot: asker.saved}, {done.robot: commit}, layout_of(done.scenario))
-
-
-def flaw(done: Call) -> str:
-    """Verify the journal that the robot sent; return a description of the fault, or ''."""
-    if done.signer is None:
-        return "its lines are not verified: with --seal none there is no key to check its signed heads"
-    return fault(done.asker.lines, done.signer, done.swarm)
 
 
 def standing(done: Call) -> str:

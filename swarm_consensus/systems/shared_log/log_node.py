@@ -33,8 +33,8 @@ from swarm_consensus.agreement.sessions import pack as pack_entry
 from swarm_consensus.agreement.sessions import unpack as read_entry
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.mesh import MeshSettings
-from swarm_consensus.robot.state import LogStatus
 from swarm_consensus.systems.shared_log.replacement import VoterReplacement
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 BACKLOG = 64  # forwarded commands that are queued while the mesh is congested
 SESSION = 32  # maximum bytes that the session and sequence number add to a command

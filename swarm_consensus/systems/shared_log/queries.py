@@ -26,6 +26,7 @@ ROOM = LARGEST - HEADER - SIGNATURE - 160  # bytes of payload; the rest is envel
 PURPOSE = b"swarm told"
 
 QueriedSection: TypeAlias = Literal["log", "state", "journal"]
+Seal: TypeAlias = Literal["identity", "group", "none", "simulated"]  # how a station authenticates the robots
 
 
 class LogQuestion(msgspec.Struct, array_like=True, frozen=True):

@@ -21,7 +21,7 @@ from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, En
 from swarm_consensus.agreement.sessions import Command, Open
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.shared_log.disk_copy import read_disk
 from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of

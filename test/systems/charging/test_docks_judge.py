@@ -22,7 +22,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Fault, Scenario
-from swarm_consensus.scenario.find import load
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.systems.charging import permits

@@ -57,6 +57,24 @@ class Swarm:
         assert isinstance(client, DockPermits)
         return client
 
+    def step(self) -> None:
+        """Advance one tick; a robot in `off` is disconnected, but its clock runs."""
+        self.tick += 1
+        before, self.said = self.said, [b""] * self.count
+        for i, facts in enumerate(self.robots):
+            facts.begin(self.tick)
+            for j in range(self.count):
+                if j != i and not {i, j} & self.off:
+                    facts.meet(j)
+                    if before[j]:
+                        facts.hear(j, _decoder.decode(before[j]))
+            facts.act()
+            self.said[i] = b"".join(map(bytes, facts.take(1000)))
+
+    def users(self, queue: str) -> set[int]:
+        """Robots that may use a permit of a queue in this tick, each by its own clock and its own copy of the log."""
+        return {robot for robot in range(self.count) if self.permits(robot).left(queue) > 0}
+
     def run(self, ticks: int) -> Iterator[int]:
         for _ in range(ticks):
             self.step()

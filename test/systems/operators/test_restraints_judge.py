@@ -9,13 +9,14 @@ import pytest
 
 from swarm_consensus.evaluation import report
 from swarm_consensus.evaluation.verdict import Verdict
-from swarm_consensus.robot.state import LogStatus, Obeyed, OrdersStatus, Status
+from swarm_consensus.robot.state import Obeyed, OrdersStatus, Status
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
 from swarm_consensus.systems.operators.judge import OrdersJudge, sheets
 from swarm_consensus.systems.operators.roles import Ruling
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 WORLD = """
 file_version: 1
@@ -75,7 +76,7 @@ class Watch:
         alive = [time < self.deaths.get(robot, np.inf) for robot in range(2)]
         zero, orders = np.zeros(3), OrdersStatus("", tuple(each for each in self.obeyed if each.tick <= tick), 0)
         facts = LogStatus("a", 1, commit, commit, "")
-        said = Status("moving", zero, zero, zero, (), (), (), 0, facts=facts, orders=orders)
+        said = Status("moving", zero, zero, zero, (), (), (), 0, reports=(facts,), orders=orders)
         told = tuple(
             StationReply(command, 0, Ruling(10 * (command + 1), "ada", "", allowed, "" if allowed else "no"))
             for command, allowed in self.rulings.items()
@@ -85,7 +86,7 @@ class Watch:
             TickRecord(
                 tick=tick, time=time, truth=Truth(), odometry=(), command=np.zeros((2, 4)),
                 alive=np.array(alive), held=(), status=tuple(said if lives else None for lives in alive), radio={},
-                told=told,
+                observations=told,
             )  # type: ignore[arg-type]
         )  # fmt: skip
 

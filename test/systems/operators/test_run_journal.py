@@ -20,8 +20,8 @@ from swarm_consensus.network.key_files import leaks
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.folder_disk import open_disk
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.identities import secrets_of, simulated_key, swarm_of
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.audit_log import AuditLog, fault
 from swarm_consensus.systems.operators.commands import Commands, bring
 from swarm_consensus.systems.operators.journal import minutes_of
@@ -115,7 +115,7 @@ def test_a_run_keeps_its_journal_shows_it_verifies_it_and_leaks_no_secret(
     shown = capsys.readouterr().out
     assert shown.count("allowed") == 4  # halt, grant, resume, land; bob was a stranger when he gave up at first
     assert main(["journal", "verify", *files]) == 0
-    assert capsys.readouterr().out.count("all as they were signed") == 2
+    assert capsys.readouterr().out.count("all signatures valid") == 2
     # somebody rewrites a's disk, checksums and all
     lines = minutes_of(Path(files[0]))
     forged = open_disk(tmp_path / "run" / "forged", "a", members([0, 1]))
@@ -194,7 +194,7 @@ def test_a_journal_that_is_empty_or_lacks_what_the_log_has_is_not_whole(
         (tmp_path / str(kept) / "world.yaml").write_text(WORLD)
         files = sorted(map(str, (tmp_path / str(kept) / "facts").glob("*.sqlite")))
         assert main(["journal", "verify", *files]) == int(wrong != "")
-        assert capsys.readouterr().out.count(wrong or "all as they were signed") == 2
+        assert capsys.readouterr().out.count(wrong or "all signatures valid") == 2
 
 
 def test_verifying_writes_nothing_and_an_empty_file_is_no_journal(

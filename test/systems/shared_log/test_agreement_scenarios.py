@@ -77,7 +77,7 @@ HOT = {"quantity": "heat", "above": 30, "quiet_s": 10}
 WRONG = [
     ({"agreement": {"voters": []}}, "agreement.voters is empty, must name at least 1 robot"),
     ({"agreement": {"voters": ["r_9"]}}, "agreement.voters has 'r_9', there is no such robot or group"),
-    ({"agreement": {"voters": ["r", "r_2"]}}, "agreement.voters has 'r_2' 2 times, must be once"),
+    ({"agreement": {"voters": ["r", "r_2"]}}, "agreement.voters has 'r_2' 2 times, must list each robot once"),
     (
         {"agreement": {"heartbeat_s": 1.0}},
         "agreement has infeasible timing, in ticks of 1/20 s: election_ticks is 30, must be more than 52",
@@ -102,7 +102,7 @@ WRONG = [
         "when.quantity is 'heat', a position, must be a scalar",
     ),
     ({"agreement": {"locks": ["Gate"]}}, "agreement.locks[0] is 'Gate', must be up to 32 lower-case letters"),
-    ({"agreement": {"locks": ["a", "b", "a"]}}, "agreement.locks[2] is 'a', which agreement.locks[0] has already"),
+    ({"agreement": {"locks": ["a", "b", "a"]}}, "agreement.locks[2] is 'a', which agreement.locks[0] already uses"),
     (
         {"agreement": {"replace_s": 2}, "count": 6},
         "agreement.replace_s is 2, must be at least 3 s, two election timeouts",
@@ -154,7 +154,7 @@ def test_a_schedule_that_can_not_be_kept_is_reported(schedule: str) -> None:
 
 def test_more_than_seven_voters_are_refused() -> None:
     (problem,) = check(scenario(9, agreement={"voters": ["r"]}))
-    assert problem == "agreement.voters names 9 robots, must be at most 7; the others learn all the same"
+    assert problem == "agreement.voters names 9 robots, must be at most 7; the other robots receive the log as learners"
 
 
 FORM = [
@@ -188,8 +188,8 @@ def test_crashes_that_lose_the_quorum_cause_a_warning() -> None:
 @pytest.mark.parametrize(
     ("voters", "late", "said"),
     [
-        (["r_1", "r_2", "r_3"], {"r_3"}, ("the log begins at 4 s: that takes 3 of its 3 voters",)),
-        (None, {"r_3", "r_5"}, ("the log begins at 4 s: that takes 4 of its 5 voters",)),
+        (["r_1", "r_2", "r_3"], {"r_3"}, ("the log starts at 4 s, once 3 of its 3 voters have joined",)),
+        (None, {"r_3", "r_5"}, ("the log starts at 4 s, once 4 of its 5 voters have joined",)),
         (None, {"r_3"}, ()),
         (["r_1", "r_2", "r_3"], {"r_5"}, ()),
     ],

@@ -23,14 +23,14 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs
-from swarm_consensus.systems.operators.journal import journal_table, rulings_table
+from swarm_consensus.systems.operators.journal import flaw, journal_table, rulings_table
 from swarm_consensus.systems.operators.station import Seal
-from swarm_consensus.systems.shared_log.live import Call, believed, call, check, flaw, log_of, refusals, standing
+from swarm_consensus.systems.shared_log.live import Call, believed, call, check, log_of, refusals, standing
 from swarm_consensus.systems.shared_log.queries import Entries, Known, LogPage, pack_page, read_question
 from swarm_consensus.systems.shared_log.query_client import AGAIN_S, Wanted
 from swarm_consensus.systems.shared_log.reading import SharedLog, entries_table, read_log
@@ -283,12 +283,12 @@ def test_malformed_reply_is_reported(world: Path, snapshot: Snapshot, entries: t
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (("log", "a", "--wait", "3"), "--wait goes with --live"),
-        (("journal", "a", "--seal", "none", "--swarm", "x"), "--seal goes with --live"),
-        (("log", "a", "--live", "WORLD", "--robot", "b"), "--robot goes with a run folder"),
+        (("log", "a", "--wait", "3"), "--wait requires --live"),
+        (("journal", "a", "--seal", "none", "--swarm", "x"), "--seal requires --live"),
+        (("log", "a", "--live", "WORLD", "--robot", "b"), "--robot applies only to a run folder"),
         (("log", "x", "--live", "WORLD"), "no robot is named 'x'"),
         (("jobs", "a", "--live", "nowhere.yaml"), "nowhere.yaml: no such file"),
-        (("journal", "a", "b", "--live", "WORLD"), "one robot at a time; 'b' is one more"),
+        (("journal", "a", "b", "--live", "WORLD"), "expected one robot; 'b' is an extra argument"),
     ],
 )
 def test_what_does_not_go_together_is_reported(

@@ -9,10 +9,10 @@ import pytest
 
 from swarm_consensus.agreement import trigger
 from swarm_consensus.agreement.raft import leader
-from swarm_consensus.robot.state import LogStatus, Status
+from swarm_consensus.robot.state import Status
 from swarm_consensus.run.sweep import judged_run
-from swarm_consensus.scenario.find import load
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.simulation.record import TickRecord
@@ -20,6 +20,7 @@ from swarm_consensus.systems.jobs import configuration as jobs_configuration
 from swarm_consensus.systems.jobs import device as office
 from swarm_consensus.systems.jobs.worker import Condition, Jobs
 from swarm_consensus.systems.shared_log.judge import LogJudge
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 TEXT = """
 file_version: 1
@@ -62,7 +63,7 @@ class Told:
                 lost=(),
                 active=(),
                 dropped=0,
-                facts=LogStatus(self.leader[i], self.term, self.commit[i], self.commit[i], f"{self.commit[i]}"),
+                reports=(LogStatus(self.leader[i], self.term, self.commit[i], self.commit[i], f"{self.commit[i]}"),),
             )
             for i in range(5)
         )
@@ -71,7 +72,7 @@ class Told:
             if not self.digest[i]
             else Status(
                 "moving", np.zeros(3), np.zeros(3), np.zeros(3), (), (), (), 0,
-                facts=LogStatus(self.leader[i], self.term, self.commit[i], self.commit[i], self.digest[i]),
+                reports=(LogStatus(self.leader[i], self.term, self.commit[i], self.commit[i], self.digest[i]),),
             )
             for i, each in enumerate(status)
         )  # fmt: skip

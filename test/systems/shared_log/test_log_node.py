@@ -51,13 +51,13 @@ from swarm_consensus.network.mesh import Mesh
 from swarm_consensus.robot import agent
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.state import LogStatus
 from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.operators.commands import Commands, bring
 from swarm_consensus.systems.operators.roles import Order, sign
 from swarm_consensus.systems.shared_log import relay
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.shared_log.log_node import BACKLOG, LogConfig
+from swarm_consensus.systems.shared_log.status import LogStatus
 
 SETTINGS = Settings(election_ticks=30, heartbeat_ticks=8, delay_ticks=6)
 NAMES = [f"r{i}" for i in range(9)]
@@ -580,7 +580,7 @@ def test_without_a_log_the_frames_of_others_that_have_one_are_passed_over(
     robots = [bare, *agents(orders)[1:]]
     frames = fly(robots, at, 60)
     assert all(not isinstance(m, Parcels) for frame in frames[0] for m in messages_of(frame))
-    assert bare.tick(at(61)).status.facts is None  # type: ignore[union-attr, arg-type]
+    assert bare.tick(at(61)).status.report_of(LogStatus) is None  # type: ignore[union-attr, arg-type]
 
 
 @pytest.mark.slow

@@ -35,8 +35,14 @@ WRONG = [
         "barriers_at_least is given, but squads is missing: only squads have",
     ),
     ({"agreement": None}, "squads is given, but agreement is missing: it configures the squads' logs"),
-    ({"squads": {"size": 5}}, "squads.size is 5, of 12 robots: that makes fewer than 3 squads; must be at most 4"),
-    ({"count": 11}, "squads.size is 4, of 11 robots: that makes fewer than 3 squads; which takes at least 12 robots"),
+    (
+        {"squads": {"size": 5}},
+        "squads.size is 5, which divides 12 robots into fewer than 3 squads; it must be at most 4",
+    ),
+    (
+        {"count": 11},
+        "squads.size is 4, which divides 11 robots into fewer than 3 squads; this size needs at least 12 robots",
+    ),
     (
         {"squads": {"size": 4, "barrier_s": 2}},
         "squads.barrier_s is 2, must be at least 3: it must cover the clock skew",
@@ -62,7 +68,7 @@ WRONG = [
     ({"agreement": {"permits": {"per": "swarm"}}, "docks": DOCKS}, "agreement.permits.per is 'swarm', must be 'dock'"),
     (
         {"agreement": {"permits": {"tours": {"r_1": ["east", "west"]}}}, "docks": DOCKS},
-        "agreement.permits.tours.r_1 must follow the order of docks with squads, west, east",
+        "agreement.permits.tours.r_1 must list its docks in the order of the docks section (west, east)",
     ),
 ]
 
