@@ -269,7 +269,7 @@ class Storage:
 
     def _damaged(self, what: str) -> StorageError:
         return StorageError(
-            f"{self._path}: {what} is not what was written. A member must not run with corrupt state: "
+            f"{self._path}: {what} fails its checksum. A member must not run with corrupt state: "
             "delete the file and restart the robot; it rejoins as a learner and votes once it has caught up"
         )
 
@@ -300,7 +300,7 @@ class Storage:
                 text = f"{self._path} can't be used: {error}"
             raise StorageError(text) from error
         except sqlite3.DatabaseError as error:
-            raise StorageError(f"{self._path} is damaged or no storage of ours: {error}") from error
+            raise StorageError(f"{self._path} is damaged or is not a log database: {error}") from error
 
     @contextmanager
     def _detect_corruption(self) -> Iterator[None]:

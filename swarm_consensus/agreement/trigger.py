@@ -103,7 +103,7 @@ class JobState:
         return not (self.done or self.attempts)
 
     @property
-    def is_settled(self) -> bool:
+    def is_committed(self) -> bool:
         """Whether no attempted occurrence is still outstanding."""
         return not self.attempts or self.attempts[-1].number <= self.done
 
@@ -150,7 +150,7 @@ class Triggers:
             job.noticed = request.number if fresh else job.noticed
             return int(fresh)
         if isinstance(request, Start):
-            fresh = job.is_settled and job.done == request.done < request.number
+            fresh = job.is_committed and job.done == request.done < request.number
             job.done = request.number if fresh else job.done
             return int(fresh)
         if isinstance(request, GiveUp):
@@ -314,7 +314,7 @@ class Foreman:
 
     def _must_start(self, name: str, job: JobState) -> bool:
         began = self.since > 1 and job.is_new
-        return name in self._schedules and job.is_settled and (began or self.skipped > job.done)
+        return name in self._schedules and job.is_committed and (began or self.skipped > job.done)
 
     def _limit(self, name: str, job: JobState, second: int) -> int:
         return second if name in self._schedules else job.noticed

@@ -128,7 +128,7 @@ def test_a_newer_format_is_refused(path: Path) -> None:
 
 def test_any_other_file_is_refused(path: Path) -> None:
     path.write_bytes(b"what the cat typed, " * 500)
-    with pytest.raises(StorageError, match="damaged or no storage of ours"):
+    with pytest.raises(StorageError, match="damaged or is not a log database"):
         opened(path)
 
 
@@ -153,7 +153,7 @@ def test_a_database_of_somebody_else_is_refused(path: Path) -> None:
 def test_an_altered_row_is_named_and_refused(path: Path, statement: str, what: str) -> None:
     filled(path)
     altered(path, statement)
-    with pytest.raises(StorageError, match=f"{what} is not what was written. A member must not run"):
+    with pytest.raises(StorageError, match=f"{what} fails its checksum. A member must not run"):
         opened(path)
 
 

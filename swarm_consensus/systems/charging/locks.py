@@ -161,7 +161,7 @@ def tenures_table(locks: Locks) -> Table:
     shown = Table("token", "queue", "place", "held by", "from, s", "to, s", "ended", "entries")
     if locks.since > 1:
         last = locks.since - 1
-        shown.caption = f"entries up to {last} went into a snapshot, and with them the permits that had ended by then"
+        shown.caption = f"entries up to {last} were compacted; permits that had ended by then are not listed"
     rate = locks.log.rate
     for each in locks.tenures:
         times = [f"{tick / rate:.2f}" if tick else "never" for tick in (each.first, each.last)]

@@ -45,11 +45,11 @@ def jobs_of(log: SharedLog, scenario: Scenario, where: str | Path) -> dict[str, 
     jobs = [] if scenario.agreement is None else scenario.agreement.jobs
     if not jobs:
         raise InputError([f"{where}: this swarm has no jobs; define them in agreement.jobs of the world file"])
-    states = carried_out(log, [job.name for job in jobs])
+    states = job_states(log, [job.name for job in jobs])
     return {job.name: (_due(job), states[job.name]) for job in jobs}
 
 
-def carried_out(log: SharedLog, names: list[str]) -> dict[str, JobState]:
+def job_states(log: SharedLog, names: list[str]) -> dict[str, JobState]:
     """Replay the committed entries, and return the state of each job."""
     triggers = Triggers(names)
     # the most up-to-date log, by Raft's election rule, has all committed entries
@@ -59,7 +59,7 @@ def carried_out(log: SharedLog, names: list[str]) -> dict[str, JobState]:
     sessions.restore(snapshot.state)
     for index, entry in enumerate(log.saved[robot].entries, snapshot.index + 1):
         holders = [other for other in log.saved if log.entry(other, index) == entry]
-        if not log.is_settled(index, holders):
+        if not log.is_committed(index, holders):
             break
         if entry.kind == COMMAND:
             sessions.apply(index, entry.data)

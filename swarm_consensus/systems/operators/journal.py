@@ -41,7 +41,7 @@ def minutes_of(file: Path) -> list[bytes]:
         raise InputError([f"{file}: no such file"])
     lines = read_journal(file, file.stem)
     if lines is None:
-        raise StorageError(f"{file} is empty: nothing was written into it yet, or all of it is gone")
+        raise StorageError(f"{file} is empty: it was never written, or its contents were lost")
     return lines
 
 

@@ -29,7 +29,7 @@ def gaps(log: SharedLog, robot: str, lines: Sequence[JournalLine]) -> list[int]:
     asked: set[bytes] = set()
     found = []
     for index, entry in enumerate(saved.entries, saved.snapshot.index + 1):
-        if not log.is_settled(index, [other for other in log.saved if log.entry(other, index) == entry]):
+        if not log.is_committed(index, [other for other in log.saved if log.entry(other, index) == entry]):
             break
         request = _request(entry)
         if request is not None and request not in asked and index not in written:

@@ -204,7 +204,7 @@ def body_from(  # noqa: PLR0911 - one case for each order
 
 def said(ruling: Ruling) -> str:
     """Format a ruling for the operator."""
-    where = f"entry {ruling.index} of the log" if ruling.index else "for now, by the robot that heard it"
+    where = f"entry {ruling.index} of the log" if ruling.index else "provisionally, by the robot that received it"
     if ruling.allowed:
         return f"{ruling.author}: {ruling.action}: allowed, {where}"
     return f"{ruling.author}: {ruling.action}: denied, {where}: {ruling.why}"
@@ -215,7 +215,7 @@ def _addressees(labels: Sequence[str], names: Sequence[str], action: str) -> lis
     if not labels:
         return None
     if action not in TO_SOME:
-        raise InputError([f"'{action}' is for all robots; {', '.join(TO_SOME)} can be for some"])
+        raise InputError([f"'{action}' applies to all robots; only {', '.join(TO_SOME)} can address some"])
     unknown = [label for label in labels if not members(label, names)]
     known = [*names, *sorted({group_of(name) for name in names} - {""})]
     if unknown:

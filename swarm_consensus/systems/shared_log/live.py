@@ -131,7 +131,7 @@ def standing(done: Call) -> str:
         f"signed by {done.key.fingerprint}" if done.key else "not signed: any node on this network could impersonate it"
     )
     return (
-        f"{done.robot}, asked just now: {known.last} entries, settled up to {known.commit}, carried out up to "
+        f"{done.robot}, queried just now: {known.last} entries, committed up to {known.commit}, applied up to "
         f"{known.applied}; in term {known.term} {leader}; {vouched}"
     )
 
@@ -167,7 +167,7 @@ def check(call: Call, waited: float, environ: Mapping[str, str]) -> None:
     silent = "did not answer" if asker.known is None else "stopped answering during the transfer"
     raise SwarmError(
         f"{call.robot} {silent}: nothing on {reply} within {waited:g} s, though asked {asker.sent} times on {request}; "
-        f"it may be off, or have another ROS_DOMAIN_ID (here {domain}; that of a 'swarm run' stands in its log.txt) "
+        f"it may be off, or have another ROS_DOMAIN_ID (here {domain}; a 'swarm run' lists its own in log.txt) "
         f"or ROS_AUTOMATIC_DISCOVERY_RANGE (here {reach})"
     )
 

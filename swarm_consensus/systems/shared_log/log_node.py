@@ -258,13 +258,13 @@ def _waits(state: State) -> str:
     """Return why this voter cannot vote yet, or why the log has not started, or ''."""
     config, own = state.members.current, state.own
     if own in config.voters and not state.knows(config.disks, state.log.last):
-        return "its disk is new: it votes once the others have taken it in"
+        return "its disk is new: it votes once the other voters have readmitted it"
     if own in config.learners and config.disk_of(own):
-        return "its disk is new: it votes once it has the log"
+        return "its disk is new: it votes once it has caught up with the log"
     if own in config.voters and state.disk and state.log.last == 0:
         count = len(config.voters)
         return (
-            f"the log has not begun: that takes {founding_quorum(count)} of its {count} voters, or some time with fewer"
+            f"the log has not begun: it needs {founding_quorum(count)} of its {count} voters, or fewer after a timeout"
         )
     return ""
 

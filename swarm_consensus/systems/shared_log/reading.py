@@ -59,7 +59,7 @@ class SharedLog:
         config = configs[-1] if configs else newest.snapshot.config
         return {name_of(self.names, voter) for voter in config.voters}
 
-    def is_settled(self, index: int, holders: Collection[str]) -> bool:
+    def is_committed(self, index: int, holders: Collection[str]) -> bool:
         """Return whether an entry is committed.
 
         It is if a majority of the voters hold it, a snapshot covers it, or a holder's commit index has reached it.
@@ -134,24 +134,24 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
         for entry, holders in log.holders(index):
             if robot is None or robot in holders:
                 by = "all" if 1 < len(log.saved) == len(holders) else ", ".join(holders)
-                held = by if log.is_settled(index, holders) else f"{by}: not settled"
+                held = by if log.is_committed(index, holders) else f"{by}: not committed"
                 shown.add_row(
-                    str(index), str(entry.term), escape(say(entry, log.names, log.rate, log.layout)), escape(held)
+                    str(index), str(entry.term), escape(describe(entry, log.names, log.rate, log.layout)), escape(held)
                 )
     return shown
 
 
-def say(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:
+def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:
     """Describe an entry."""
     if entry.kind == MEMBERS:
         config = _config_decoder.decode(entry.data)
         return f"voters {', '.join(name_of(names, voter) for voter in config.voters)}"
     if entry.kind != COMMAND:
-        return "a leader begins"
+        return "no-op of a new leader"
     try:
         request = _request_decoder.decode(entry.data)
     except UNREADABLE:
-        return f"{len(entry.data)} bytes that are no command"
+        return f"{len(entry.data)} bytes, not a valid command"
     if isinstance(request, Open):
         return f"{name_of(names, request.nonce % 256)} opens a session"
     found = unpack(request.data)
@@ -176,13 +176,13 @@ def _describe_command(machine: str, data: bytes, names: Sequence[str], rate: int
 def _describe_job(request: trigger.Request, names: Sequence[str]) -> str:
     """Describe a job command. An attempt's token is the index of the entry that begins it."""
     if isinstance(request, trigger.Begin):
-        return f"{name_of(names, request.robot)} is to do {request.job}, occurrence {when(request.number)}"
+        return f"{name_of(names, request.robot)} is assigned {request.job}, occurrence {when(request.number)}"
     if isinstance(request, trigger.End):
-        return f"{request.job}, as begun in entry {request.token}: {request.outcome}"
+        return f"{request.job}, attempt of entry {request.token}: {request.outcome}"
     if isinstance(request, trigger.Start):
         return f"{request.job}: nothing was due up to {when(request.number)}"
     if isinstance(request, trigger.GiveUp):
-        return f"{request.job}: what was due up to {when(request.number)} comes too late"
+        return f"{request.job}: occurrences up to {when(request.number)} are skipped as too late"
     return f"{request.job}: occurrence {when(request.number)} is due"
 
 
@@ -199,9 +199,9 @@ def _describe_permit(request: semaphore.Request, names: Sequence[str], rate: int
     if isinstance(request, semaphore.Renew):
         return f"permit {request.token} of {request.place} renewed at {request.proposed / rate:.2f} s"
     if isinstance(request, semaphore.GiveBack):
-        return f"{name_of(names, request.robot)} gives {request.place} back"
+        return f"{name_of(names, request.robot)} releases {request.place}"
     if isinstance(request, semaphore.ExchangePermit):
-        return f"the holder of permit {request.token} of {request.place} wants another place"
+        return f"the holder of permit {request.token} of {request.place} requests another slot"
     return f"the lease of permit {request.token} of {request.place} is over"
 
 

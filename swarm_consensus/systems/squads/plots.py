@@ -22,7 +22,7 @@ APART = 0.06  # vertical offset between lines that would otherwise coincide
 def pictures(scenario: Scenario, series: Series) -> Iterator[tuple[str, Plot]]:
     """Yield the caption and the plot, if the run folder has the series."""
     if "squad" in series:
-        yield "The barrier whose global state each squad goes by (a lag means absence)", partial(_barriers, series)
+        yield "Latest barrier that each squad has adopted (a squad that lags was absent)", partial(_barriers, series)
 
 
 def _barriers(series: Series, axes: Axes) -> None:

@@ -158,7 +158,7 @@ def test_locks_tells_who_held_which_permit_when(tmp_path: Path, capsys: pytest.C
         assert locks_of(unaware, load(Path(out) / "world.yaml"), out).tenures == ()
     # the caption notes that ended permits were compacted
     assert tenures_table(locks).caption is None
-    assert "entries up to 256 went into a snapshot" in str(tenures_table(replace(locks, since=257)).caption)
+    assert "entries up to 256 were compacted; permits" in str(tenures_table(replace(locks, since=257)).caption)
     assert main(["log", out]) == 0
     assert "asks for" in capsys.readouterr().out
 

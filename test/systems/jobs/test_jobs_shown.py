@@ -16,7 +16,7 @@ from swarm_consensus.agreement.sessions import pack as in_session
 from swarm_consensus.agreement.trigger import Attempt, Begin, End, Request, Triggers
 from swarm_consensus.cli import main
 from swarm_consensus.robot.folder_disk import open_disk
-from swarm_consensus.systems.jobs.outcomes import carried_out
+from swarm_consensus.systems.jobs.outcomes import job_states
 from swarm_consensus.systems.shared_log.reading import SharedLog, when
 
 NAMES = ("a", "b", "c")
@@ -51,14 +51,14 @@ def shared(*lengths: int, entries: Sequence[Entry] = log_of(*REQUESTS)) -> Share
     return SharedLog(NAMES, 20, {name: Saved(Vote(1), start, tuple(entries[:k])) for name, k in pairs})
 
 
-def test_only_what_more_than_half_of_the_voters_hold_is_carried_out() -> None:
-    assert carried_out(shared(5, 5, 1), ["tea"])["tea"].attempts == [
+def test_only_what_more_than_half_of_the_voters_hold_is_job_states() -> None:
+    assert job_states(shared(5, 5, 1), ["tea"])["tea"].attempts == [
         Attempt(2, 30, 1, "unknown"),
         Attempt(3, 30, 2, "done"),
         Attempt(5, 60, 0, "open"),
     ]
-    assert carried_out(shared(5, 2, 1), ["tea"])["tea"].attempts == [Attempt(2, 30, 1, "open")]
-    assert carried_out(shared(5, 0, 0), ["tea"])["tea"].attempts == []
+    assert job_states(shared(5, 2, 1), ["tea"])["tea"].attempts == [Attempt(2, 30, 1, "open")]
+    assert job_states(shared(5, 0, 0), ["tea"])["tea"].attempts == []
 
 
 def test_it_goes_on_from_a_snapshot() -> None:
@@ -68,7 +68,7 @@ def test_it_goes_on_from_a_snapshot() -> None:
         sessions.apply(index, entry.data)
     snapshot = Snapshot(3, 1, CONFIG, sessions.snapshot())
     saved = {name: Saved(Vote(1), snapshot, entries[3:]) for name in NAMES}
-    assert carried_out(SharedLog(NAMES, 20, saved), ["tea"]) == carried_out(shared(5, 5, 5), ["tea"])
+    assert job_states(SharedLog(NAMES, 20, saved), ["tea"]) == job_states(shared(5, 5, 5), ["tea"])
 
 
 def test_an_occurrence_is_a_second_or_a_time_of_day() -> None:
@@ -92,6 +92,6 @@ def test_a_running_swarm_is_looked_at_and_goes_on(tmp_path: Path, capsys: pytest
     assert main(["jobs", str(tmp_path)]) == 0
     assert "open" in capsys.readouterr().out
     assert main(["log", str(tmp_path)]) == 0
-    assert "a is to do tea, occurrence 60" in capsys.readouterr().out
+    assert "a is assigned tea, occurrence 60" in capsys.readouterr().out
     for disk in disks:
         disk.close()

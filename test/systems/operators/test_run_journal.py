@@ -213,7 +213,7 @@ def test_verifying_writes_nothing_and_an_empty_file_is_no_journal(
     capsys.readouterr()
     file.write_bytes(b"")
     assert main(["journal", "verify", str(file)]) == 1
-    assert capsys.readouterr().out == f"{file}: is empty: nothing was written into it yet, or all of it is gone\n"
+    assert capsys.readouterr().out == f"{file}: is empty: it was never written, or its contents were lost\n"
     assert file.read_bytes() == b""
     file.write_text("no journal at all")
     assert main(["journal", "verify", str(file)]) == 1

@@ -141,12 +141,12 @@ def test_constantly_changing_or_corrupt_file_is_reported(path: Path) -> None:
     at = data.rindex(LINE[:100])
     data[at : at + 5] = b"other"
     path.write_bytes(data)
-    with pytest.raises(StorageError, match="is not what was written"):
+    with pytest.raises(StorageError, match="fails its checksum"):
         read_disk(path, "a")
     with pytest.raises(StorageError, match="belongs to robot 'a', not to 'b'"):
         read_disk(path, "b")
     path.write_bytes(b"no database at all" * 100)
-    with pytest.raises(StorageError, match="no storage of ours"):
+    with pytest.raises(StorageError, match="is not a log database"):
         read_disk(path, "a")
 
 

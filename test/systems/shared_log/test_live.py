@@ -136,7 +136,7 @@ def test_a_robot_that_is_cut_off_answers_and_what_it_cannot_know_to_be_committed
     assert alone.asker.known.commit < other.asker.known.commit
     assert "it knows no leader" in standing(alone) or "leads" in standing(alone)
     lines = shown(entries_table(log_of(alone))).splitlines()
-    settled = [line for line in lines if line.startswith("│") and "not settled" not in line]
+    settled = [line for line in lines if line.startswith("│") and "not committed" not in line]
     assert len(settled) == alone.asker.known.commit
 
 
@@ -240,7 +240,7 @@ def test_timeout_names_the_robot_topics_and_duration(world: Path) -> None:
         check(asking, 15.0, {"ROS_DOMAIN_ID": "7"})
     assert str(error.value) == (
         "b did not answer: nothing on /b/told within 15 s, though asked 4 times on /b/asked; it may be off, or have "
-        "another ROS_DOMAIN_ID (here 7; that of a 'swarm run' stands in its log.txt) or ROS_AUTOMATIC_DISCOVERY_RANGE "
+        "another ROS_DOMAIN_ID (here 7; a 'swarm run' lists its own in log.txt) or ROS_AUTOMATIC_DISCOVERY_RANGE "
         "(here not set, so SUBNET)"
     )
 

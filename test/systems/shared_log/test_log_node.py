@@ -685,7 +685,7 @@ def test_log_bootstraps_and_a_voter_with_a_new_disk_reports_why_it_waits() -> No
     swarm.off = {2}
     swarm.step(300)
     assert {swarm.standing(robot).leader for robot in (0, 1)} == {""}
-    assert swarm.standing(0).waits == "the log has not begun: that takes 3 of its 3 voters, or some time with fewer"
+    assert swarm.standing(0).waits == "the log has not begun: it needs 3 of its 3 voters, or fewer after a timeout"
     swarm.off = set()
     leader = swarm.leader()
     swarm.step(100)
@@ -696,6 +696,6 @@ def test_log_bootstraps_and_a_voter_with_a_new_disk_reports_why_it_waits() -> No
     for _ in range(400):
         swarm.step()
         told.add(swarm.standing(lost).waits)
-    assert "its disk is new: it votes once it has the log" in told
+    assert "its disk is new: it votes once it has caught up with the log" in told
     assert [swarm.standing(robot).waits for robot in range(5)] == [""] * 5
     assert swarm.robots[leader].state.members.current.voters == (0, 1, 2)

@@ -16,7 +16,7 @@ from swarm_consensus.agreement.sessions import pack as in_session
 from swarm_consensus.cli import main
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.folder_disk import open_disk
-from swarm_consensus.systems.shared_log.reading import SharedLog, entries_table, read_log, robots_table, say
+from swarm_consensus.systems.shared_log.reading import SharedLog, describe, entries_table, read_log, robots_table
 
 NAMES = ("a", "b", "c", "d")
 OF_THE_LOG = "{one_log: true, commits_at_least: 20}"
@@ -51,25 +51,25 @@ def job_entry(request: trigger.Request) -> Entry:
 @pytest.mark.parametrize(
     ("entry", "words"),
     [
-        (Entry(1, NOTHING), "a leader begins"),
+        (Entry(1, NOTHING), "no-op of a new leader"),
         (entry_of(members([0, 2]), 1), "voters a, c"),
         (Entry(1, COMMAND, in_session(Open(20 * 256 + 3))), "d opens a session"),
         (Entry(1, COMMAND, REPORT), "b reports at 2.50 s"),
         (Entry(1, COMMAND, in_session(Command(1, 2, pack("tea", b"milk")))), "4 bytes for tea"),
-        (job_entry(trigger.Begin("tea", 30, 2)), "c is to do tea, occurrence 30"),
+        (job_entry(trigger.Begin("tea", 30, 2)), "c is assigned tea, occurrence 30"),
         (
             job_entry(trigger.Begin("tea", 1_800_000_030, 2)),
-            "c is to do tea, occurrence 2027-01-15 08:00:30 UTC",
+            "c is assigned tea, occurrence 2027-01-15 08:00:30 UTC",
         ),
-        (job_entry(trigger.End("tea", 8, "failed")), "tea, as begun in entry 8: failed"),
+        (job_entry(trigger.End("tea", 8, "failed")), "tea, attempt of entry 8: failed"),
         (job_entry(trigger.Notice("tea", 4)), "tea: occurrence 4 is due"),
         (job_entry(trigger.Start("tea", 29)), "tea: nothing was due up to 29"),
         (Entry(1, COMMAND, in_session(Command(1, 2, pack("job", b"milk")))), "4 bytes for job"),
-        (Entry(1, COMMAND, b"?"), "1 bytes that are no command"),
+        (Entry(1, COMMAND, b"?"), "1 bytes, not a valid command"),
     ],
 )
 def test_an_entry_is_said_in_words(entry: Entry, words: str) -> None:
-    assert say(entry, NAMES, 20) == words
+    assert describe(entry, NAMES, 20) == words
 
 
 def test_what_a_majority_of_the_voters_holds_is_committed_and_the_rest_is_not() -> None:
@@ -80,8 +80,8 @@ def test_what_a_majority_of_the_voters_holds_is_committed_and_the_rest_is_not() 
     lines = [line for line in shown(entries_table(log)).splitlines() if line.startswith("│")]
     assert ["all" in line for line in lines] == [True, False, False]
     # a and d hold it, but d only learns
-    assert "a, d: not settled" in lines[1]
-    assert "b: not settled" in lines[2]
+    assert "a, d: not committed" in lines[1]
+    assert "b: not committed" in lines[2]
     assert len(shown(entries_table(log, "c")).splitlines()) < len(shown(entries_table(log)).splitlines())
     assert "learns" in shown(robots_table(log))
     with pytest.raises(InputError, match="no robot 'aa' in this run; did you mean 'a'"):
@@ -119,7 +119,7 @@ def test_what_one_snapshot_covers_is_committed_whoever_holds_it() -> None:
         },
     )
     lines = [line for line in shown(entries_table(log)).splitlines() if line.startswith("│")]
-    assert ["not settled" in line for line in lines] == [False, False, True]
+    assert ["not committed" in line for line in lines] == [False, False, True]
 
 
 def test_a_folder_without_a_log_is_reported(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

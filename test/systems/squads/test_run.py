@@ -49,7 +49,7 @@ def test_the_job_and_the_robots_of_a_squad_without_a_log_go_to_others(
     world.write_text(TEXT)
     assert main(["run", str(world), "--transport", "memory", "--physics", "kinematic", "--out", out]) == 0
     report = (Path(out) / "report.html").read_text()
-    assert "The barrier whose global state each squad goes by" in report
+    assert "Latest barrier that each squad has adopted" in report
     assert (Path(out) / "verdict.json").read_text().count("changes from squad 3 to ") == 2
 
     shared = read_log(out, "b_3")
