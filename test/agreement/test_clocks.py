@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarm_consensus.agreement.clocks import APART, Clocks
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.commands import Commands, bring, read_line
 from swarm_consensus.systems.operators.roles import Body, Grant, Order, Revoke, Ruling, ruling_of, sign
 

@@ -22,7 +22,7 @@ D. Ongaro, "Consensus: bridging theory and practice", 2014, section 6.4: reads w
 
 from __future__ import annotations
 
-from swarm_consensus.agreement.people import Freshness
+from swarm_consensus.robot.identity import Freshness
 from swarm_consensus.systems.operators.roles import ALWAYS, Roles
 
 PAST = 64  # outstanding reads that are tracked; older ones would prove too little anyway

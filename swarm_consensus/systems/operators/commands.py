@@ -21,9 +21,9 @@ from msgspec import Meta
 
 from swarm_consensus.agreement.activation import Announce
 from swarm_consensus.agreement.clocks import Clocks
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     Order,

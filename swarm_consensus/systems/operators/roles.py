@@ -16,10 +16,10 @@ import msgspec
 from msgspec import Meta
 
 from swarm_consensus.agreement.errors import SettingsError
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.network.keys import PrivateKey, PublicKey
+from swarm_consensus.robot.identity import Person
 
 PURPOSE = b"swarm request"
 ROLES = ("viewer", "operator", "commander", "administrator")  # in ascending order

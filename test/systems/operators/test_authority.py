@@ -10,8 +10,8 @@ from simulator.dismissal import ALICE, BOB, FRESH, SWARM, Components, founders, 
 from simulator.network import TICK
 
 from swarm_consensus.agreement.errors import SettingsError
-from swarm_consensus.agreement.people import Freshness, Person
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.identity import Freshness, Person
 from swarm_consensus.systems.operators.authority import PAST, FreshnessGate
 from swarm_consensus.systems.operators.roles import Revoke, Roles, sign
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import msgspec
 
 from swarm_consensus.agreement.activation import Activations, Announce, Whole, answer_of, pack
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import Manifest, sign
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.commands import STRANGERS, UNPROVEN, Commands, JournalLine, read_line
 
 ADA, BOB, NOBODY = (PrivateKey(bytes([number]) * 32) for number in (1, 2, 3))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.commands import KEPT, Commands, bring
 from swarm_consensus.systems.operators.roles import Grant, Order, ruling_of, sign
 

@@ -10,13 +10,12 @@ from hypothesis import strategies as st
 from systems.operators.desks import CONFIG
 
 from swarm_consensus.agreement.machines import unpack
-from swarm_consensus.agreement.people import Freshness, Person
 from swarm_consensus.motion.behaviour import Shape, Task
 from swarm_consensus.network.frame import Note
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.seal import Identity
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.robot.identity import Trust
+from swarm_consensus.robot.identity import Freshness, Person, Trust
 from swarm_consensus.systems.operators.commands import bring, read_line
 from swarm_consensus.systems.operators.order_syntax import Behave, Fence, Form, Goto, OrderValidator, changed, order
 from swarm_consensus.systems.operators.orders import AROUND, MAGIC, OrderDesk, packet_of, read_answer

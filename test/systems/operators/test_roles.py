@@ -10,9 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.agreement.errors import SettingsError
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.agreement.sessions import Command, Open, Sessions, pack
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.operators.roles import (
     ACTIONS,
     ALWAYS,

@@ -14,7 +14,6 @@ from simulator.lone import LoneFacts
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import JOBS, Machines, Report, Reports, pack, pack_report, read_report, unpack
 from swarm_consensus.agreement.memory_storage import MemoryStorage
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.agreement.raft.chunks import digest_of
 from swarm_consensus.agreement.raft.messages import (
     MEMBERS,
@@ -51,6 +50,7 @@ from swarm_consensus.network.mesh import Mesh
 from swarm_consensus.robot import agent
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.jobs.worker import JobClient, JobConfig
 from swarm_consensus.systems.operators.commands import Commands, bring
 from swarm_consensus.systems.operators.roles import Order, sign
