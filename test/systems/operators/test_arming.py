@@ -78,7 +78,7 @@ def test_a_robot_that_was_carried_off_does_not_drive_back() -> None:
     one.look(WHY, at(0.0), moving(0.0, x=-0.1), LOW)  # the point that it steers lies 0.1 m ahead of its axle
     assert one.stage == "disarmed"
     one.look("", at(0.0), moving(0.0, x=1.9), LOW)
-    assert one.reason_to_hold == "carried off by 1.90 m while it was disarmed: start it anew"
+    assert one.reason_to_hold == "carried off by 1.90 m while it was disarmed: restart its node"
     assert one.stage == "disarmed"
     one.look("", at(0.0), moving(0.0, x=-0.1), LOW)  # carried back
     assert (one.stage, one.reason_to_hold) == ("armed", None)

@@ -178,7 +178,7 @@ def test_crashes_that_lose_the_quorum_cause_a_warning() -> None:
     back = {"robot": "r_5", "crash_s": 6, "restart_s": 7}
     voters = {"voters": ["r_1", "r_2", "r_3"]}
     assert weaker(scenario(agreement=voters, faults=deaths)) == (
-        "from 5 s on no majority of the 5 robots lives: the survivors will stop",
+        "from 5 s on no majority of the 5 robots is running: the survivors will stop",
         "after 2 s the scripted crashes leave no majority of the 3 voters: the log stops committing",
     )
     assert len(weaker(scenario(agreement=voters, faults=[*deaths, back]))) == 1
@@ -210,7 +210,7 @@ def test_half_of_the_robots_goes_on_with_the_first_one_and_not_without() -> None
 def test_a_leader_that_dies_takes_the_goal_along() -> None:
     mission, deaths = {"behaviour": "follow", "leader": "r_2", "goal_m": [9, 0]}, [{"robot": "r_2", "crash_s": 3}]
     (note,) = weaker(scenario(mission=mission, faults=deaths))
-    assert note == "r_2, which alone knows the goal, dies for good at 3 s"
+    assert note == "r_2, the only robot that knows the goal, fails permanently at 3 s"
 
 
 def test_an_even_number_of_voters_is_told() -> None:
