@@ -22,6 +22,8 @@ from sharing import BEACON, SETTINGS
 from simulator.lone import LoneFacts
 
 from swarm_consensus import scenario
+from swarm_consensus.agreement.machines import PERMITS
+from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.arrays import Array
 from swarm_consensus.network.frame import MTU, Frame, Parcels, encode
 from swarm_consensus.network.keys import SIGNATURE
@@ -29,9 +31,10 @@ from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.systems.charging.arbiters import Station
-from swarm_consensus.systems.charging.configuration import lease_of
 from swarm_consensus.systems.charging.dock_claims import DockClaims
 from swarm_consensus.systems.charging.docks import DockConfig, DockModel, Rights
+from swarm_consensus.systems.charging.permits import DockPermits
+from swarm_consensus.systems.shared_log.configuration import lease_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
 QUEUE = "dock"
@@ -86,12 +89,15 @@ class ByLog:
 
     def __init__(self, hears: Array, loss: float, seed: int) -> None:
         self.hears, self.loss, self.rng, self.tick = hears, loss, np.random.default_rng(seed), 1000
-        told = LogConfig(tuple(range(COUNT)), SETTINGS, MeshSettings(), permits=orders(scenario.Permits()))
-        self.robots = [LoneFacts(i, COUNT, told, RATE) for i in range(COUNT)]
-        for facts in self.robots:
-            assert facts.permits is not None
-            facts.permits.wanted = frozenset()
-            self.rights: Rights = facts.permits
+        config, docks = LogConfig(tuple(range(COUNT)), SETTINGS, MeshSettings()), orders(scenario.Permits())
+        self.robots = []
+        for i in range(COUNT):
+            semaphores = Semaphores(docks.counts)
+            permits = DockPermits(i, docks, semaphores)
+            permits.wanted = frozenset()
+            self.robots.append(LoneFacts(i, COUNT, config, RATE, machines={PERMITS: semaphores}))
+            self.robots[-1].attach(PERMITS, permits)
+            self.rights: Rights = permits
         self.air = Count()
         self._said = [b""] * COUNT
 

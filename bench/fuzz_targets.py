@@ -18,7 +18,6 @@ from swarm_consensus.agreement.byzantine.broadcast import Broadcast, Say
 from swarm_consensus.agreement.byzantine.decision import Decider
 from swarm_consensus.agreement.byzantine.messages import DecisionState, Message
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.network import seal
 from swarm_consensus.network.bundle_file import BundleFile
 from swarm_consensus.network.frame import Frame, FrameError, Note, encode, read
@@ -29,6 +28,7 @@ from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.network.replay import Marks
 from swarm_consensus.network.seal import Identity, Kind, Opener, Sealer, SealError
 from swarm_consensus.robot.disk import MemoryDisk
+from swarm_consensus.robot.identity import Person
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, DecisionTask, Keys, read_ballot
 from swarm_consensus.systems.decisions.fragments import cut
 from swarm_consensus.systems.decisions.replicas import COMMIT, DecisionConfig, DecisionRequest, VotingRecord, Word

@@ -40,11 +40,10 @@ from swarm_consensus.evaluation.plots import BLUE, RED
 from swarm_consensus.network.frame import MTU, Parcels
 from swarm_consensus.network.mesh import Mesh, MeshSettings
 from swarm_consensus.robot.disk import MemoryDisk
-from swarm_consensus.systems.shared_log.log_node import LogConfig
 from swarm_consensus.systems.squads.formation import LEAST, form_squads
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
-from swarm_consensus.systems.squads.orders import SquadConfig
+from swarm_consensus.systems.squads.orders import SquadConfig, SquadLogConfig
 
 BEACON = 300  # bytes per frame that the mesh cannot use
 BARRIER_S = 10  # s, P
@@ -67,7 +66,7 @@ class Field:
         self.hears, self.pauses, self.tick = in_range(place), pauses, 1000
         squads = form_squads(place, np.asarray(self.hears, dtype=bool), size)
         delegates = frozenset([robot for squad in squads for robot in squad[: 2 if len(squad) > 4 else 1]])
-        log = LogConfig((), settings, MeshSettings(), OFTEN, replace=4 * settings.election_ticks)
+        log = SquadLogConfig((), settings, MeshSettings(), OFTEN, replace=4 * settings.election_ticks)
         self.config = SquadConfig(squads, delegates, log, BARRIER_S * RATE, wait=3 * RATE)
         self.meshes = [Mesh(robot, count, log.mesh, RATE) for robot in range(count)]
         self.robots = [self._robot(robot) for robot in range(count)]

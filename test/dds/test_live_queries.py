@@ -34,8 +34,9 @@ from swarm_consensus.scenario.reading.overrides import with_duration
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.operators.journal import flaw
 from swarm_consensus.systems.shared_log.component import LogComponent
-from swarm_consensus.systems.shared_log.live import Call, call, flaw, log_of
+from swarm_consensus.systems.shared_log.live import Call, call, log_of
 from swarm_consensus.systems.shared_log.queries import (
     Entries,
     Known,
@@ -257,7 +258,7 @@ def test_robot_is_queried_by_name_from_the_command_line(hosted: Hosted) -> None:
     assert "halt" in told[1][0]
     assert "a: 4 lines, all signatures valid" in told[1][0]
     assert "d reports at" in told[0][0]
-    assert "settled up to" in told[0][0]
+    assert "committed up to" in told[0][0]
     assert "signed by" in told[0][0]
 
 

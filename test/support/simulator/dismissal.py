@@ -13,13 +13,13 @@ from simulator.checks import Violation
 from simulator.dice import Dice
 from simulator.network import TICK, Clock, Network, Weather
 from swarm_consensus.agreement.memory_storage import MemoryStorage
-from swarm_consensus.agreement.people import Freshness, Person
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config, Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Command, Open, Sessions, pack
 from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.robot.identity import Freshness, Person
 from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.roles import Revoke, Roles, ruling_of, sign
 

@@ -22,12 +22,11 @@ from swarm_consensus.network.frame import Note
 from swarm_consensus.network.mesh_parts import UNKNOWN
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.systems.charging.docks import DockConfig
-from swarm_consensus.systems.jobs.worker import read_effort
-from swarm_consensus.systems.shared_log.log_node import LogConfig
+from swarm_consensus.systems.jobs.worker import JobConfig, read_effort
 from swarm_consensus.systems.squads.logs import log_config
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.messages import MARK, ROOT, WORDS
-from swarm_consensus.systems.squads.orders import TERM, GlobalState, SquadConfig
+from swarm_consensus.systems.squads.orders import TERM, GlobalState, SquadConfig, SquadLogConfig
 
 
 @dataclass(frozen=True)
@@ -70,12 +69,12 @@ def squad_config(
     """Return a configuration of equal squads, each with two delegates, or one if it has at most four robots."""
     groups = tuple([tuple(range(n * size, (n + 1) * size)) for n in range(squads)])
     queues = tuple([(f"dock_{n}", ((n, 0),)) for n in range(docks)])
-    log = LogConfig(
+    log = SquadLogConfig(
         voters=(),
         settings=pace.settings,
         replace=pace.replace,
         permits=DockConfig((), queues, pace.lease),
-        jobs=tuple([(f"job_{n}", Every(5)) for n in range(jobs)]),
+        jobs=JobConfig(tuple([(f"job_{n}", Every(5)) for n in range(jobs)])),
     )
     delegates = frozenset([robot for group in groups for robot in group[: 2 if size > 4 else 1]])
     owners = tuple([n % squads for n in (*range(docks), *range(jobs))])
@@ -252,7 +251,7 @@ class SquadCluster:
 
     def _work(self, robot: SquadMember) -> None:
         """Deliver a robot's job attempts to the executor, which no partition affects, and return its rulings."""
-        for said in robot.log.efforts(1000):
+        for said in robot.log.jobs.worker.efforts(1000):
             effort = read_effort(_notes.decode(said))
             if effort is None or self.rng.random() < self.loss:
                 continue
@@ -260,7 +259,7 @@ class SquadCluster:
             verdict = self._executor.admits(attempt, effort.job)
             self.found.effects += verdict == "go"
             ruling = JobRuling(effort.job, attempt.robot, attempt.token, verdict, attempt.number)
-            robot.log.hear_executor(pack_ruling(ruling))
+            robot.log.jobs.hear_executor(pack_ruling(ruling))
 
     # Invariants
 
