@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from swarm_consensus.systems.operators.journal import rulings
-from swarm_consensus.systems.shared_log.live import Call, flaw
+from swarm_consensus.systems.operators.journal import flaw, rulings
+from swarm_consensus.systems.shared_log.live import Call
 
 SHOWN = 50  # number of rulings shown
 

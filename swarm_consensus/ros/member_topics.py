@@ -16,7 +16,7 @@ from functools import partial
 from rclpy.node import Node
 from std_msgs.msg import UInt8MultiArray
 
-from swarm_consensus.agreement.turns import GIVEN, told
+from swarm_consensus.agreement.lease_client import RELEASED, lock_reply
 from swarm_consensus.member.member import Member
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.switches import offer_switch
@@ -70,9 +70,9 @@ def offer_locks(node: Node, member: Member, locks: Iterable[str]) -> None:
 
     def switch(lock: str, on: bool) -> tuple[bool, str]:
         if on:
-            return told(member.take(lock))
+            return lock_reply(member.take(lock))
         member.give_back(lock)
-        return True, GIVEN
+        return True, RELEASED
 
     for lock in locks:
         offer_switch(node, f"~/lock/{lock}", partial(switch, lock))

@@ -12,13 +12,12 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Literal
 
-from swarm_consensus.agreement.people import Freshness, Person
 from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import SEED, PrivateKey, PublicKey
 from swarm_consensus.network.replay import MarkShelf, MemoryMarks
 from swarm_consensus.network.seal import Identity, by_group, by_identity
 from swarm_consensus.robot.devices import EXECUTOR, Voice, dock_device, plain, voice
-from swarm_consensus.robot.identity import Secrets, Trust
+from swarm_consensus.robot.identity import Freshness, Person, Secrets, Trust
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.roster import robot_names

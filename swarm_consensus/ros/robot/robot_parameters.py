@@ -12,7 +12,6 @@ from typing import Any, Literal, cast, get_args
 import numpy as np
 from msgspec import structs
 
-from swarm_consensus.agreement.people import Person
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
@@ -20,7 +19,7 @@ from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk, open_disk
-from swarm_consensus.robot.identity import Secrets, Trust
+from swarm_consensus.robot.identity import Person, Secrets, Trust
 from swarm_consensus.robot.local_orders import may_rejoin
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.configuration import agent_configs
