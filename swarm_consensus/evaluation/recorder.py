@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.marker_record import LinkChange, MarkerRecord
-from swarm_consensus.robot.state import Status, StatusReport
+from swarm_consensus.robot.state import Status
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
@@ -187,7 +187,7 @@ def _values(status: Status) -> dict[str, str]:
         "dropped": str(status.dropped),
         **{f"value {v.name}": " ".join(map(repr, v.value.tolist())) for v in status.values},
         **{f"spread {v.name}": repr(v.spread) for v in status.values},
-        **{key: value for report in status.reports_of(StatusReport) for key, value in report.recorded().items()},
+        **{key: value for report in status.reports for key, value in report.recorded().items()},
         **({} if status.charge is None else {"charge": repr(status.charge)}),
         **({"errand": status.errand} if status.errand else {}),
         "lambda2": "unknown" if status.lambda2 is None else str(status.lambda2),

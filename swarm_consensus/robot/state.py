@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from importlib import import_module
-from typing import Any, TypeVar
+from typing import TypeVar
 
 import msgspec
 import numpy as np
@@ -98,13 +97,10 @@ class Status:
     lambda2: float | None = None  # algebraic connectivity of the maintained links; None if unknown
     values: tuple[Value, ...] = ()  # estimates of the consensus quantities
     reports: tuple[StatusReport, ...] = ()  # of the log, decisions, files and docks
-    facts: Any = None  # superseded
     orders: OrdersStatus | None = None  # None without operators
     refused: tuple[tuple[str, int], ...] = ()  # the dropped frames by cause
     charge: float | None = None  # state of charge, 0 to 1; None without a battery
     errand: str = ""  # what overrides its behaviour: "waits for west", "charges at west", ...
-    permits: tuple[Any, ...] = ()  # superseded
-    out: tuple[int, ...] = ()  # fencing tokens of all granted leases, by its replica of the log
     armed: str = "armed"  # or "disarming" (coming to rest), or "disarmed"
     tail: Array | None = None  # (3,) m, where its body trails the setpoint; None without inertia
     strays: float = 0.0  # m, tracking error beyond the bound; it keeps this much more distance
@@ -114,12 +110,9 @@ class Status:
     reason: Reason = Reason.NONE  # why it does not follow its mission; `mode` has the text
     detail: str = ""  # name of the robot or the operator that the reason concerns
 
-    def __post_init__(self) -> None:
-        self.facts = self.facts or next((each for each in self.reports if type(each).__name__ == "LogStatus"), None)
-
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""
-        return [each for each in dict.fromkeys((*self.reports, self.facts, *self.permits)) if isinstance(each, kind)]
+        return [each for each in self.reports if isinstance(each, kind)]
 
     def report_of(self, kind: type[_Report]) -> _Report | None:
         """Return the first report of a class; None if its system is not enabled or not running."""
@@ -151,9 +144,3 @@ class TickOutput(msgspec.Struct, frozen=True):
 
 # Names of version 0.1
 Command, Stimulus, Response = VelocityCommand, TickInput, TickOutput
-
-
-def __getattr__(name: str) -> Any:
-    if folder := {"LogStatus": "shared_log", "Permit": "charging"}.get(name):
-        return getattr(import_module(f"swarm_consensus.systems.{folder}.status"), name)
-    raise AttributeError(name)

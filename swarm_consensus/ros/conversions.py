@@ -24,7 +24,6 @@ from swarm_consensus.robot.state import (
     Odometry,
     OrdersStatus,
     Status,
-    StatusReport,
     Value,
     VelocityCommand,
 )
@@ -162,9 +161,7 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
     if status.errand:
         values["errand"] = status.errand
-    if status.out:
-        values["permits_out"] = " ".join(map(str, status.out))
-    for report in status.reports_of(StatusReport):
+    for report in status.reports:
         values |= report.entries()
     if status.orders is not None:
         values |= _order_values(status.orders)

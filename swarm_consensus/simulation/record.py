@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from msgspec import Struct
 from numpy import bool_, intp
@@ -36,8 +36,6 @@ class TickRecord(Struct, frozen=True):
     readings: tuple[tuple[float, ...], ...] = ()  # of each robot's sensors
     choices: tuple[tuple[tuple[float, ...], ...] | None, ...] = ()  # values in each robot's frame, by choice
     observations: tuple[object, ...] = ()  # of all devices, in classes that their systems define
-    effects: tuple[Any, ...] = ()  # superseded
-    told: tuple[Any, ...] = ()  # superseded
     charge: Array | None = None  # (n,) state of charge, 0 to 1; None without batteries
     measured: Array | None = None  # (n, 13) `odometry` as one array; NaN during a dropout
     passed: NDArray[intp] | None = None  # (2, k) senders and receivers of the frames delivered in this tick
@@ -46,4 +44,4 @@ class TickRecord(Struct, frozen=True):
 
     def observed(self, kind: type[_Observation]) -> list[_Observation]:
         """Return the devices' observations of one class."""
-        return [each for each in (*self.observations, *self.effects, *self.told) if isinstance(each, kind)]
+        return [each for each in self.observations if isinstance(each, kind)]

@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.partly import path_of as path_of  # noqa: PLC0414
+from swarm_consensus.scenario.partly import path_of
 
 _POWER = re.compile(r"[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML would read 1e-3 as text
 # Numbers as in YAML 1.2: 010 is ten, not eight, and 1:30 is not ninety.

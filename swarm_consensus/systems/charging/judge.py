@@ -111,7 +111,7 @@ class DockJudge(Judge):
     def _see_reclaims(self, record: TickRecord) -> None:
         """Detect when a running robot, or the dock, stops listing a crashed holder's lease."""
         reported = {
-            robot: {*status.out} | {token for granted in status.reports_of(GrantedLeases) for token in granted.tokens}
+            robot: {token for granted in status.reports_of(GrantedLeases) for token in granted.tokens}
             for robot, status in enumerate(record.status)
             if status is not None and record.alive[robot]
         }
