@@ -27,7 +27,6 @@ MOVED = {
     "simulation.placement": "scenario.placement",
     "graph.spectrum": "graph.weights.spectrum",
     "motion.laws": "motion.behaviours.loading",
-    "vehicles.mavlink.newer_messages": "vehicles.mavlink.link",
     "run.run": "runner",
     "run.worlds": "scenario.find",
     "scenario.worlds": "scenario.find",

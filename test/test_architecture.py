@@ -33,7 +33,7 @@ LAYERS = [
     {"cli"},
 ]
 LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}
-CYCLIC = {"agreement", "scenario", "systems"}  # folders whose subfolders still import each other
+CYCLIC = {"scenario"}  # folders whose subfolders still import each other
 CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
 
 
@@ -135,6 +135,12 @@ def test_folders_have_no_import_cycle_at_any_depth() -> None:
         str(parent.relative_to(ROOT)): folder_cycle(imports, parent) for parent in {path.parent for path in files}
     }
     assert {parent: cycle for parent, cycle in cycles.items() if cycle and parent not in CYCLIC} == {}
+
+
+@pytest.mark.slow
+def test_the_package_imports_no_module_by_its_old_path() -> None:
+    names = {name for path in modules() for name in imported(path) if name.startswith("swarm_consensus.")}
+    assert {name for name in names if successor(name)} == set()
 
 
 @pytest.mark.slow

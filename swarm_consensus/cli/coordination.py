@@ -172,6 +172,7 @@ def _command(args: argparse.Namespace) -> int:
 
 def _journal(args: argparse.Namespace) -> int:
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
+    from swarm_consensus.systems.operators.audit_log import BadSignature  # noqa: PLC0415
     from swarm_consensus.systems.operators.journal import check, journal_table  # noqa: PLC0415
 
     verifies = args.what[0] == "verify"
@@ -188,7 +189,7 @@ def _journal(args: argparse.Namespace) -> int:
     found = check([Path(file) for file in args.what[1:]], keys, args.swarm or "")
     for file, lines, wrong in found:
         sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all signatures valid'}\n")
-    if keys is None and any("not signed by" in wrong for _, _, wrong in found):
+    if keys is None and any(isinstance(wrong, BadSignature) for _, _, wrong in found):
         sys.stdout.write("note: used the keys of simulated robots; real robots need a key folder for --keys\n")
     return FAILED if any(wrong for _, _, wrong in found) else SUCCESS
 
