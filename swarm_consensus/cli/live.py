@@ -101,8 +101,8 @@ def live_jobs(args: argparse.Namespace) -> int:
 def live_journal(args: argparse.Namespace) -> int:
     """Print a robot's journal and verify its signatures."""
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
-    from swarm_consensus.systems.operators.journal import rulings_table  # noqa: PLC0415
-    from swarm_consensus.systems.shared_log.live import believed, flaw  # noqa: PLC0415
+    from swarm_consensus.systems.operators.journal import flaw, rulings_table  # noqa: PLC0415
+    from swarm_consensus.systems.shared_log.live import believed  # noqa: PLC0415
 
     if len(args.what) > 1:
         raise InputError([f"expected one robot; '{args.what[1]}' is an extra argument"])
