@@ -98,6 +98,7 @@ def _doubles(values: Sequence[float]) -> bytes:
     return struct.pack(f"={len(values)}d", *values)
 
 
+@lru_cache(maxsize=1)  # the messages of a tick share their time
 def _packed_time(now: int) -> bytes:
     return struct.pack("=iI", *divmod(now, 1_000_000_000))
 
