@@ -54,8 +54,8 @@ def test_both_byzantine_robots_are_identified_with_proof_in_the_run_folder(tmp_p
     )
     result = run(options)
     notes = " ".join(result.verdict.notes)
-    assert "rover_1 signed votes that exclude each other" in notes
-    assert "rover_4 signed votes that exclude each other" in notes
+    assert "rover_1 signed conflicting votes" in notes
+    assert "rover_4 signed conflicting votes" in notes
     assert "rover_1 signed votes" in (result.folder / "report.html").read_text()
     rows = read_decisions(result.folder)
     assert all(row.sound for row in rows)

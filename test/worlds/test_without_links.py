@@ -35,7 +35,7 @@ def test_maintained_link_keeps_two_robots_in_range_despite_their_goals() -> None
         "arrived_within_m": False,
     }
     assert verdict.notes == ()
-    assert "held up by: link " in verdict.expectations[-1].detail
+    assert "blocked by: link " in verdict.expectations[-1].detail
 
 
 @pytest.mark.slow
@@ -46,9 +46,7 @@ def test_without_links_robots_reach_their_goals_and_the_verdict_notes_the_missin
         "contacts": True,
         "arrived_within_m": True,
     }
-    assert verdict.notes == (
-        "control.redundancy is 0: no link was kept, and that the swarm stays one network was not guaranteed",
-    )
+    assert verdict.notes == ("control.redundancy is 0: no links are maintained, so connectivity is not guaranteed",)
 
 
 @pytest.mark.parametrize("redundancy", [1, 2])
