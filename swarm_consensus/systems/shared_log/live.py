@@ -9,7 +9,6 @@ import secrets
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
-from importlib import import_module
 from pathlib import Path
 
 from swarm_consensus.agreement.errors import StorageError
@@ -189,8 +188,3 @@ def believed(call: Call) -> Iterator[None]:
         raise
     except (*UNREADABLE, TypeError, LookupError) as error:
         raise SwarmError(f"the reply of {call.robot} is malformed: {str(error) or type(error).__name__}") from error
-
-
-def flaw(done: Call) -> str:
-    """Former place of `swarm_consensus.systems.operators.journal.flaw`."""
-    return str(import_module("swarm_consensus.systems.operators.journal").flaw(done))

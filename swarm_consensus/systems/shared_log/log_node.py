@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import Any, Protocol
+from typing import Protocol
 
 import msgspec
 import numpy as np
@@ -55,8 +55,6 @@ class LogConfig:
     locks: tuple[str, ...] = ()  # locks available to applications
     lock_lease: LeaseSettings = LeaseSettings()
     members: tuple[int, ...] | None = None  # voters and learners; None: the whole roster
-    permits: Any = None  # former place of the fields of `SquadLogConfig`
-    jobs: Any = ()
 
     def config(self, count: int) -> Config:
         """Return the initial voters and learners for a roster of `count` robots."""

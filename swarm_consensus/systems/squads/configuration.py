@@ -33,7 +33,7 @@ def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig 
     if given is None or single is None:
         return None
     shared = {field.name: getattr(single, field.name) for field in fields(single)}
-    log = SquadLogConfig(**shared | {"permits": permits_of(scenario), "jobs": job_config_of(scenario)})
+    log = SquadLogConfig(**shared, permits=permits_of(scenario), jobs=job_config_of(scenario))
     rate = scenario.control.rate_hz
     places = np.array([robot.position[:2] for robot in robots])
     links = start_links(scenario, robots)

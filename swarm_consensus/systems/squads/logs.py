@@ -11,8 +11,6 @@ from dataclasses import replace
 from hashlib import blake2b
 from types import MappingProxyType
 
-from msgspec import Raw
-
 from swarm_consensus.agreement.machines import JOBS, PERMITS, pack, unpack
 from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.membership import members
@@ -145,14 +143,6 @@ class SquadLog(LogNode):
         if semaphores is not None:
             fenced[PERMITS] = OwnPermits(semaphores, ledger)
         return fenced
-
-    def efforts(self, room: int) -> tuple[Raw, ...]:
-        """Former name of `jobs.worker.efforts`."""
-        return self.jobs.worker.efforts(room)
-
-    def hear_executor(self, packet: bytes) -> None:
-        """Former name of `jobs.hear_executor`."""
-        self.jobs.hear_executor(packet)
 
     @property
     def voters(self) -> Collection[int]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Annotated
 
 import msgspec
@@ -81,10 +81,6 @@ class SquadConfig:
     wait: int  # ticks after which a squad that has not reported is absent
     owners: tuple[int, ...] = ()  # initial owner of each of `things`
     farther: int = 1  # hop distance between delegates, relative to that within a squad
-
-    def __post_init__(self) -> None:
-        if isinstance(self.log.jobs, tuple):  # a plain `LogConfig`
-            object.__setattr__(self, "log", replace(self.log, jobs=JobConfig(self.log.jobs)))
 
     @property
     def docks(self) -> tuple[str, ...]:
