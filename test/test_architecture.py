@@ -33,7 +33,6 @@ LAYERS = [
     {"cli"},
 ]
 LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}
-CYCLIC = {"scenario"}  # folders whose subfolders still import each other
 CORE = ("graph", "network", "consensus", "motion", "agreement", "optimization", "robot", "scenario", "simulation")
 
 
@@ -134,7 +133,7 @@ def test_folders_have_no_import_cycle_at_any_depth() -> None:
     cycles = {
         str(parent.relative_to(ROOT)): folder_cycle(imports, parent) for parent in {path.parent for path in files}
     }
-    assert {parent: cycle for parent, cycle in cycles.items() if cycle and parent not in CYCLIC} == {}
+    assert {parent: cycle for parent, cycle in cycles.items() if cycle} == {}
 
 
 @pytest.mark.slow

@@ -25,8 +25,9 @@ from swarm_consensus.scenario.models import model_of, models_of, widest
 from swarm_consensus.scenario.placement import room
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.charging.charging_task import FULL
-from swarm_consensus.systems.charging.configuration import claims_of, lease_of, permits_of, ring
+from swarm_consensus.systems.charging.configuration import claims_of, permits_of, ring
 from swarm_consensus.systems.charging.reserve import AWAY, SLACK, leave_s, reserve
+from swarm_consensus.systems.shared_log.configuration import lease_of
 
 MOST = 256  # docks with claims, since a reply identifies its dock in one byte
 _NAME = re.compile(r"[a-z][a-z0-9_]{0,31}")
