@@ -2,7 +2,7 @@
 
 ``python bench/traffic.py [SEEDS]`` runs that many kinematic seeds (default 5) per layout and number of rovers per side.
 The rovers swap sides under 20 % packet loss; in buildings, ten rovers have individual goals. *Time* is the final
-arrival of the last rover, relative to a lower bound for any planner (`least_time`). A run ends after `LIMIT`.
+arrival of the last rover, relative to that of the slowest rover alone. A run ends after `LIMIT`.
 ``--without`` disables right of way.
 """
 
@@ -15,7 +15,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 import numpy as np
-import shapely
 from buildings import Building, box, office, warehouse
 from campaign import carried_on, options
 from joblib import delayed
@@ -24,8 +23,7 @@ from rich.table import Table
 from scipy.spatial.distance import pdist
 from standstill import Watch
 
-from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
+from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.robot.safety import CLEARANCE
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
@@ -34,7 +32,6 @@ from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
-from swarm_consensus.systems.right_of_way.lanes import lanes_of
 
 LIMIT = 240.0  # s
 NEAR = 0.5  # m
@@ -122,37 +119,13 @@ class TrafficResult:
     side: int
     seed: int
     time: float | None  # s, final arrival of the last rover; None: timed out
-    least: float  # s, lower bound on `time`
+    least: float  # s, the time of the slowest rover alone
     nearest: float  # m, minimum distance between two centres
 
     @property
     def ratio(self) -> float:
-        """The time relative to its lower bound."""
+        """The time relative to that of the slowest rover alone."""
         return math.inf if self.time is None else self.time / self.least
-
-
-def least_time(ways: ShortestPaths, ends: Sequence[tuple[Array, Array]]) -> float:
-    """Return a lower bound, for any planner, on the time until all robots are at their goals, s.
-
-    No robot arrives sooner than it would alone on its shortest path. If robots must pass a single lane in both
-    directions, the lane serves one direction at a time, with the robots following each other at the minimum separation.
-    """
-    apart = 2.0 * (ROVER.radius + ROVER.reach)
-    found = max(ways.distance(*each) for each in ends)
-    lanes = lanes_of(ways, apart)
-    for lane in range(0 if lanes is None else len(lanes.parts)):
-        assert lanes is not None
-        forced = [each for each in ends if math.isinf(lanes.round(lane).distance(*each))]
-        routes = [shapely.LineString(ways.way(*each)) for each in forced]
-        through = [(route, passage) for route in routes for passage in lanes.on(route) if passage.lane == lane]
-        headings = [passage.exit - passage.entry for _, passage in through]
-        if any(float(heading @ headings[0]) < 0.0 for heading in headings):
-            before, after = (
-                min(each) for each in zip(*[(p.begins, r.length - p.ends) for r, p in through], strict=True)
-            )
-            shortest = min(passage.length for _, passage in through)
-            found = max(found, before + 2.0 * shortest + (len(through) - 2) * apart + after)
-    return found / ROVER.speed
 
 
 def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficResult:
@@ -172,7 +145,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficRes
     fence = np.array(box(*scenario.bounds_m[0], *scenario.bounds_m[1]).polygon_m)
     clearance = ROVER.radius + ROVER.reach + CLEARANCE
     ways = planner_for([np.array(wall.polygon_m) for wall in scenario.obstacles], fence, clearance)
-    least = least_time(ways, [(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)])
+    least = max(ways.distance(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)) / ROVER.speed
     nearest = min(float(pdist(places).min()) for places in watch.places)
     time = late / rate if late < len(watch.away) else None
     return TrafficResult(kind, side, seed, time, least, nearest)
@@ -191,7 +164,7 @@ def main() -> None:
     scenes = [(kind, side) for kind in chosen.only or PLACES for side in PLACES[kind]]
     jobs = (delayed(passed)(*each, seed, chosen.without) for seed in seeds for each in scenes)
     runs = list(carried_on(jobs, chosen))
-    table = Table("layout", "rovers", "arrived", "time / lower bound, median, worst", "nearest m")
+    table = Table("layout", "rovers", "arrived", "time / alone, median, worst", "nearest m")
     for kind, side in scenes:
         found = [run for run in runs if (run.place, run.side) == (kind, side)]
         if not found:

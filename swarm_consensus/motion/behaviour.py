@@ -97,6 +97,8 @@ class Task:
         Sensing range, m. None lets the behaviour choose.
     cruise : float or None
         Cruise speed of a flock, m/s. None means each robot's own speed limit.
+    stay : float or None
+        Time to spend at the goal if it is a waypoint of a route, s. None for any other goal.
     """
 
     behaviour: str
@@ -117,6 +119,7 @@ class Task:
     shapes: tuple[Shape, ...] = ()
     sight: float | None = None
     cruise: float | None = None
+    stay: float | None = None
 
     def above(self, place: Array, position: Array) -> Array:
         """Return `place`, (d,) m, at the altitude of `position`, but no lower than the starting altitude.
@@ -295,6 +298,8 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
         MessagePack payload for the same behaviour on the robots in radio range. Keep it as short as possible.
     keeps_course : bool
         If True, the robot does not sidestep when other robots block it. Use this where there is no space to.
+    waits_for : int or None
+        Index of the robot that this one waits for or makes way for; the status names it.
     """
 
     velocity: Array
@@ -304,6 +309,7 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
     guided: bool = True
     note: bytes | None = None
     keeps_course: bool = False
+    waits_for: int | None = None
 
 
 Wish = PreferredVelocity  # the name in version 0.1

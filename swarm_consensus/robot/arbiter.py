@@ -131,6 +131,8 @@ class BehaviourArbiter:
         A waiting robot follows any request. A robot that is under way follows one only while links block it too.
         """
         preferred = override.preferred
+        if override.waits or not preferred.arrived:
+            preferred = self._components.adjust(situation, preferred)
         if override.turn is not None:
             if not override.waits:
                 self.calls.call(preferred, context.velocity, context.active, override.turn)
@@ -147,6 +149,7 @@ class BehaviourArbiter:
         called = self._follow_request(context, situation, left)
         if called is not None:
             return replace(called, note=preferred.note)
+        preferred = self._components.adjust(situation, preferred)
         if preferred.left is not None:
             self.calls.call(preferred, context.velocity, context.active, left)
         return preferred

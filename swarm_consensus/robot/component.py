@@ -96,6 +96,10 @@ class SystemComponent:
         """Return a preferred velocity that replaces the behaviour's, or None."""
         return None
 
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Return the preferred velocity, changed if need be. Shipped systems only; not called for a docked robot."""
+        return preferred
+
     def aim(self) -> Array | None:
         """Return the target of that override, (2,) m, or None."""
         return None

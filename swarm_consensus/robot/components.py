@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from msgspec import Raw
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.behaviour import Situation
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message
@@ -85,6 +85,11 @@ class Components:
             if override is not None:
                 return override
         return None
+
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        for part in self._all:
+            preferred = part.adjust(situation, preferred)
+        return preferred
 
     def aim(self) -> Array | None:
         return _first([part.aim() for part in self._all])

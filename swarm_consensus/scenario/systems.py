@@ -41,7 +41,7 @@ SHIPPED = {
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "
     "expect.flown_within_m_s expect.overloaded expect.mapped_within",
     "routes": "mission.routes_m mission.stay_s mission.repeat expect.visited_at_least",
-    "right_of_way": "mission.behaviour=go_to",
+    "right_of_way": "obstacles mission.routes_m",
 }
 
 

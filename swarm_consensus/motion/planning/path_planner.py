@@ -28,6 +28,7 @@ HAIR: Final = 1e-4  # m, by which obstacles are shrunk for visibility tests
 ROUND: Final = 4  # corners per quarter circle of an inflated wall
 THIN: Final = 1e-8  # m, by which a closed region is shrunk so that rounding keeps the edges along its boundary
 _HERE: Final = 1e-9  # m, minimum edge length, since a zero length means no edge
+_FAR: Final = 1e7  # m, the extent of a map without a geofence
 _NOTHING: Final = shapely.Polygon()
 FIRST: Final = 32  # size of the first batch of candidate corners
 LOOKING: Final = 16  # corners expanded per batch
@@ -61,11 +62,11 @@ class ShortestPaths:
     def __init__(self, walls: shapely.Geometry, fence: Array, clearance: float) -> None:
         self._open = bool(shapely.is_empty(walls))  # compiled code rejects a numpy.bool
         self._fence, self._clearance = fence, clearance
-        if self._open:
-            return
-        inside = shapely.Polygon(fence)
+        inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
         self._free = _free_space(walls, inside, clearance)
         self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
+        if self._open:
+            return
         self._graph = VisibilityGraph(self._free)
         around = shapely.box(*inside.buffer(1.0 + clearance).bounds)
         self._solid: tuple[shapely.Geometry, ...] = (around.difference(_free_space(walls, inside, clearance - HAIR)),)
@@ -88,7 +89,7 @@ class ShortestPaths:
 
     @property
     def free(self) -> shapely.Geometry:
-        """The free space of the robot's centre. Undefined if the map is `open`."""
+        """The free space of the robot's centre."""
         if self._taken:
             self._free, self._taken = self._free.difference(shapely.union_all(self._taken)), ()
         return self._free
@@ -191,6 +192,8 @@ class ShortestPaths:
 
     def nearest_free_point(self, place: Array) -> Array:
         """Return the nearest collision-free point, (2,) m."""
+        if self._open:
+            return self._project(place[:2])
         x, y = place[:2].tolist()
         inside = any(edges.holds(x, y) for edges in self._edges)
         if not inside:

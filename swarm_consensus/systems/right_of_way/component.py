@@ -1,8 +1,7 @@
-"""Right of way on one robot: in a lane too narrow for two, the robot with the lower priority yields.
+"""Right of way on one robot, for every behaviour.
 
-Robots broadcast *intents* (`intents`), and each derives the priority order from those that it last received, without
-waiting for a reply. A yielding robot waits in a *refuge*, a passing place beside the lane. A robot is *at home* if it
-is at its goal, or has left it only to yield.
+A robot that travels to a goal of its own, or to a dock, always announces its trajectory. Any other robot follows its
+behaviour and stays silent until robots block it or it is in an announced path. No robot waits for a reply.
 
 This changes only the preferred velocity, so no guarantee depends on it.
 """
@@ -10,349 +9,273 @@ This changes only the preferred velocity, so no guarantee depends on it.
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from typing import Final
 
-import msgspec
 import numpy as np
-import shapely
 from msgspec import Raw
 from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
-from swarm_consensus.motion.behaviours.common.making_way import making_way
-from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
-from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.motion.potential import attraction, saturate
+from swarm_consensus.motion.potential import saturate
 from swarm_consensus.network.frame import Message, Note
-from swarm_consensus.robot.component import Override, SystemComponent
+from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.right_of_way.intents import LAST, TOPIC, Intent, Other, Place, meant, on_wire, read
-from swarm_consensus.systems.right_of_way.lanes import NOBODY, Lanes, Passage, lanes_of
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
-from swarm_consensus.systems.right_of_way.order import LATE, platoon_since, queues, rivals
-from swarm_consensus.systems.right_of_way.refuges import refuge, way_of
+from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, Plan, decode, encode
+from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
+from swarm_consensus.systems.right_of_way.reservations import NOBODY
+from swarm_consensus.systems.right_of_way.trip import MOVED, THERE, Trip
 
-ROOM = 0.15  # m, margin on the minimum separation for stale states
-LOOK = 2.5  # m before a lane at which its traffic is considered
-BEYOND = 4.0  # m, announced path length beyond a lane's exit
-LEAST = 8.0  # m, minimum announced path length
-EVERY = 0.2  # s between decisions
-STUCK = 5.0  # s without progress after which a robot is stuck; the oldest trip then has priority
-TURN = 30.0  # s for which a stuck robot goes first; then it ranks last
-PARKED = 4 * STUCK  # s, as STUCK, for a robot that waits in a refuge
-FREED = 4.0  # m of progress for which a stuck robot keeps priority; with less, two would back out alternately
-TURNS = 2  # reversals in a lane after which a robot leaves it before trying again
-THERE = 0.3  # m, within which a point is reached
-MOVED = 1.0  # m; a goal that moves farther starts a new trip
-KEPT = 2.0  # s for which an intent is valid
-SLOW = 0.5  # m from its refuge, within which a robot heads straight for it
-FARTHER = 3.0  # a detour up to this factor is preferred to asking a robot at home to make way
-NEAR = 0.1  # m, within which the refuge is reached
+EVERY: Final = 0.5  # s between decisions
+VALID: Final = 3.0  # s for which a received plan is valid
+HELD: Final = 2.0  # s after which a robot that may not move announces itself as an obstacle
+STALLED: Final = 3.0  # s without progress after which a robot avoids those that should have yielded
+STUCK: Final = 8.0  # s without progress after which it gives up its priority
+ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its own announces its path, once blocked
+AHEAD: Final = 3.0  # m, how far the preferred velocity is extrapolated if the behaviour's target is unknown
+_LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
+_SLOW: Final = 0.05  # m/s, speed below which a robot is at rest
 
 
 class RightOfWay(SystemComponent):
-    """`apart` is the largest minimum separation of any two robots, m."""
-
-    def __init__(self, apart: float, robot: RobotContext) -> None:
+    def __init__(self, _: None, robot: RobotContext) -> None:
         config = robot.config
-        self._robot, self._apart = robot, apart
-        self._need = apart + ROOM  # m
-        self._index, self._rate = config.index, config.rate
-        self._pace = config.roster[config.index].speed / config.rate  # m per tick
-        self._every = max(1, round(EVERY * config.rate))
-        self._heard: dict[int, tuple[int, Raw]] = {}  # by sender: tick and intent
-        self._lanes: Lanes | None = None
-        self._goal = np.full(2, np.inf)
-        self._wished = 0.0  # m, altitude of the goal
-        self._urgent = False
-        self._since = 0  # tick at which the trip began: the oldest trip goes first
-        self._least, self._moved = math.inf, 0  # remaining distance, m, and tick of the last progress
-        self._idle = 0  # ticks since then in which it was not waiting for others
-        self._turn = 0  # tick at which it gave up its rank, having made no progress although others made way
-        self._stuck = False  # no progress for long; it goes first until it is well past that point
-        # the lane and robots that the path avoided at the last progress
-        self._round: tuple[int | None, frozenset[Place]] = None, NOBODY
-        self._entered: tuple[int | None, int] = None, 0  # the lane that it is in, and since when
-        # the next lane, and the arrival tick that the robot or its platoon announced
-        self._expected: tuple[int | None, int] = None, 0
-        self._closed: int | None = None  # a lane that it avoids
-        self._past = NOBODY  # positions of robots at home in lanes, which it avoids
-        self._place: Array | None = None  # (2,) m, its refuge
-        self._turned = 0  # how often it began to make way in this lane
-        self._home = False
-        self._left = 0  # how often it left home to make way
-        self._waits = -1  # tick since which it makes way; -1 if it does not
-        self._heights: dict[int, Height] = {}  # of the robots that are not lost
-        self._queues = False  # the robot waits until those nearer to the lane have entered
-        self._level: float | None = None  # m, altitude at which it passes others
-        self._mine: Intent | None = None
-        self._words: tuple[Raw, ...] = ()
+        me = config.roster[config.index]
+        self._robot = robot
+        self._index: int = config.index
+        self._rate: int = config.rate
+        self._every: int = max(1, round(EVERY * config.rate))
+        self._apart: float = 2.0 * (me.radius + me.reach)
+        self._margins: list[float] = [MARGIN + peer.speed * peer.silence for peer in config.roster]
+        self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
+        self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance)
+        self._trip: Trip | None = None
+        self._preferred: PreferredVelocity | None = None  # the behaviour's, since the last decision
+        self._steered = 0.0  # s, when there last was one
+        self._progress = (0.0, math.inf, math.inf)  # when and where the robot last made progress
+        self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
+        self._level: float | None = None  # m, altitude at which a multirotor passes others
+        self._keeps_course = False
+        self._tick = 0
+        self._message: tuple[Raw, ...] = ()
+        self._repeats = False
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == TOPIC:
-            self._heard[sender] = tick, message.words
+            self._heard[sender] = tick, bytes(message.words)
 
     def observe(self, context: TickContext) -> None:
-        """Decide a few times per second whether to make way."""
-        if (context.tick + self._index) % self._every:
-            return
-        lanes = lanes_of(self._robot.planner.guidance, self._need)
-        if lanes is not self._lanes:
-            self._lanes, self._closed, self._entered = lanes, None, (None, 0)
-        self._mine, self._words = None, ()
-        situation = None if lanes is None else self._robot.situation(context)
-        errand = self._robot.components.aim()
-        self._urgent = errand is not None  # a robot that another system steers, e.g. to a dock, has priority
-        goal = errand if errand is not None or situation is None else situation.goal
-        if lanes is not None and situation is not None and goal is not None:
-            up = context.neighbours.positions(situation.others.tolist())[:, 2] if len(situation.others) else ()
-            heights = map(Height, map(float, up), (situation.separation + ROOM).tolist())
-            self._heights = dict(zip(situation.others.tolist(), heights, strict=True))
-            self._wished = float(context.reference[2] if len(goal) == 2 else goal[2])
-            self._mine = self._decide(lanes, situation, goal[:2])
-            self._words = note(TOPIC, msgspec.msgpack.encode(self._mine))
+        self._tick = context.tick
+        if (context.tick + self._index) % self._every == 0:
+            plan = self._decide(context)
+            self._preferred = None
+            self._message = () if plan is None else note(TOPIC, encode(plan, self._rate))
+            self._repeats = plan is not None and FIXED < plan.rank < PARKED
 
     def say(self, room: int) -> tuple[Raw, ...]:
-        return self._words
+        phase = (self._tick + self._index) % self._every
+        # the repetition has the other parity, since a full frame has space only in every second tick
+        return self._message if phase == 0 or (self._repeats and phase == self._every // 2 | 1) else ()
 
-    def prefer(self, situation: Situation) -> Override | None:
-        """Head for a refuge, avoid an occupied lane, or drive straight through one; otherwise None."""
-        mine, goal, here, lanes = self._mine, situation.goal, situation.position, self._lanes
-        if mine is None or goal is None or lanes is None:
-            return None
-        if self._place is not None:
-            place = np.concatenate((self._place, here[2:]))
-            left, ahead = math.dist(place, here), self._robot.planner.ahead(here, place)
-            pull = attraction(here, ahead, place, GAIN, situation.speed)
-            if not mine.inside:
-                pull = saturate(pull + making_way(situation), situation.speed)
-            return Override(PreferredVelocity(pull, arrived=left < NEAR, keeps_course=mine.inside or left < SLOW))
-        if self._queues:
-            return Override(
-                PreferredVelocity(saturate(making_way(situation), situation.speed), False, keeps_course=True)
-            )
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Follow the planned course or change altitude, if other robots make that necessary."""
+        self._preferred = preferred
+        planner = self._planner
+        if planner.course is None and self._level is None:
+            return replace(preferred, keeps_course=True) if self._keeps_course else preferred
+        here, velocity = situation.position, preferred.velocity.copy()
         if self._level is not None:
-            pull = attraction(here, self._robot.planner.ahead(here, goal), goal, GAIN, situation.speed)
-            preferred = climbing(pull, float(here[2]), self._level, situation.speed)
-            return Override(PreferredVelocity(preferred, arrived=False, keeps_course=True))
-        if self._closed is not None or (self._past and not mine.home):
-            pull = attraction(here, self._ways(lanes).waypoint(here, goal), goal, GAIN, situation.speed)
-            return Override(PreferredVelocity(pull, arrived=False, keeps_course=mine.inside))
-        return Override(replace(go_to(situation, goal), keeps_course=True)) if mine.inside and not mine.home else None
-
-    # Decisions
-
-    def _decide(self, lanes: Lanes, situation: Situation, goal: Array) -> Intent:
-        """Choose where to go, and return the intent to announce."""
-        tick, here = situation.tick, situation.position[:2]
-        self._take_note(tick, here, goal, lanes.at(here))
-        others = self._others(lanes, situation)
-        if self._closed not in [other.lane for other in others]:
-            self._closed = None
-        self._past = self._at_home(lanes, others, here, goal)
-        way = shapely.LineString(self._ways(lanes).way(here, goal))
-        self._note_progress(tick, float(way.length))
-        passage = self._next(lanes, way, here)
-        mine = self._intent(tick, here, goal, way, passage)
-        if mine.home and mine.inside and lanes.at(goal) == self._entered[0]:
-            mine = replace(mine, lane=on_wire(goal))  # the lane that it returns to
-        first: list[Other] = []
-        self._queues = False
-        if passage is not None:
-            same = [other for other in others if other.lane == passage.lane]
-            if not (mine.home or self._urgent):
-                self._expected = passage.lane, platoon_since(mine, same, passage.length / self._pace, tick, self._rate)
-                mine = replace(mine, rank=(mine.rank[0], self._expected[1], self._index))
-            same = [other for other in same if self._meets(other, mine, way, lanes, here, goal)]
-            first = rivals(mine, same, passage.length / self._pace, self._rate)
-        self._level = self._passes_over(situation, first)
-        if self._level is not None:
-            first = []
-        urgent = [other for other in others if self._is_freed(other, mine, here, lanes)]
-        if urgent:
-            before = [other for other in first if other.says.order < mine.order]
-            first = list({other.robot: other for other in [*urgent, *before]}.values())
-            mine = replace(mine, order=min(other.says.order for other in urgent))
-            self._closed = None
-        elif first and passage is not None and self._goes_round(lanes, passage.lane, here, goal, mine, first, tick):
-            self._place, self._waits = None, -1
-            way = shapely.LineString(self._ways(lanes).way(here, goal))
-            return replace(mine, lane=None, aim=_along(way, LEAST), waits=-1)
-        if first:
-            return self._make_way(lanes, mine, first, others, here, tick)
-        if mine.inside and self._place is not None and self._turned > TURNS:
-            return self._back_out(mine, here, self._place)
-        self._place, self._waits = None, -1
-        self._queues = passage is not None and self._level is None and queues(mine, same, self._apart / self._pace)
-        return replace(mine, waits=-1)
-
-    def _meets(
-        self, other: Other, mine: Intent, way: shapely.LineString, lanes: Lanes, here: Array, goal: Array
-    ) -> bool:
-        """Return whether two robots in one lane obstruct each other. A robot at home may be beside the path."""
-        if not self._heights[other.robot].meets(self._wished):
-            return False
-        if other.says.home:
-            places = [other.at] if other.says.lane is None else [other.at, meant(other.says.lane)]
-        elif mine.home:
-            through = shapely.LineString(lanes.ways.way(meant(other.says.entry), meant(other.says.exit)))
-            way, places = shapely.union(way_of(other, lanes.ways), through), [here, goal]
-        else:
-            return True
-        return any(way.distance(shapely.Point(place)) < self._need for place in places)
-
-    def _passes_over(self, situation: Situation, first: Sequence[Other]) -> float | None:
-        """Return an altitude, m, at which to pass the robots that have priority; None if impossible or unnecessary."""
-        if not first or len(situation.position) == 2:
-            return None
-        low, high = self._robot.geofence.band
-        reach = self._robot.config.vehicle.reach + ROOM
-        return free_level(self._wished, (low + reach, high - reach), [self._heights[other.robot] for other in first])
-
-    def _ways(self, lanes: Lanes) -> ShortestPaths:
-        return lanes.round(self._closed, self._past)
-
-    def _at_home(self, lanes: Lanes, others: Sequence[Other], here: Array, goal: Array) -> frozenset[Place]:
-        """Return the positions of robots at home in lanes that the path should avoid; none if the detour is long."""
-        homes = [other.says.lane for other in others if other.says.home and other.says.inside and other.says.lane]
-        parked = frozenset(home for home in homes if math.dist(meant(home), goal) > self._need)
-        if not parked:
-            return NOBODY
-        direct = shapely.LineString(lanes.round(self._closed).way(here, goal))
-        if all(direct.distance(shapely.Point(meant(home))) > self._need for home in parked):
-            return NOBODY
-        # The allowed detour grows each time the robot leaves home. Otherwise two robots that each block the other's
-        # goal would yield alternately for ever.
-        limit = FARTHER * direct.length + LEAST * (1 + self._left)
-        within = lanes.at(goal) if self._left > 1 else None
-        beside = frozenset([home for home in parked if within is not None and lanes.at(meant(home)) == within])
-        for some in (parked, beside):  # robots at home in other lanes are asked to make way once
-            if some and lanes.round(self._closed, some).distance(here, goal) < limit:
-                return some
-        return NOBODY
-
-    def _take_note(self, tick: int, here: Array, goal: Array, lane: int | None) -> None:
-        """Record when the trip began, and since when the robot is in its lane."""
-        home = self._home = math.dist(here, goal) < THERE or (self._home and self._waits >= 0)
-        if home or math.dist(goal, self._goal) > MOVED:
-            self._left = 0 if math.dist(goal, self._goal) > MOVED else self._left
-            self._goal, self._since, self._least = goal, tick, math.inf
-        self._since = 0 if self._urgent else self._since
-        if lane != self._entered[0]:
-            self._entered, self._turned = (lane, tick), 0
-
-    def _note_progress(self, tick: int, left: float) -> None:
-        """Record the last progress; `left` is the remaining distance, m."""
-        if (self._closed, self._past) != self._round:
-            self._round, self._least = (self._closed, self._past), left
-        if left < self._least - (FREED if self._stuck and self._entered[0] is not None else THERE):
-            self._least, self._moved, self._stuck, self._idle = left, tick, False, 0
-        elif self._waits < 0 and not self._queues:
-            self._idle += self._every
-
-    def _others(self, lanes: Lanes, situation: Situation) -> list[Other]:
-        """Return the robots with a recent intent."""
-        found = []
-        for robot, offset in zip(situation.others.tolist(), situation.offset, strict=True):
-            tick, words = self._heard.get(robot, (0, b""))
-            says = read(words) if situation.tick - tick < KEPT * self._rate else None
-            if says is not None:
-                lane = None if says.lane is None else lanes.at(meant(says.lane))
-                found.append(Other(robot, situation.position[:2] - offset[:2], lane, says))
-        return found
-
-    def _next(self, lanes: Lanes, way: shapely.LineString, here: Array) -> Passage | None:
-        """Return the passage through the lane that the robot is in or approaches."""
-        within = self._entered[0]
-        ahead = next((passage for passage in lanes.on(way) if passage.begins < LOOK), None)
-        if within is not None and (ahead is None or ahead.lane != within):
-            return Passage(within, 0.0, 0.0, here, here)
-        return ahead
-
-    def _intent(self, tick: int, here: Array, goal: Array, way: shapely.LineString, passage: Passage | None) -> Intent:
-        """Return the intent of a robot that need not make way."""
-        home, (within, entered) = self._home, self._entered
-        inside = passage is not None and passage.lane == within
-        begins, ends = (0.0, 0.0) if passage is None else (passage.begins, passage.ends)
-        eta = round(begins / self._pace)
-        if passage is None:
-            self._expected = self._expected if self._waits >= 0 else (None, 0)
-        elif passage.lane != self._expected[0]:
-            self._expected = passage.lane, tick + eta
-        # other robots may cross the lane in one direction and then in the other
-        patience = PARKED * self._rate + 2.0 * (ends - begins) / self._pace
-        late = self._idle > STUCK * self._rate or tick - self._moved > patience
-        self._stuck = not home and ((self._stuck and within is not None) or late)
-        if self._stuck and self._waits < 0 and tick - max(self._moved, self._turn) > TURN * self._rate:
-            self._since = self._turn = tick
-        return Intent(
-            lane=None if passage is None else on_wire(here) if inside else _along(way, 0.5 * (begins + ends)),
-            entry=on_wire(here if passage is None else passage.entry),
-            exit=on_wire(here if passage is None else passage.exit),
-            aim=_along(way, LEAST if passage is None else max(LEAST, ends + BEYOND)),
-            eta=eta,
-            inside=inside,
-            home=home,
-            pinned=False,
-            stuck=self._stuck,
-            waits=self._waits,
-            rank=(entered if inside else LAST + 1, 0 if self._urgent else self._expected[1], self._index),
-            order=(LAST if home else self._since, self._index),
+            velocity = climbing(velocity, float(here[2]), self._level, situation.speed)
+            return replace(preferred, velocity=velocity, arrived=False, keeps_course=True)
+        u, v = planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), _LEAD)
+        waits = math.hypot(u, v) < _SLOW or u * float(velocity[0]) + v * float(velocity[1]) < 0.0
+        velocity[0], velocity[1] = u, v
+        return PreferredVelocity(
+            saturate(velocity, situation.speed),
+            arrived=False,
+            left=None if waits else preferred.left,
+            note=preferred.note,
+            keeps_course=self._keeps_course or waits,
+            waits_for=planner.blocker if waits and planner.blocker != NOBODY else None,
         )
 
-    def _is_freed(self, other: Other, mine: Intent, here: Array, lanes: Lanes) -> bool:
-        """Return whether this robot blocks a stuck one whose trip began earlier."""
-        if not other.says.stuck or other.says.order >= mine.order:
-            return False
-        return bool(way_of(other, lanes.ways).distance(shapely.Point(here)) < self._need)
+    def _decide(self, context: TickContext) -> Plan | None:
+        """Choose the course until the next decision, and return the plan to announce, if any."""
+        now, preferred = context.tick / self._rate, self._preferred
+        x, y, _ = context.here.numbers
+        if self._planner.paths is not self._robot.planner.guidance:
+            self._planner = PrioritisedPlanner(self._index, self._apart, self._robot.planner.guidance)
+        self._level, self._keeps_course = None, False
+        if preferred is None:  # it is halted or docked, or follows a yield request
+            self._planner.clear()
+            self._progress = now, x, y
+            if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
+                self._steered = now
+            return Plan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
+        self._steered = now
+        situation = self._robot.situation(context)
+        stalled = self._stalled(now, x, y, preferred)
+        plans = self._plans(context.tick)
+        own = self._own_target(situation)
+        if own is None and not self._is_involved(context, stalled, preferred, plans):
+            self._planner.clear()
+            self._trip = None
+            return None
+        target = own if own is not None else self._inferred_target(situation, preferred)
+        plan = self._travel(context, situation, target, own is not None, stalled, plans)
+        near = [limit.robot for limit in context.active if limit.kind == "near"]
+        self._keeps_course = plan is not None and stalled < STALLED and all(robot in plans for robot in near)
+        if own is None and self._blocked_at is None and self._planner.course is None and not self._is_displaced:
+            self._trip, self._keeps_course = None, False
+            return None
+        return plan
 
-    def _goes_round(
-        self, lanes: Lanes, lane: int, here: Array, goal: Array, mine: Intent, first: Sequence[Other], tick: int
+    def _travel(
+        self,
+        context: TickContext,
+        situation: Situation,
+        target: Array,
+        own: bool,
+        stalled: float,
+        plans: dict[int, Plan],
+    ) -> Plan | None:
+        """Plan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
+        planner, now, speed = self._planner, context.tick / self._rate, max(situation.speed, _SLOW)
+        x, y, z = context.here.numbers
+        u, v = planner.paths.nearest_free_point(target).tolist()
+        trip, stay = self._trip, self._robot.active_orders.task.stay
+        is_new = trip is None or math.dist(trip.target, (u, v)) > (MOVED if stay is None else THERE)
+        if is_new and not planner.paths.leads(situation.position, np.array((u, v))):
+            planner.clear()  # a multirotor crosses above the walls
+            self._trip = None
+            return None
+        direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation)
+        if trip is None or (is_new and own):
+            planner.clear()
+            trip = self._trip = Trip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
+        trip.target = u, v
+        trip.update(now, x, y, math.inf if docks else stay or 0.0)
+        if stalled > STUCK:
+            ranks = [plan.trajectory[-1][0] for plan in plans.values()]
+            trip.defer(max([direct[-1][0], *ranks]) + EVERY)
+            self._progress = now - STALLED, x, y
+        altitude = float(target[2]) if len(target) == 3 else z
+        others = self._others(context, plans, altitude, stalled)
+        plan = planner.plan(trip, direct, speed, others, displaces=stay is not None or docks)
+        if planner.course is not None and len(situation.position) == 3:
+            self._level = self._free_level(context, altitude, planner.blocker, plans)
+        if self._level is not None:
+            planner.clear()
+            return Plan(trip.rank, direct[:2], False, trip.target)
+        return plan
+
+    def _plans(self, tick: int) -> dict[int, Plan]:
+        """Return the valid plans of other robots, by robot index."""
+        found = {}
+        for robot, (heard, payload) in self._heard.items():
+            plan = decode(payload, self._rate) if tick - heard < VALID * self._rate else None
+            if plan is not None:
+                found[robot] = plan
+        return found
+
+    def _others(self, context: TickContext, plans: dict[int, Plan], altitude: float, stalled: float) -> list[Other]:
+        """Return the robots and the closed areas that a robot at an altitude, m, can run into."""
+        neighbours, here = context.neighbours, context.neighbours.here
+        places, found = neighbours.places, []
+        for robot in neighbours.placed:
+            x, y, apart = places.x[robot], places.y[robot], neighbours.apart[robot]
+            if robot in neighbours.lost:
+                apart += places.rho[robot]
+            if abs(places.z[robot] - altitude) > apart + MARGIN:
+                continue
+            if robot in neighbours.lost:
+                found.append(Other.fixed(robot, x, y, apart))
+                continue
+            plan, (u, v, _) = plans.get(robot), neighbours.velocity(robot)
+            blocks = stalled > STALLED and math.hypot(x - here.x, y - here.y) < 2.0 * apart
+            obstructs = blocks or (plan is None and math.hypot(u, v) < _SLOW)
+            found.append(Other(robot, x, y, apart, self._margins[robot], plan, obstructs))
+        for disc in self._robot.components.closed():
+            found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
+        return found
+
+    def _free_level(self, context: TickContext, altitude: float, blocker: int, plans: dict[int, Plan]) -> float | None:
+        """Return an altitude, m, at which to pass a robot that does not yield; None if there is none."""
+        if blocker not in plans or plans[blocker].rank == PARKED:
+            return None
+        neighbours, (low, high) = context.neighbours, self._robot.geofence.band
+        reach = self._robot.config.vehicle.reach + MARGIN
+        taken = [Height(neighbours.places.z[blocker], neighbours.apart[blocker] + MARGIN)]
+        return free_level(altitude, (low + reach, high - reach), taken)
+
+    def _stalled(self, now: float, x: float, y: float, preferred: PreferredVelocity) -> float:
+        """Return for how long the robot has tried to move without making progress, s."""
+        since, u, v = self._progress
+        if self._planner.course is None:
+            idle = _is_idle(preferred) or (self._trip is not None and self._trip.rank == PARKED)
+        else:
+            idle = math.hypot(*self._planner.velocity(now, x, y, _LEAD)) < 4.0 * _SLOW
+        if idle or math.hypot(x - u, y - v) > 2.0 * THERE:
+            self._progress, since = (now, x, y), now
+        return now - since
+
+    # The target
+
+    def _docks(self, situation: Situation) -> bool:
+        """Return whether another system steers the robot to a target."""
+        aim = self._robot.components.aim()
+        return aim is not None and math.dist(aim, situation.position[:2]) > 0.0
+
+    def _own_target(self, situation: Situation) -> Array | None:
+        """Return the target of a robot that travels on its own, (d,) m, or None."""
+        aim = self._robot.components.aim()
+        if aim is not None:
+            return aim if self._docks(situation) else None
+        goal = situation.goal
+        travels = self._robot.active_orders.task.behaviour == "go_to" and not self._robot.geofence.outside
+        return goal if travels else None
+
+    def _is_involved(
+        self, context: TickContext, stalled: float, preferred: PreferredVelocity, plans: dict[int, Plan]
     ) -> bool:
-        """From outside a lane, take a detour if that is faster than waiting for the others to pass.
-
-        It also does so once it has waited as long as the detour takes, since the wait is then unpredictable.
-        """
-        if mine.inside or mine.home or self._closed is not None:
+        """Return whether a robot without a target of its own is blocked by robots, or may be in another's path."""
+        x, y, _ = context.here.numbers
+        kinds = {limit.kind for limit in context.active}
+        linked = "link" in kinds or "sight" in kinds  # yield requests resolve that
+        if stalled > STALLED and "near" in kinds and not linked:
+            self._blocked_at = x, y
+        elif self._blocked_at is not None and (_is_idle(preferred) or math.dist(self._blocked_at, (x, y)) > ANNOUNCED):
+            self._blocked_at = None
+        if linked and stalled > STALLED:
+            self._blocked_at = None
             return False
-        wait = max(LATE * self._rate, 0 if mine.waits < 0 else tick - mine.waits)
-        for _, at, _, says in first:
-            begins = at if says.inside else meant(says.entry)
-            wait = max(wait, LATE * self._rate + says.eta + math.dist(begins, meant(says.exit)) / self._pace)
-        round_it, through = (lanes.round(way, self._past).distance(here, goal) for way in (lane, None))
-        if round_it - through < wait * self._pace:
-            self._closed = lane
-        return self._closed is not None
+        moving = any(FIXED < plan.rank < PARKED for plan in plans.values())
+        return moving or self._blocked_at is not None or self._is_displaced
 
-    def _make_way(
-        self, lanes: Lanes, mine: Intent, first: Sequence[Other], others: Sequence[Other], here: Array, tick: int
-    ) -> Intent:
-        """Head for a refuge from the robots that go first, and return the intent to announce."""
-        if self._waits < 0:
-            self._left, self._turned, self._waits = self._left + mine.home, self._turned + mine.inside, tick
-        chosen = {other.robot for other in first}
-        rest = [other for other in others if other.robot not in chosen]
-        place = refuge(lanes, here, mine, first, rest, self._need, self._place)
-        mine = replace(mine, pinned=place is None, waits=self._waits)
-        if place is None and not mine.inside:
-            place = here.copy()
-        self._place = place
-        if place is None:
-            return mine
-        if not mine.inside:
-            return replace(mine, aim=on_wire(place))
-        # it inherits the rank of the robots that it makes way for
-        return self._back_out(replace(mine, rank=min(mine.rank, *[other.says.rank for other in first])), here, place)
+    @property
+    def _is_displaced(self) -> bool:
+        """Whether the robot has made way, and is not back yet."""
+        return self._trip is not None and self._trip.done and self._trip.rank != PARKED
 
-    def _back_out(self, mine: Intent, here: Array, place: Array) -> Intent:
-        """Return the intent to back out of the lane, and give this robot the lowest priority in that lane."""
-        self._entered = self._entered[0], LAST
-        return replace(mine, waits=self._waits, entry=on_wire(here), exit=on_wire(place), aim=on_wire(place))
+    def _inferred_target(self, situation: Situation, preferred: PreferredVelocity) -> Array:
+        """Return where the behaviour seems to be going, (d,) m."""
+        here, velocity, goal = situation.position, preferred.velocity, situation.goal
+        if _is_idle(preferred):
+            return here if self._trip is None or not self._trip.done else np.array((*self._trip.target, *here[2:]))
+        speed = math.sqrt(float(velocity @ velocity))
+        if goal is not None:
+            ahead = self._robot.planner.ahead(here, goal) - here
+            if float(ahead @ velocity) > 0.7 * speed * math.sqrt(float(ahead @ ahead)):
+                return goal
+        # A behaviour slows down over the last second to its target.
+        length = AHEAD if speed > 0.95 * situation.speed else speed
+        while length > THERE and not self._planner.paths.sees(here, here + velocity * (length / speed)):
+            length -= THERE
+        return np.asarray(here + velocity * (length / speed))
 
 
-def _along(way: shapely.LineString, distance: float) -> tuple[int, int]:
-    """Return the point at a distance in m along a path, rounded as in an intent."""
-    return on_wire(shapely.get_coordinates(way.interpolate(distance))[0])
+def _is_idle(preferred: PreferredVelocity) -> bool:
+    return preferred.arrived or float(preferred.velocity @ preferred.velocity) < _SLOW * _SLOW

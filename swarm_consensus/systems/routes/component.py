@@ -22,6 +22,7 @@ class Route:
 class RouteComponent(SystemComponent):
     def __init__(self, route: Route, robot: RobotContext) -> None:
         self._route, self._active_orders, self._dims = route, robot.active_orders, robot.config.vehicle.dims
+        self._planner, self._stay = robot.planner, route.stay / robot.config.rate
         self._mission = robot.active_orders.task
         self._next, self._stayed = 0, 0  # the next waypoint, and the ticks spent there
 
@@ -30,13 +31,17 @@ class RouteComponent(SystemComponent):
         active_orders, places = self._active_orders, self._route.places
         if position is None or not self._is_in_force(active_orders.task):
             return
-        if length((position - places[self._next])[: self._dims]) < THERE:
+        stop = places[self._next].copy()
+        stop[:2] = self._planner.guidance.nearest_free_point(stop)  # the waypoint may be too near a wall
+        if length((position - stop)[: self._dims]) < THERE:
             self._stayed += 1
             is_last = self._next == len(places) - 1 and not self._route.repeats
             if self._stayed > self._route.stay and not is_last:
                 self._next, self._stayed = (self._next + 1) % len(places), 0
         if active_orders.task.goal is not places[self._next]:
-            active_orders.change(replace(active_orders.task, goal=places[self._next]), active_orders.area)
+            active_orders.change(
+                replace(active_orders.task, goal=places[self._next], stay=self._stay), active_orders.area
+            )
 
     def _is_in_force(self, task: Task) -> bool:
         """Return whether no order has replaced the mission's goal or behaviour.

@@ -1,0 +1,228 @@
+"""Prioritised planning with priority inheritance, as one robot carries it out.
+
+The robot takes the shortest path if that conflicts with no robot of higher priority. Otherwise it searches for the
+fastest trajectory that does not, which may wait, take a detour, back out or step aside. If a robot is in another's
+path and has no such trajectory, it *escapes*: it inherits the other's priority until it is off that path.
+
+The scheme follows M. Cap et al., "Prioritized planning algorithms for trajectory coordination of multiple mobile
+robots", 2015, and the inheritance K. Okumura et al., "Priority inheritance with backtracking", 2022.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.motion.planning.path_planner import ShortestPaths
+from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, Plan
+from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap, roadmap_of
+from swarm_consensus.systems.right_of_way.search import Found, Search
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, timed
+from swarm_consensus.systems.right_of_way.trip import THERE, Trip
+
+MARGIN: Final = 0.15  # m, planned beyond the minimum separation, since states are stale and the filter brakes early
+HORIZON: Final = 60.0  # m, the longest trajectory
+_STAGE: Final = 15.0  # m by which the end of a long trip's trajectory advances at a time
+_BESIDE: Final = 0.08  # m, planned beyond the minimum separation from a robot that does not move
+_TOLL: Final = 12.0  # s per metre through a robot that would have to make way
+_KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned again
+_WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
+_ESCAPE: Final = 30.0  # s, the longest escape
+_PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
+
+
+class Other:
+    """Another robot at (x, y), from which this one must keep `apart`, m, and `margin` more while it moves."""
+
+    def __init__(
+        self, robot: int, x: float, y: float, apart: float, margin: float, plan: Plan | None, obstructs: bool
+    ) -> None:
+        self.robot, self.x, self.y, self.apart, self.margin, self.plan = robot, x, y, apart, margin, plan
+        self.obstructs = obstructs  # it is worth avoiding where it is now, even if it has to yield
+
+    @staticmethod
+    def fixed(robot: int, x: float, y: float, apart: float) -> Other:
+        """Return something that does not move: a lost robot or a closed area."""
+        return Other(robot, x, y, apart, 0.0, Plan(FIXED, [(0.0, x, y)], True, (x, y)), True)
+
+
+class _Escape:
+    def __init__(self, rank: int, until: float, paths: dict[int, Trajectory]) -> None:
+        self.rank, self.until = rank, until
+        self.paths = paths  # of the robots that it makes way for, as they were when it began
+
+
+class PrioritisedPlanner:
+    """The planner of the robot with this `index`, whose minimum separation from its own kind is `apart`, m."""
+
+    def __init__(self, index: int, apart: float, paths: ShortestPaths) -> None:
+        self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
+        self._field: DistanceField | None = None
+        self._found: Found | None = None
+        self._elastic = False  # it squeezes past an oncoming robot
+        self._planned = -math.inf  # s, time of the last search
+        self._pinned = math.inf  # s, since when it has no trajectory
+        self._escape: _Escape | None = None
+        self.course: Trajectory | None = None  # to follow instead of the behaviour
+        self.blocker = NOBODY  # the robot because of which it does not take the shortest path
+
+    def clear(self) -> None:
+        """Leave the robot to its behaviour."""
+        self.course, self._found, self._escape, self.blocker, self._pinned = None, None, None, NOBODY, math.inf
+
+    def direct(self, now: float, x: float, y: float, target: tuple[float, float], speed: float) -> Trajectory:
+        """Return the whole trajectory along the shortest path."""
+        if math.hypot(target[0] - x, target[1] - y) < THERE:
+            return timed([[x, y], [target[0], target[1]]], now, speed, math.inf)
+        return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
+
+    def plan(self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], displaces: bool) -> Plan:
+        """Choose `course`, and return the plan to announce.
+
+        `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
+        """
+        now, _x, _y = direct[0]
+        stays = (direct[-1][0] - now) * speed <= HORIZON
+        if not stays:
+            left = (direct[-1][0] - now) * speed
+            direct = timed([[u, v] for _, u, v in direct], now, speed, HORIZON - (HORIZON - left) % _STAGE)
+        end = direct[-1][1], direct[-1][2]
+        if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):
+            return Plan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
+        self._escape = None
+        reserved = self._reserve(direct[0], trip.rank, others, None if displaces and not trip.done else trip.target)
+        # Hysteresis: a conflict must be real to leave the shortest path, and gone to return to it.
+        tolerance = 0.0 if self.course is not None else MARGIN - 0.02 if trip.rank == PARKED else 0.5 * MARGIN
+        self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
+        if self.blocker == NOBODY and (disc is None or _is_at(direct[0], trip.target)):
+            self.clear()
+            return Plan(trip.rank, direct, stays, trip.target)
+        if self.blocker == NOBODY and disc is not None:
+            self.blocker = disc.robot
+        if trip.rank == PARKED and (reserved.crossing or self._found is None or self._found.complete):
+            trip.leave(now)
+            reserved = self._reserve(direct[0], trip.rank, others, trip.target)
+        found = self._kept(reserved, speed, stays) or self._search(reserved, end, speed, stays, direct[-1][0] - now)
+        self._found, self.course = found, None if found is None else found.trajectory
+        if found is not None and found.complete:
+            self._pinned = math.inf
+            return Plan(trip.rank, found.trajectory, stays, trip.target)
+        pushers = [other for other in others if other.robot in reserved.crossing]
+        if pushers and self._must_escape(found, reserved, end, pushers):
+            paths = {other.robot: other.plan.trajectory for other in pushers if other.plan is not None}
+            rank = min([other.plan.rank for other in pushers if other.plan is not None]) - 1
+            escape = _Escape(rank, now + _ESCAPE, paths)
+            if self._go_on_escaping(escape, trip, direct, speed, others):
+                self._escape, self._found = escape, None
+                return Plan(rank, self.course or [direct[0]], True, trip.target, True)
+        if found is None or not (found.exhaustive or pushers or disc is None):
+            # Far detours are left to the behaviour, whose planner knows lost robots too.
+            self.course = [direct[0]] if pushers and found is None else None
+            return Plan(trip.rank, self.course or direct, stays or bool(pushers), trip.target)
+        closed = not pushers and disc is not None and disc.toll == math.inf and not reserved.is_taken(end[0], end[1])
+        if closed and _is_at(direct[0], found.trajectory[-1][1:]):
+            trip.rest()
+        return Plan(trip.rank, found.trajectory, True, trip.target)
+
+    @property
+    def _roadmap(self) -> Roadmap:
+        return roadmap_of(self.paths, self._cell)
+
+    def _field_to(self, end: tuple[float, float], x: float, y: float) -> DistanceField:
+        field = self._field
+        if field is None or math.hypot(field.goal.x - end[0], field.goal.y - end[1]) > 0.05:
+            field = self._field = DistanceField(self._roadmap, end[0], end[1], Node(x, y))
+        return field
+
+    def _reserve(
+        self, start: tuple[float, float, float], rank: int, others: list[Other], shared: tuple[float, float] | None
+    ) -> Reservations:
+        """Return what a robot of this rank must respect. A robot that rests on the target `shared` stays there."""
+        reserved = Reservations(start[0], start[1], start[2])
+        for other in others:
+            plan, robot, x, y, radius = other.plan, other.robot, other.x, other.y, other.apart + _BESIDE
+            if plan is not None and (plan.rank in (FIXED, PARKED)):
+                on_target = shared is not None and math.hypot(x - shared[0], y - shared[1]) < other.apart - THERE
+                reserved.add_disc(robot, x, y, radius, math.inf if plan.rank == FIXED or on_target else _TOLL)
+            elif plan is not None and (plan.rank < rank or (plan.rank == rank and robot < self._index)):
+                reserved.add_trajectory(robot, plan.trajectory, plan.stays, other.apart + other.margin)
+            elif other.obstructs:
+                reserved.add_disc(robot, x, y, radius, _TOLL)
+        return reserved
+
+    def _kept(self, reserved: Reservations, speed: float, stays: bool) -> Found | None:
+        """Return the rest of the last result if it is recent and still free of conflicts."""
+        found = self._found
+        if found is None or reserved.now - self._planned > _KEPT:
+            return None
+        found.trajectory = resumed(found.trajectory, reserved.now, reserved.x, reserved.y, speed)
+        reserved.elastic = self._roadmap if self._elastic else None
+        conflict = reserved.first_conflict(found.trajectory, stays or not found.complete, MARGIN)
+        reserved.elastic = None
+        return found if conflict == NOBODY else None
+
+    def _search(
+        self, reserved: Reservations, end: tuple[float, float], speed: float, stays: bool, alone: float
+    ) -> Found | None:
+        """Search for a trajectory to `end`, which would take `alone` seconds without other robots."""
+        roadmap, field = self._roadmap, self._field_to(end, reserved.x, reserved.y)
+        self._planned, self._elastic = reserved.now, False
+        found = Search(roadmap, field, reserved, speed).fastest(stays)
+        bound = min(math.inf if found is None else found.cost - _WORTH, 1.15 * alone + 1.0)
+        if bound > 1.05 * alone:  # two robots fit a corridor if both keep to its sides
+            reserved.elastic = roadmap
+            squeezed = Search(roadmap, field, reserved, speed).fastest(stays, bound)
+            reserved.elastic = None
+            if squeezed is not None and squeezed.complete and not squeezed.waits:
+                self._elastic = True
+                return squeezed
+        return found
+
+    def _must_escape(
+        self, found: Found | None, reserved: Reservations, end: tuple[float, float], pushers: list[Other]
+    ) -> bool:
+        """Return whether a robot in the path of `pushers` has to escape, given that it cannot reach `end`."""
+        escaping = any(other.plan is not None and other.plan.escapes for other in pushers)
+        if found is None:
+            self._pinned = min(self._pinned, reserved.now)
+            return not escaping or reserved.now - self._pinned > _PINNED
+        self._pinned = math.inf
+        # It could get out of the way, but only to where the others will cut it off.
+        return found.exhaustive and not (escaping or reserved.is_taken(end[0], end[1]))
+
+    def _go_on_escaping(
+        self, escape: _Escape, trip: Trip, direct: Trajectory, speed: float, others: list[Other]
+    ) -> bool:
+        """Set `course` to the nearest refuge. Return False if the robot is there, or the escape has failed."""
+        now, x, y = direct[0]
+        paths, bodies, ends = Reservations(now, x, y), Reservations(now, x, y), []
+        for other in others:
+            plan, radius = other.plan, other.apart + other.margin
+            toll = math.inf if plan is not None and plan.rank == FIXED else _TOLL
+            bodies.add_disc(other.robot, other.x, other.y, other.apart + _BESIDE, toll)
+            if plan is not None and other.robot in escape.paths:
+                paths.add_path(other.robot, escape.paths[other.robot], radius)
+                paths.add_path(other.robot, self.direct(now, other.x, other.y, plan.target, speed), radius)
+                if math.dist(plan.target, trip.target) > radius:
+                    ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
+        field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
+        course = Search(self._roadmap, field, bodies, speed).refuge(paths, ends) if now < escape.until else None
+        if course is None or _is_at(direct[0], course[-1][1:], 0.1):
+            return False
+        overruled = self._reserve(direct[0], escape.rank, others, None)
+        if self._escape is not None and overruled.first_conflict(course, False, MARGIN) != NOBODY:
+            return False
+        self.course, self.blocker = course, min(escape.paths)
+        return True
+
+    def velocity(self, now: float, x: float, y: float, lead: float) -> tuple[float, float]:
+        """Return the velocity that reaches the course in `lead` seconds, m/s."""
+        u, v = position_at(self.course, now + lead) if self.course else (x, y)
+        return (u - x) / lead, (v - y) / lead
+
+
+def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = THERE) -> bool:
+    return math.hypot(waypoint[1] - place[0], waypoint[2] - place[1]) < within

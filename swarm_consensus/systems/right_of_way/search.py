@@ -1,0 +1,180 @@
+"""Searches on the roadmap: the fastest trajectory among reservations, and the nearest place to get out of the way.
+
+The first is Safe Interval Path Planning (M. Phillips and M. Likhachev, "SIPP: Safe interval path planning for dynamic
+environments", 2011): A* over pairs of a node and an interval of time in which that node is free.
+"""
+
+from __future__ import annotations
+
+import math
+from heapq import heappop, heappush
+from typing import Final
+
+from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory
+
+EXPANSIONS: Final = 4000  # per search; this bounds the time that one tick takes
+BUFFER: Final = 0.2  # s between two robots' uses of a node, beyond their separation
+_GREED: Final = 1.05  # weight of the heuristic: trajectories may take this much longer, and searches are much shorter
+_SHORT: Final = 3.0  # cost of ending short of the goal, as a multiple of the time that the rest would take
+_PATIENCE: Final = 90.0  # s that reaching the goal is worth
+
+
+class _State:
+    """A node during one of its safe intervals, with the cheapest known way to get there."""
+
+    def __init__(self, node: Node, begin: float, end: float) -> None:
+        self.node, self.begin, self.end = node, begin, end
+        self.cost = math.inf  # s: the time since the start, plus tolls
+        self.arrival = self.departure = begin  # s; the departure is from the parent
+        self.parent: _State | None = None
+        self.closed = False
+
+    def trajectory(self) -> Trajectory:
+        found, state = [(self.arrival, self.node.x, self.node.y)], self
+        while (parent := state.parent) is not None:
+            if state.departure > parent.arrival:
+                found.append((state.departure, parent.node.x, parent.node.y))
+            found.append((parent.arrival, parent.node.x, parent.node.y))
+            state = parent
+        return found[::-1]
+
+
+class Found:
+    """The result of a search. Without `complete`, the trajectory ends at a safe place as near the goal as possible."""
+
+    def __init__(self, trajectory: Trajectory, cost: float, complete: bool, exhaustive: bool = True) -> None:
+        self.trajectory, self.cost, self.complete = trajectory, cost, complete
+        self.exhaustive = exhaustive  # False: the search was cut short, so a better result may exist
+
+    @property
+    def waits(self) -> bool:
+        """Whether the robot stops on the way for more than a moment."""
+        steps = zip(self.trajectory, self.trajectory[1:], strict=False)
+        return any(x == u and y == v and after - before > 0.5 for (before, x, y), (after, u, v) in steps)
+
+
+class Search:
+    """One search for a robot that moves at `speed`, m/s, from where and when `reserved` says."""
+
+    def __init__(self, roadmap: Roadmap, field: DistanceField, reserved: Reservations, speed: float) -> None:
+        self._roadmap, self._field, self._reserved, self._speed = roadmap, field, reserved, speed
+        self._states: dict[Node, list[_State]] = {}
+        self._open: list[tuple[float, int, _State]] = []
+        self._pushed = 0
+        self._start = roadmap.attach(reserved.x, reserved.y)
+
+    def fastest(self, stays: bool, bound: float = math.inf) -> Found | None:
+        """Return the cheapest trajectory to the goal; None if the robot has nowhere to go within the cost `bound`, s.
+
+        If it `stays`, the goal must remain free for good. A goal that cannot be reached is approached.
+        """
+        reserved, goal = self._reserved, self._field.goal
+        taken = stays and reserved.is_taken(goal.x, goal.y)
+        taken = taken or any(disc.toll == math.inf for disc in reserved.discs_near(goal.x, goal.y, 0.0))
+        safe = reserved.safe_intervals(reserved.x, reserved.y, 0.0)
+        self._begin(safe[0][1] if safe and safe[0][0] <= reserved.now else reserved.now)
+        best: _State | None = None
+        for _ in range(EXPANSIONS):
+            state = self._next(bound)
+            if state is None:
+                return None if best is None else Found(best.trajectory(), bound, False)
+            node = state.node
+            if node is goal and (state.end == math.inf or not stays):
+                return Found(state.trajectory(), state.cost, True)
+            if state.end == math.inf:
+                cost = state.cost + _SHORT * self._left(node) / self._speed + (0.0 if taken else _PATIENCE)
+                if cost < bound:
+                    best, bound = state, cost
+            self._expand(state, _GREED)
+        return None if best is None else Found(best.trajectory(), bound, False, exhaustive=False)
+
+    def refuge(self, paths: Reservations, ends: list[Disc]) -> Trajectory | None:
+        """Return the cheapest trajectory to a place off all `paths` from which the goal is not behind one of `ends`."""
+        self._begin(math.inf)
+        for _ in range(EXPANSIONS):
+            state = self._next(math.inf)
+            if state is None:
+                break
+            node = state.node
+            if paths.occupant(node.x, node.y, paths.now, math.inf, 0.0) == NOBODY and not self._is_behind(node, ends):
+                return state.trajectory()
+            self._expand(state, 0.0)
+        return None
+
+    def _is_behind(self, node: Node, discs: list[Disc]) -> bool:
+        following = self._first_step(node) if discs else None
+        while following is not None:
+            for disc in discs:
+                if disc.meets(node.x, node.y, following.x, following.y):
+                    return True
+            node, following = following, self._field.following(following)
+        return False
+
+    def _first_step(self, node: Node) -> Node | None:
+        if node is not self._start:
+            return self._field.following(node)
+        best, least = None, math.inf
+        for other in self._roadmap.neighbours(node):
+            length = node.distance(other) + self._field.distance(other)
+            if length < least:
+                best, least = other, length
+        return best
+
+    def _left(self, node: Node) -> float:
+        """Return the length of the shortest path from a node to the goal, m."""
+        if node is not self._start:
+            return self._field.distance(node)
+        step = self._first_step(node)
+        return math.inf if step is None else node.distance(step) + self._field.distance(step)
+
+    def _begin(self, until: float) -> None:
+        state = _State(self._start, self._reserved.now, until)
+        state.cost = 0.0
+        self._open.append((0.0, 0, state))
+
+    def _next(self, bound: float) -> _State | None:
+        while self._open:
+            estimate, _, state = heappop(self._open)
+            if estimate >= bound:
+                break
+            if not state.closed:
+                state.closed = True
+                return state
+        return None
+
+    def _states_of(self, node: Node) -> list[_State]:
+        found = self._states.get(node)
+        if found is None:
+            safe = self._reserved.safe_intervals(node.x, node.y, BUFFER)
+            found = self._states[node] = [_State(node, begin, end) for begin, end in safe]
+        return found
+
+    def _expand(self, state: _State, greed: float) -> None:
+        node, goal = state.node, self._field.goal
+        others = self._roadmap.neighbours(node)
+        if node in self._roadmap.neighbours(goal):
+            others = [*others, goal]
+        discs = self._reserved.discs_near(node.x, node.y, self._roadmap.longest)
+        for other in others:
+            length, toll = node.distance(other), 0.0
+            for disc in discs:
+                if disc.meets(node.x, node.y, other.x, other.y):
+                    toll += disc.toll * (length + 1e-3)
+            if toll < math.inf:
+                self._move(state, other, length / self._speed, toll, greed)
+
+    def _move(self, state: _State, node: Node, duration: float, toll: float, greed: float) -> None:
+        """Try one edge. Both of its ends must be free when the robot is half way, so nobody can come towards it."""
+        for there in self._states_of(node):
+            departure = max(state.arrival, there.begin - 0.5 * duration)
+            if departure + 0.5 * duration > state.end:
+                break
+            arrival = departure + duration
+            cost = state.cost + arrival - state.arrival + toll
+            if arrival <= there.end and cost < there.cost - 1e-9 and not there.closed:
+                there.cost, there.arrival, there.departure, there.parent = cost, arrival, departure, state
+                self._pushed += 1
+                left = greed * self._field.distance(node) / self._speed if greed else 0.0
+                heappush(self._open, (cost + left, self._pushed, there))

@@ -1,0 +1,55 @@
+"""One robot's trip: where it is going, and the priority that follows from it."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+from swarm_consensus.systems.right_of_way.messages import PARKED
+
+THERE: Final = 0.3  # m, within which a target is reached
+MOVED: Final = 1.0  # m; a goal that moves farther starts a new trip
+_LEAVES: Final = 1.0  # s that a robot takes to notice that its stay is over
+_RETURNING: Final = 2**42  # ticks; later than any trip is due
+_ROBOTS: Final = 256
+_BORROWED: Final = 16  # ranks left between those of two robots, for robots that borrow one
+
+
+class Trip:
+    """A trip to `target`, m, that would end at the time `due`, s, if the robot were alone.
+
+    The trip that is due first has the highest priority, so no robot waits for ever while others start new trips. A
+    robot that has arrived has the lowest, and one that returns to its target after making way has the next lowest.
+    """
+
+    def __init__(self, index: int, rate: int, target: tuple[float, float], due: float) -> None:
+        self._index, self._rate = index, rate
+        self.target, self._due = target, round(due * rate)
+        self.done = False  # the robot has been at its target, or as near as it can get
+        self._rests = False
+        self._arrived = math.inf  # s, since when it is at the target
+
+    @property
+    def rank(self) -> int:
+        return PARKED if self._rests else (self._due * _ROBOTS + self._index) * _BORROWED
+
+    def update(self, now: float, x: float, y: float, stay: float) -> None:
+        """Note where the robot is. At its target it keeps its priority for `stay` seconds."""
+        if math.hypot(x - self.target[0], y - self.target[1]) > THERE:
+            self._arrived = math.inf
+            return
+        self._arrived = min(self._arrived, now)
+        if self.done or not stay or now - self._arrived > stay + _LEAVES:
+            self.rest()
+
+    def rest(self) -> None:
+        self.done = self._rests = True
+
+    def leave(self, now: float) -> None:
+        """Note that a robot at rest has to move."""
+        if self._rests:
+            self._rests, self._due = False, _RETURNING + round(now * self._rate)
+
+    def defer(self, due: float) -> None:
+        """Let the robots go first whose trips are due before a time, s."""
+        self._due = max(self._due, _RETURNING * self.done + round(due * self._rate))
