@@ -1,5 +1,6 @@
 """World-file sections for obstacles, radio, robots, faults and control parameters."""
 
+import math
 from typing import Annotated, Literal
 
 from msgspec import Meta
@@ -8,10 +9,17 @@ from swarm_consensus.scenario.basics import NotNegative, Number, Point, Positive
 
 
 class Obstacle(Strict, frozen=True):
-    """A vertical prism on the ground."""
+    """A vertical prism on the ground, or a keep-out zone."""
 
     polygon_m: list[Point]  # corners, in either direction; simple, but not necessarily convex
     height_m: Positive = 3.0
+    fly_over: bool = True  # false: robots stay out of the space above it too, as for a building of unknown height
+    keep_out: bool = False  # true: a no-fly zone, closed at every altitude; it is not solid and blocks no radio
+
+
+def top_of(obstacle: Obstacle) -> float:
+    """Return the altitude up to which robots must stay out of an obstacle, m; infinite if none may fly over it."""
+    return obstacle.height_m if obstacle.fly_over and not obstacle.keep_out else math.inf
 
 
 class Partition(Strict, frozen=True):
