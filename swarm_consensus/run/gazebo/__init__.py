@@ -1,0 +1,1 @@
+"""Gazebo Harmonic: a world file as SDF, and access to Gazebo Transport without its Python bindings."""

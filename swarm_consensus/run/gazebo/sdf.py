@@ -1,0 +1,195 @@
+"""Converts a world file to SDF: its obstacles, and each rover as a differential drive.
+
+Each robot has these Gazebo topics:
+
+=========================  ================  ================================================================
+in ``/<robot>/cmd_vel``    gz.msgs.Twist     m/s, rad/s; Gazebo keeps the last command, without a timeout
+out ``/<robot>/odom``      gz.msgs.Odometry  the true pose in the frame ``map``, the twist in the body frame
+out ``/<robot>/wheels``    gz.msgs.Odometry  wheel odometry from the start pose, which drifts
+out ``/<robot>/contacts``  gz.msgs.Contacts  contacts of the hull
+=========================  ================  ================================================================
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from xml.etree.ElementTree import Element, SubElement, indent, tostring
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+
+STEP_S = 0.0125  # of the physics; the period of the highest control rate, 80 Hz
+WORLD = "swarm"  # the world's name in Gazebo's services
+_SYSTEMS = ("physics", "contact", "user-commands", "scene-broadcaster")
+
+
+@dataclass(frozen=True, slots=True)
+class Chassis:
+    """The body and drive of a simulated rover. The robot's node knows only its `VehicleModel`."""
+
+    hull: tuple[float, ...]  # m: (radius, height) of a cylinder, or (length, width, height) of a box
+    mass: float  # kg
+    wheel: float  # m, radius
+    track: float  # m, between the left and the right wheels
+    wheelbase: float = 0.0  # m, between the two axles of a skid-steered base; 0: one axle and two casters
+    skid: float = 1.0  # effective track over true track
+    limits: tuple[float, float, float, float] = (math.inf,) * 4  # m/s, m/s^2, rad/s, rad/s^2
+
+
+def chassis_of(model: VehicleModel) -> Chassis:
+    """Return a round chassis with the radius, braking and yaw rate of a vehicle model."""
+    radius = model.radius
+    limits = (math.inf, model.braking, model.yaw_rate, math.inf)
+    return Chassis((radius, 0.6 * radius), 100.0 * radius**2, 0.25 * radius, 1.4 * radius, limits=limits)
+
+
+def world_sdf(
+    scenario: Scenario,
+    robots: Sequence[PlacedRobot],
+    chassis: Mapping[str, Chassis] | None = None,
+    *,
+    lockstep: bool = False,
+) -> str:
+    """Return the SDF of a world with its robots at their starts. The geofence is not a wall, so it is left out.
+
+    Parameters
+    ----------
+    chassis
+        By vehicle name; the default is `chassis_of`.
+    lockstep
+        For a program that steps Gazebo itself: no real-time limit, no user interface, and odometry after each step.
+
+    Raises
+    ------
+    InputError
+        If a robot is not a rover.
+    """
+    flying = [robot.name for robot in robots if robot.model.dims == 3]
+    if flying:
+        raise InputError([f"robots: {flying[0]} is a multirotor, but only rovers are exported to Gazebo: remove it"])
+    root = Element("sdf", version="1.9")
+    world = SubElement(root, "world", name=WORLD)
+    physics = SubElement(world, "physics", name="physics", type="dart")
+    _fill(physics, max_step_size=STEP_S, real_time_factor=0 if lockstep else 1)
+    for name in _SYSTEMS[:2] if lockstep else _SYSTEMS:
+        _system(world, name)
+    _fill(SubElement(world, "light", name="sun", type="directional"), direction=(-0.4, 0.2, -0.9), diffuse=(1, 1, 1, 1))
+    ground = Element("plane")
+    _fill(ground, normal=(0, 0, 1), size=(2.0 * max(abs(x) for corner in scenario.bounds_m for x in corner),) * 2)
+    _fixture(world, "site-ground", ground, (0.8, 0.8, 0.8))  # robot names cannot contain a hyphen
+    for number, obstacle in enumerate(scenario.obstacles):
+        prism = Element("polyline")
+        for corner in obstacle.polygon_m:
+            _fill(prism, point=tuple(corner))
+        _fill(prism, height=obstacle.height_m)
+        _fixture(world, f"obstacle-{number}", prism, (0.4, 0.4, 0.45))
+    for robot in robots:
+        own = (chassis or {}).get(robot.vehicle) or chassis_of(robot.model)
+        _rover(world, robot, own, 2.0 / STEP_S if lockstep else max(50.0, scenario.control.rate_hz))
+    indent(root)
+    return f'<?xml version="1.0"?>\n{tostring(root, encoding="unicode")}\n'
+
+
+def _rover(world: Element, robot: PlacedRobot, chassis: Chassis, rate: float) -> None:
+    """Add a robot that publishes odometry at up to `rate` Hz."""
+    name = robot.name
+    model = SubElement(world, "model", name=name)
+    _fill(model, pose=(*robot.position[:2].tolist(), 0, 0, 0, robot.heading))
+    _body(SubElement(model, "link", name="base_link"), name, chassis)
+    drive = _system(model, "diff-drive")
+    axles = {"front_": 0.5 * chassis.wheelbase, "rear_": -0.5 * chassis.wheelbase} if chassis.wheelbase else {"": 0.0}
+    for axle, ahead in axles.items():
+        for side, left in (("left", 0.5 * chassis.track), ("right", -0.5 * chassis.track)):
+            _wheel(model, f"{axle}{side}", (ahead, left, chassis.wheel), chassis)
+            _fill(drive, **{f"{side}_joint": f"{axle}{side}_joint"})
+    _fill(drive, wheel_separation=chassis.skid * chassis.track, wheel_radius=chassis.wheel)
+    _fill(drive, topic=f"/{name}/cmd_vel", odom_topic=f"/{name}/wheels", odom_publish_frequency=rate)
+    limited = ("linear_velocity", "linear_acceleration", "angular_velocity", "angular_acceleration")
+    for quantity, limit in zip(limited, chassis.limits, strict=True):
+        if math.isfinite(limit):
+            _fill(drive, **{f"max_{quantity}": limit, f"min_{quantity}": -limit})
+    truth = _system(model, "odometry-publisher")
+    _fill(truth, odom_topic=f"/{name}/odom", odom_frame="map", robot_base_frame=f"{name}/base_link")
+    _fill(truth, odom_publish_frequency=rate)
+
+
+def _body(link: Element, robot: str, chassis: Chassis) -> None:
+    *outline, height = chassis.hull
+    hull, clearance = Element("box" if len(outline) == 2 else "cylinder"), 0.5 * chassis.wheel
+    if len(outline) == 2:
+        _fill(hull, size=chassis.hull)
+    else:
+        _fill(hull, radius=outline[0], length=height)
+    _inertial(link, chassis.mass, 0.5 * chassis.track, chassis.wheel)
+    _solid(link, "hull", hull, (0, 0, clearance + 0.5 * height), (0.1, 0.4, 0.8))
+    sensor = SubElement(link, "sensor", name="bumper", type="contact")
+    _fill(SubElement(sensor, "contact"), collision="hull", topic=f"/{robot}/contacts")
+    if not chassis.wheelbase:
+        for name, ahead in (("front_caster", 0.5 * chassis.track), ("rear_caster", -0.5 * chassis.track)):
+            # 0.5 mm above the ground, so that the wheels carry the weight
+            _friction(_solid(link, name, _sphere(clearance), (ahead, 0, clearance + 0.0005), (0.1, 0.1, 0.1)), 0.0)
+
+
+def _wheel(model: Element, name: str, centre: tuple[float, float, float], chassis: Chassis) -> None:
+    """Add a driven wheel. It is a sphere, whose single contact point makes the track exact."""
+    link = SubElement(model, "link", name=f"{name}_wheel")
+    _fill(link, pose=(*centre, 0, 0, 0))
+    _inertial(link, 0.05 * chassis.mass, chassis.wheel, 0.0)
+    tyre = _solid(link, "tyre", _sphere(chassis.wheel), (0, 0, 0), (0.1, 0.1, 0.1))
+    _friction(tyre, 1.0, 0.01 if chassis.wheelbase else 0.0)
+    joint = SubElement(model, "joint", name=f"{name}_joint", type="revolute")
+    _fill(joint, parent="base_link", child=f"{name}_wheel")
+    _fill(SubElement(joint, "axis"), xyz=(0, 1, 0))
+
+
+def _fixture(world: Element, name: str, shape: Element, colour: tuple[float, float, float]) -> None:
+    model = SubElement(world, "model", name=name)
+    _fill(model, static="true")
+    _solid(SubElement(model, "link", name="link"), "solid", shape, (0, 0, 0), colour)
+
+
+def _solid(
+    link: Element, name: str, shape: Element, centre: tuple[float, ...], colour: tuple[float, float, float]
+) -> Element:
+    """Add a collision and a visual of the same shape, and return the collision."""
+    collision, visual = SubElement(link, "collision", name=name), SubElement(link, "visual", name=f"{name}_visual")
+    for part in (collision, visual):
+        _fill(part, pose=(*centre, 0, 0, 0))
+        SubElement(part, "geometry").append(shape)
+    _fill(SubElement(visual, "material"), ambient=(*colour, 1), diffuse=(*colour, 1))
+    return collision
+
+
+def _sphere(radius: float) -> Element:
+    shape = Element("sphere")
+    _fill(shape, radius=radius)
+    return shape
+
+
+def _friction(collision: Element, coefficient: float, slip: float = 0.0) -> None:
+    """Set the Coulomb friction, and the force-dependent slip in m/s per N."""
+    ode = SubElement(SubElement(SubElement(collision, "surface"), "friction"), "ode")
+    _fill(ode, mu=coefficient, mu2=coefficient, slip1=slip, slip2=slip)
+
+
+def _inertial(link: Element, mass: float, radius: float, height: float) -> None:
+    """Give a link the inertia of a hollow sphere whose centre is `height` m above the link's origin."""
+    inertial, moment = SubElement(link, "inertial"), 2.0 / 3.0 * mass * radius**2
+    _fill(inertial, pose=(0, 0, height, 0, 0, 0), mass=mass)
+    _fill(SubElement(inertial, "inertia"), ixx=moment, iyy=moment, izz=moment)
+
+
+def _system(parent: Element, name: str) -> Element:
+    kind = name.title().replace("-", "")
+    return SubElement(parent, "plugin", filename=f"gz-sim-{name}-system", name=f"gz::sim::systems::{kind}")
+
+
+def _fill(parent: Element, /, **children: str | float | tuple[float, ...]) -> None:
+    """Add one child element per keyword, with the value as its text."""
+    for tag, value in children.items():
+        parts = value if isinstance(value, tuple) else (value,)
+        SubElement(parent, tag).text = " ".join(part if isinstance(part, str) else f"{part:.9g}" for part in parts)
