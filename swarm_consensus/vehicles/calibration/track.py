@@ -22,7 +22,7 @@ _HELD_UP_S = 0.1  # s, arrival jitter of readings
 class Reading:
     """One odometry message."""
 
-    time: float  # s, arrival time on the calibration's clock
+    time: float  # s, time of the measurement on the calibration's clock
     odometry: Odometry
 
     @property
