@@ -9,12 +9,15 @@ import numpy as np
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Vector, spatial
+from swarm_consensus.robot.differential_drive import DifferentialDrive
 from swarm_consensus.robot.state import Odometry, VelocityCommand
 from swarm_consensus.robot.vehicle import LEASH, RESERVE, VehicleModel
+from swarm_consensus.robot.wall_margin import WallMargin
 
 Turn: TypeAlias = tuple[float, float, float, float]
 """A quaternion x, y, z, w."""
 _RESERVE: Final[float] = RESERVE
+_LEASH: Final[float] = LEASH
 _EASE: Final = 0.7  # share of the braking deceleration with which a preferred velocity may change
 
 
@@ -24,12 +27,13 @@ class Traits:
     def __init__(self, model: VehicleModel) -> None:
         self.flies: bool = model.dims == 3
         self.trails: bool = model.trails
-        self.lookahead: float = model.lookahead
+        self.lookahead: float = model.offset
+        self.drive = DifferentialDrive(model) if model.on_axle else None
         self.lag: float = model.lag
         self.braking: float = model.braking
         self.gain: float = model.gain
         self.yaw_rate: float = model.yaw_rate
-        self.leash: float = LEASH * model.tracking
+        self.tracking: float = model.tracking
         self.silence: float = model.silence
 
 
@@ -79,10 +83,10 @@ def _heading(turn: Turn) -> float:
 def followed_point(model: VehicleModel, position: Array, heading: float) -> Array:
     """Return the point of a vehicle that tracks the setpoint, (3,) m.
 
-    For a multirotor this is its centre. For a rover it is a look-ahead point, which unlike the axle can move in any
-    direction at once.
+    This is its centre, except for a rover without inertia. That has a look-ahead point, which unlike the axle can move
+    in any direction at once.
     """
-    return np.array(_followed(Traits(model), spatial(position), heading)) if model.lookahead else position
+    return np.array(_followed(Traits(model), spatial(position), heading)) if model.offset else position
 
 
 def _followed(traits: Traits, position: Vector, heading: float) -> Vector:
@@ -170,9 +174,9 @@ def follow(
     The gain k is at most 1 / (T + q). If the node dies, a vehicle that keeps its last command for that long therefore
     does not overshoot where the setpoint would have been.
 
-    For a rover, u becomes v = u.e and w = u.e' / l, with e its heading and e' the normal to the left (Novel, Campion,
-    Bastin, "Control of nonholonomic wheeled mobile robots by state feedback linearization", 1995). Both are scaled down
-    together if one exceeds its limit.
+    For a look-ahead point, u becomes v = u.e and w = u.e' / l, with e its heading and e' the normal to the left (Novel,
+    Campion, Bastin, "Control of nonholonomic wheeled mobile robots by state feedback linearization", 1995). Both are
+    scaled down together if one exceeds its limit. A vehicle that is `on_axle` takes w from `DifferentialDrive`.
 
     Parameters
     ----------
@@ -185,20 +189,26 @@ def follow(
     ahead
         T + q, the time for which the vehicle may keep this command, s.
     """
-    return _command(Traits(model), heading, spatial(gap), spatial(velocity), speed, ahead)
+    return _command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, speed, ahead)
 
 
 def _command(
-    traits: Traits, heading: float, gap: Vector, velocity: Vector, speed: float, ahead: float
+    traits: Traits, heading: float, gap: Vector, velocity: Vector, share: float, speed: float, ahead: float
 ) -> VelocityCommand:
+    """Return `follow` for a setpoint that moves at a `share` of the velocity."""
     gain = min(traits.gain, 1.0 / max(ahead, 1e-3))
-    ux, uy, uz = velocity[0] + gain * gap[0], velocity[1] + gain * gap[1], velocity[2] + gain * gap[2]
+    u, v, w = velocity
+    ux, uy, uz = share * u + gain * gap[0], share * v + gain * gap[1], share * w + gain * gap[2]
     cosine, sine = math.cos(heading), math.sin(heading)
     forward, left = cosine * ux + sine * uy, -sine * ux + cosine * uy
     most = _RESERVE * speed
     if traits.flies:
         scale = min(1.0, most / max(math.sqrt(ux * ux + uy * uy + uz * uz), 1e-9))
         return VelocityCommand(np.array((forward * scale, left * scale, uz * scale)), 0.0)
+    if traits.drive is not None:
+        error = cosine * gap[0] + sine * gap[1], cosine * gap[1] - sine * gap[0]
+        turn = traits.drive.turn(error, (cosine * u + sine * v, cosine * v - sine * u), gain, ahead)
+        return VelocityCommand(np.array((min(max(forward, -most), most), 0.0, 0.0)), turn)
     turn = left / traits.lookahead
     scale = min(1.0, most / max(abs(forward), 1e-9), traits.yaw_rate / max(abs(turn), 1e-9))
     return VelocityCommand(np.array((forward * scale, 0.0, 0.0)), turn * scale)
@@ -212,14 +222,20 @@ def lead(
     heading: float,
     speed: float,
     period: float,
+    margin: WallMargin | None = None,
 ) -> tuple[float, VelocityCommand]:
     """Return the share of the setpoint's `velocity` that the vehicle can follow in this tick, and the command.
 
     `reference` is the setpoint and `rests` the stopping point of the tracked point, m. `speed` is the speed limit, m/s.
+    A `margin` lowers that limit and the tracking error bound.
     """
     x, y, z = reference[0] - rests[0], reference[1] - rests[1], reference[2] - rests[2]
     u, v, w = velocity
-    share = _admitted((x, y, z if traits.flies else 0.0), velocity, period, traits.leash)
-    return share, _command(
-        traits, heading, (x, y, z), (share * u, share * v, share * w), speed, period + traits.silence
-    )
+    bound = traits.tracking if margin is None else margin.bound
+    share = _admitted((x, y, z if traits.flies else 0.0), velocity, period, _LEASH * bound)
+    if traits.drive is not None:
+        cosine, sine = math.cos(heading), math.sin(heading)
+        share = min(share, traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period))
+    if margin is not None:
+        share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
+    return share, _command(traits, heading, (x, y, z), velocity, share, speed, period + traits.silence)

@@ -56,6 +56,18 @@ _OTHERS = {
         braking=0.9,
         silence=0.5,
     ),
+    "jackal": VehicleModel(
+        kind="rover",
+        radius=0.333,
+        speed=1.0,
+        tracking=0.15,
+        lookahead=0.0,
+        yaw_rate=2.0,
+        height=0.125,
+        lag=0.12,
+        braking=2.0,
+        silence=0.5,
+    ),
     "outdoor_rover": VehicleModel(
         kind="rover",
         radius=0.63,

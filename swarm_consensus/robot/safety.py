@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 from mypy_extensions import mypyc_attr
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, Vector, spatial
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.cylinder import keep_outside
 from swarm_consensus.motion.safety.limits import Limit
@@ -18,9 +18,13 @@ from swarm_consensus.motion.safety.links import keep_linked
 from swarm_consensus.motion.safety.obstacles import FreeSpace
 from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import RobotPlace
+from swarm_consensus.motion.safety.trail import off_by
+from swarm_consensus.motion.safety.walls import WallPiece
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.known_places import FOR_EVER
 from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.wall_margin import WallMargin
 
 if TYPE_CHECKING:  # most walls let the radio pass
     from swarm_consensus.motion.safety.sight import Sight
@@ -74,6 +78,20 @@ def keep_others(
             keep_linked(into, places.span(robot), reach[robot], rho[robot], step, gain, link[robot])
 
 
+def wall_clearance(config: AgentConfig) -> float:
+    """Return the least distance from the setpoint to walls and the fence, m: that of a creeping robot."""
+    me, vehicle = config.roster[config.index], config.vehicle
+    full: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
+    if not vehicle.on_axle:
+        return full
+    creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE
+    if not config.blocking:
+        return creeping
+    # the ends of a link must stay farther from walls than its line of sight
+    sight: float = max([peer.reach + math.hypot(*peer.localisation) for peer in config.roster]) + 2.0 * CLEARANCE
+    return min(max(creeping, sight), full)
+
+
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Safety:
     def __init__(self, config: AgentConfig) -> None:
@@ -81,7 +99,9 @@ class Safety:
         self._config = config
         self._speed: float = me.speed
         self._dims: int = vehicle.dims
-        self.clearance: float = me.radius + me.reach + vehicle.uncertainty + CLEARANCE
+        self.clearance: float = wall_clearance(config)
+        self.margin = WallMargin(vehicle, config.period) if vehicle.on_axle else None
+        self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
         self._ordered: FreeSpace | None = None
         self._altitude: tuple[float, float] = config.altitude
@@ -107,12 +127,29 @@ class Safety:
             self.clearance += room - self._room + (error - self._error)
             self._room, self._error = room, error
 
+    def observe(self, pose: VehiclePose | None, reference: Vector, tail: Array | None) -> None:
+        """Measure the tracking error, which the margin to walls must cover. Call it in every tick, before `limits`."""
+        if self.margin is None:
+            return
+        if pose is None or self._room:  # a vehicle that has exceeded its largest bound keeps no smaller one
+            self.margin.observe(math.inf)
+            return
+        (x, y, _), (u, v, _) = pose.position, reference if tail is None else spatial(tail)
+        self.margin.observe(off_by((x, y, 0.0), (u, v, 0.0), (reference[0], reference[1], 0.0)))
+
+    def off_walls(self, velocity: Vector) -> Vector:
+        """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
+        return velocity if self.margin is None else self.margin.steered(velocity, self._walls, self.clearance)
+
     def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
         """Return the constraints that can be active in this tick. `neighbours` must be up to date."""
         into, own = Constraints(self._dims, self._speed), neighbours.here
-        self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
-        if self._ordered is not None:
-            self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+        if self.margin is not None:
+            self._keep_margin(into, own, self.margin)
+        else:
+            self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+            if self._ordered is not None:
+                self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
         step = self._speed * self._ahead
         keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
         if neighbours.walls is not None and neighbours.links.held:
@@ -126,6 +163,16 @@ class Safety:
             if home is not None:
                 self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), neighbours.least(robot)))
         return into
+
+    def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
+        """Keep clear of walls and fences by the margin that the distance to the nearest one affords."""
+        reach = self.clearance + max(margin.span, margin.widest + self._horizon)
+        walls = self._walls = self._space.within(own, reach)
+        if self._ordered is not None:
+            walls.extend(self._ordered.within(own, reach))
+        margin.update(min([reach, *[wall.distance for wall in walls]]) - self.clearance)
+        for wall in walls:
+            wall.keep_clear(into, own, self.clearance + margin.extra, self._gain)
 
     def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
         """Keep the line of sight of maintained links near walls that block the radio."""

@@ -15,6 +15,7 @@ FIELDS = {  # world-file key: attribute of the model
     "radius_m": "radius",
     "speed_m_s": "speed",
     "tracking_m": "tracking",
+    "creep_tracking_m": "creep_tracking",
     "lookahead_m": "lookahead",
     "yaw_rate_rad_s": "yaw_rate",
     "height_m": "height",

@@ -180,7 +180,7 @@ def sight_room(first: VehicleModel, second: VehicleModel) -> float:
 
 def room(model: VehicleModel) -> float:
     """Return the minimum distance between a start and a wall or the fence, m."""
-    return model.radius + _off(model) + CLEARANCE
+    return model.radius + (model.creep_reach + model.uncertainty) + CLEARANCE
 
 
 def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
@@ -275,4 +275,4 @@ def _spatial(entry: Robot, model: VehicleModel) -> Array:
 
 def _ahead(model: VehicleModel, heading: float) -> Array:
     """Return the offset from the body's centre to its setpoint at rest, (3,) m."""
-    return model.lookahead * np.array([np.cos(heading), np.sin(heading), 0.0])
+    return model.offset * np.array([np.cos(heading), np.sin(heading), 0.0])

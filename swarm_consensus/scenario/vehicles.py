@@ -22,10 +22,11 @@ class Vehicle(Strict, frozen=True):
     braking_m_s2: Annotated[float, Meta(ge=0.1, le=1000.0)] | None = None  # lag_s v + v^2 / (2 braking_m_s2)
     silence_s: Annotated[float, Meta(ge=0.0, le=5.0)] | None = None  # command timeout
     tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # tracking error bound
-    lookahead_m: Positive | None = None  # rover: from its centre to the point that tracks the setpoint
+    lookahead_m: NotNegative | None = None  # rover: from its centre to the point that tracks the setpoint
     yaw_rate_rad_s: Positive | None = None  # maximum
     height_m: NotNegative | None = None  # of its centre, at rest on the ground
     localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
+    creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
 
 
 class Origin(Strict, frozen=True):

@@ -73,6 +73,11 @@ class FreeSpace:
             unlisted = queried - norm(x - queried_x, y - queried_y) - reach
             self._free = (x, y, z, min(nearest - reach, unlisted))
 
+    def within(self, own: RobotPlace, reach: float) -> list[WallPiece]:
+        """Return the pieces within `reach`, m, of a ground robot's segment, each measured from it."""
+        self._update_nearby(own.x, own.y, reach + norm(own.x - own.u, own.y - own.v))
+        return [piece for piece in self._near if piece.measure(own, False) <= reach]
+
     def _update_nearby(self, x: float, y: float, reach: float) -> None:
         """Cache the pieces that may be within `reach`, in file order, unless the last query still covers them."""
         at_x, at_y, queried = self._query

@@ -32,7 +32,7 @@ class WallPiece:
         self._corners = corners if area > 0.0 else corners[::-1]  # counter-clockwise
         self._height = height
         self.limit = limit
-        self._offset: tuple[float, float, float] = (0.0, 0.0, 0.0)  # m, shortest vector from the piece to the robot
+        self.offset: tuple[float, float, float] = (0.0, 0.0, 0.0)  # m, shortest vector from the piece to the robot
         self._foot: tuple[float, float, float] = (0.0, 0.0, 0.0)  # m, nearest point of the piece
 
     def measure(self, own: RobotPlace, flies: bool) -> float:
@@ -45,15 +45,20 @@ class WallPiece:
             self._measure_over(own.u, own.v, own.w, own.x, own.y, own.z)
         else:
             self._measure_over(own.x, own.y, own.z, own.u, own.v, own.w)
-        return _size(self._offset)
+        return _size(self.offset)
+
+    @property
+    def distance(self) -> float:
+        """The result of the last `measure`, m."""
+        return _size(self.offset)
 
     def keep_clear(self, into: Constraints, own: RobotPlace, clearance: float, gain: float) -> None:
         r"""Add the constraint for the robot last passed to `measure`, with S = `clearance`, m, and gamma = `gain`, 1/s.
 
         .. math:: -n \cdot v \le \gamma \max(0, n \cdot (r - c) - S)
         """
-        distance = _size(self._offset)
-        (x, y, z), (u, v, w) = self._offset, self._foot
+        distance = _size(self.offset)
+        (x, y, z), (u, v, w) = self.offset, self._foot
         if distance < _TOUCHING:
             into.add(0.0, 0.0, 0.0, 1.0, 0.0, self.limit)  # inside the piece: stop
             return
@@ -67,7 +72,7 @@ class WallPiece:
         """Measure from a point at altitude z, which is minus infinity for a ground robot."""
         above = max(z - self._height, 0.0)
         if self._contains(x, y):
-            self._offset, self._foot = (0.0, 0.0, above), (x, y, self._height if above > 0.0 else 0.0)
+            self.offset, self._foot = (0.0, 0.0, above), (x, y, self._height if above > 0.0 else 0.0)
             return
         nearest2, p, q = math.inf, 0.0, 0.0
         a, b = self._corners[-1]
@@ -79,7 +84,7 @@ class WallPiece:
             if distance2 < nearest2:
                 nearest2, p, q = distance2, u, v
             a, b = c, d
-        self._offset, self._foot = (x - p, y - q, above), (p, q, self._height if above > 0.0 else 0.0)
+        self.offset, self._foot = (x - p, y - q, above), (p, q, self._height if above > 0.0 else 0.0)
 
     def _contains(self, x: float, y: float) -> bool:
         a, b = self._corners[-1]
@@ -92,7 +97,7 @@ class WallPiece:
     def _measure_beside(self, x: float, y: float, u: float, v: float) -> None:
         """Measure from a segment in the plane."""
         if self._contains(x, y) or self._contains(u, v):
-            self._offset, self._foot = (0.0, 0.0, 0.0), (x, y, 0.0)
+            self.offset, self._foot = (0.0, 0.0, 0.0), (x, y, 0.0)
             return
         self._measure_edges(x, y, 0.0, u, v, 0.0, 0.0)
 
@@ -111,7 +116,7 @@ class WallPiece:
             offset = (x + mine * i - foot[0], y + mine * j - foot[1], z + mine * k - level)
             distance2 = offset[0] * offset[0] + offset[1] * offset[1] + offset[2] * offset[2]
             if distance2 < nearest2:
-                nearest2, self._offset, self._foot = distance2, offset, foot
+                nearest2, self.offset, self._foot = distance2, offset, foot
             a, b = c, d
 
     def _measure_over(self, x: float, y: float, z: float, u: float, v: float, w: float) -> None:
@@ -121,17 +126,17 @@ class WallPiece:
         p, q, r = x + share * (u - x), y + share * (v - y), z + share * (w - z)
         if z < self._height:
             self._measure_beside(x, y, p, q)
-            offset, foot = self._offset, self._foot
+            offset, foot = self.offset, self._foot
             self._measure_above(p, q, r, u, v, w)
-            if _size(offset) <= _size(self._offset):
-                self._offset, self._foot = offset, foot
+            if _size(offset) <= _size(self.offset):
+                self.offset, self._foot = offset, foot
         else:
             self._measure_above(p, q, r, u, v, w)
 
     def _measure_above(self, x: float, y: float, z: float, u: float, v: float, w: float) -> None:
         """Measure from a segment that is nowhere lower than the piece; the first end is the lower one."""
         if self._contains(x, y):  # the top is flat, so the lower end is the nearest point
-            self._offset, self._foot = (0.0, 0.0, z - self._height), (x, y, self._height)
+            self.offset, self._foot = (0.0, 0.0, z - self._height), (x, y, self._height)
         else:
             self._measure_edges(x, y, z, u, v, w, self._height)
 

@@ -20,13 +20,17 @@ from swarm_consensus.scenario.placement import room
 
 _MAX_YAW_RATE = 20.0  # rad/s, about three turns per second: no real vehicle is faster
 _TOLERANCE = 1e-9  # m, rounding tolerance
-_ROVERS = ("lookahead_m",)  # fields that mean nothing for a multirotor
+_ROVERS = {  # fields that mean nothing for a multirotor, and why
+    "lookahead_m": "only a rover has a lookahead point",
+    "creep_tracking_m": "a multirotor's bound covers wind, which does not shrink with speed",
+}
 
 
 def vehicle_problems(scenario: Scenario) -> Iterator[str]:
     for name in scenario.vehicles:
         yield from sure(_form_problems, f"vehicles.{name}", scenario.vehicles[name], scenario.vehicles)
         yield from sure(_speed_problems, scenario, f"vehicles.{name}", name)
+        yield from sure(_creep_problems, scenario, f"vehicles.{name}", name)
     for index, entry in enumerate(scenario.robots):
         yield from sure(_name_problems, scenario, f"robots[{index}]", entry)
 
@@ -47,9 +51,9 @@ def _form_problems(path: str, vehicle: Vehicle, described: Mapping[str, Vehicle]
         given = f"{path}.like is {vehicle.like!r}, which is a {known[vehicle.like].kind}"
         yield f"{given}, but kind is {vehicle.kind}; use one of {same}"
     if vehicle.kind == "multirotor":
-        for field in _ROVERS:
+        for field, why in _ROVERS.items():
             if getattr(vehicle, field) is not None:
-                yield f"{path}.{field} is given, but only a rover has a lookahead point; remove it"
+                yield f"{path}.{field} is given, but {why}; remove it"
     if vehicle.yaw_rate_rad_s is not None and vehicle.yaw_rate_rad_s > _MAX_YAW_RATE:
         rate = vehicle.yaw_rate_rad_s
         yield (
@@ -68,6 +72,15 @@ def _speed_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
             f"{path}.speed_m_s is {model.speed:g}, but tracking_m {model.tracking:g} at control.rate_hz {rate} "
             f"limits the speed to {rounded_down(reached):g} m/s; set speed_m_s to that, or increase tracking_m "
             f"to {rounded_up(least):g}"
+        )
+
+
+def _creep_problems(scenario: Scenario, path: str, name: str) -> Iterator[str]:
+    model = model_of(scenario, name)
+    if model.kind == "rover" and model.creep_tracking is not None and model.creep_tracking > model.tracking:
+        yield (
+            f"{path}.creep_tracking_m is {model.creep_tracking:g}, must be at most tracking_m {model.tracking:g}, "
+            "which holds at every speed; increase tracking_m"
         )
 
 

@@ -58,13 +58,13 @@ class Response:
 class RoverResponse:
     """Forward speed, m/s, and yaw rate, rad/s, of a rover with inertia.
 
-    The vehicle model applies to the rover's look-ahead point, whose lateral speed is the yaw rate times the look-ahead
-    distance. `step` is the physics step, s.
+    In a turn, the vehicle model applies at the look-ahead distance from the axle, or else at the rim. `step` is the
+    physics step, s.
     """
 
     def __init__(self, model: VehicleModel, step: float) -> None:
         self._forward = Response(model.lag, model.braking, step)
-        self._turn = Response(model.lag, model.braking / model.lookahead, step)
+        self._turn = Response(model.lag, model.braking / (model.lookahead or model.radius), step)
 
     @property
     def velocity(self) -> tuple[float, float]:

@@ -55,7 +55,7 @@ class Data:
     braking: float  # m/s^2
     silence: float  # s, command timeout
     tracking: float  # m, tracking error bound, from the segment between the model's position and its rest point
-    lookahead: float = 0.0  # m, of a rover
+    creep_tracking: float = 0.0  # m, that bound for a rover at creeping speed
     yaw_rate: float = 0.0  # rad/s, of a rover
 
     def stopping(self, speed: float) -> float:
@@ -150,7 +150,7 @@ def rounded(data: Data) -> Data:
         braking=max(braking, 0.01),
         silence=_up(data.silence),
         tracking=_up(data.tracking),
-        lookahead=_up(data.lookahead),
+        creep_tracking=_up(data.creep_tracking),
         yaw_rate=math.floor(data.yaw_rate * 100.0) / 100.0,
     )
 

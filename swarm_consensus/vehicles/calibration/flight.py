@@ -1,7 +1,8 @@
 """The calibration sequence: a state machine without a clock, written as a generator.
 
 The vehicle stops from 1/3, 2/3 and all of its top speed, in both directions. Then its commands are withheld at speed,
-to measure the command timeout. Finally it flies a zigzag at top speed. It returns to its start between runs.
+to measure the command timeout. Finally it flies a zigzag at top speed, and a rover another at creeping speed. It
+returns to its start between runs.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 
 from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.vehicle import CREEP, LEASH
 from swarm_consensus.vehicles.calibration.fit import (
     MAX_COMMAND_TIMEOUT_S,
     CalibrationError,
@@ -22,11 +24,12 @@ from swarm_consensus.vehicles.calibration.fit import (
 )
 from swarm_consensus.vehicles.calibration.pilot import SLOWEST, CalibrationPilot, Kind, StepInput, Steps
 from swarm_consensus.vehicles.calibration.track import Reading
-from swarm_consensus.vehicles.calibration.zigzag import zigzag
+from swarm_consensus.vehicles.calibration.zigzag import DEPTH, zigzag
 
 SHARES = (1.0 / 3.0, 2.0 / 3.0, 1.0)  # fractions of the top speed from which the vehicle stops
 TRACKING = 0.2  # first tracking bound over the stopping distance: lower slows robots, higher spaces them out
-TURNING = 0.55  # the same for a rover, over stopping distance plus look-ahead: it must turn to change direction
+TURNING = 0.5  # the same for a rover, which must turn to change direction
+CREEP_DEPTH_S = 0.7  # s of travel by which the zigzag at creeping speed swings to either side
 LEAST_TRACKING = 0.05  # m
 RUN_UP = 1.3  # return run over outbound run: it may take longer to settle, and there is little space behind
 LEAST_SILENCE = 0.3  # s, minimum for a multirotor: its driver cannot guarantee less
@@ -113,9 +116,13 @@ class Flight:
         silence = yield from self._measure_timeout(stops)
         if pilot.kind == "multirotor":
             silence, braking = max(silence, LEAST_SILENCE), min(braking, HARDEST_BRAKING)
-        measured = Data(speed, lag, braking, silence, 0.0, speed / yaw_rate if yaw_rate else 0.0, yaw_rate)
+        measured = Data(speed, lag, braking, silence, 0.0, yaw_rate=yaw_rate)
         yield from self._go_home()
-        return (yield from self._follow(measured))
+        data = yield from self._follow(measured, DEPTH)
+        if pilot.kind == "multirotor":
+            return data
+        slow = yield from self._follow(replace(data, speed=CREEP * speed), CREEP_DEPTH_S * CREEP * speed)
+        return replace(data, tracking=max(data.tracking, slow.tracking), creep_tracking=slow.tracking)
 
     def _stop_twice(self, speed: float) -> Steps[list[Stop]]:
         """Stop from a speed in both directions, so that one stop is downwind."""
@@ -141,16 +148,16 @@ class Flight:
             silent = yield from pilot.run(pilot.area.along * speed, silent=True)
         return fit_command_timeout(silent, stops, self._period)
 
-    def _follow(self, data: Data) -> Steps[Data]:
+    def _follow(self, data: Data, depth: float) -> Steps[Data]:
         """Fly the zigzag with the measured data, widening the tracking bound until the vehicle stays within it."""
         pilot = self._pilot
         distance = data.stopping(data.speed)
-        bound = TRACKING * distance if pilot.kind == "multirotor" else TURNING * (distance + data.lookahead)
-        tracking = max(LEAST_TRACKING, bound)
+        bound = (TRACKING if pilot.kind == "multirotor" else TURNING) * distance
+        tracking = max(LEAST_TRACKING, bound, data.speed * self._period / LEASH)  # the last permits the speed
         for _ in range(TRIES):
             data = rounded(replace(data, tracking=tracking))
             self.doing = f"zigzags at {data.speed:.1f} m/s"
-            tracking_error = yield from zigzag(pilot, data, self._period)
+            tracking_error = yield from zigzag(pilot, data, self._period, depth)
             yield from self._go_home()
             needs = fit_tracking(tracking_error, pilot.track.noise)
             if needs <= data.tracking:

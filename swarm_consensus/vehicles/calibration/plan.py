@@ -59,7 +59,7 @@ def announced(plan: Plan) -> str:
     behind, beside = BEHIND * plan.room, BESIDE * plan.room
     first = "must hover at its operating altitude, in the mode that accepts velocity commands"
     return (
-        f"{plan.robot} will {'fly' if flies else 'drive'} autonomously for about three minutes, at up to "
+        f"{plan.robot} will {'fly' if flies else 'drive'} autonomously for about {3 if flies else 4} minutes, at up to "
         f"{plan.speed:g} m/s: stops from three speeds in both directions, a command timeout test, and a zigzag.\n"
         f"Keep people and objects clear of the area {plan.room - behind:.1f} m ahead, {behind:.1f} m behind and "
         f"{beside:.1f} m to either side of the vehicle.\n"
@@ -80,7 +80,8 @@ def written(plan: Plan, data: Data) -> str:
         "tracking_m": f"{data.tracking:g}",
     }
     if plan.kind == "rover":
-        facts |= {"lookahead_m": f"{data.lookahead:g}", "yaw_rate_rad_s": f"{data.yaw_rate:g}"}
+        facts |= {"creep_tracking_m": f"{data.creep_tracking:g}", "lookahead_m": "0"}
+        facts["yaw_rate_rad_s"] = f"{data.yaw_rate:g}"
     name = plan.robot.rpartition("/")[2]
     return f"vehicles:\n  {name}: {{{', '.join(f'{key}: {value}' for key, value in facts.items())}}}\n"
 

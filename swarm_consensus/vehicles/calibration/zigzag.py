@@ -1,4 +1,4 @@
-"""Measure the tracking error on a zigzag at top speed, with the controller that robots use.
+"""Measure the tracking error on a zigzag at one speed, with the controller that robots use.
 
 The setpoint r, which is the intended rest point, follows a zigzag with right-angle turns, out and back. It reverses
 twice at each corner. It stops instantly, as at a wall, and accelerates no faster than a robot's preferred velocity
@@ -8,6 +8,7 @@ is the vehicle's distance from the segment between r and the model position that
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import cycle, islice
@@ -16,8 +17,8 @@ import numpy as np
 
 from swarm_consensus.arrays import Array, spatial
 from swarm_consensus.motion.safety.trail import distance_to_segment, pursue
-from swarm_consensus.robot.following import Traits, admit, eased, follow, followed_point, rest_point
-from swarm_consensus.robot.vehicle import LEASH, VEHICLES, VehicleModel, pace
+from swarm_consensus.robot.following import Traits, eased, lead, rest_point
+from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel, pace
 from swarm_consensus.vehicles.calibration.area import CalibrationArea
 from swarm_consensus.vehicles.calibration.fit import CalibrationError, Data
 from swarm_consensus.vehicles.calibration.pilot import CalibrationPilot, Steps
@@ -25,32 +26,36 @@ from swarm_consensus.vehicles.calibration.pilot import CalibrationPilot, Steps
 LASTS_S = 20.0  # s, minimum duration
 CORNERS = 12  # minimum number: every jog occurs on at least one leg
 JOGS = (0.7, 0.5, 0.9)  # lengths of the reversals at the end of a leg, as fractions of the stopping distance
+DEPTH = 0.5  # m
 _SWING = 1.1  # overshoot at a corner, as a multiple of the stopping distance
 _MARGIN = 0.65  # fraction of the test area that the setpoint uses
 
 
-def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
+def zigzag(pilot: CalibrationPilot, data: Data, period: float, depth: float = DEPTH) -> Steps[float]:
     """Fly the zigzag from the start position, and return the largest tracking error, m.
 
-    `data` includes the tracking bound under test. `period` is the time between commands, s.
+    `data` includes the tracking bound under test. `period` is the time between commands, s. The zigzag swings to
+    either side by `depth`, m, plus the stopping distance.
     """
     assert pilot.area is not None
     model = replace(
         VEHICLES[pilot.kind],
         speed=data.speed,
         tracking=data.tracking,
-        lookahead=data.lookahead,
+        lookahead=0.0,
         yaw_rate=data.yaw_rate or VEHICLES[pilot.kind].yaw_rate,
         lag=data.lag,
         braking=data.braking,
         silence=data.silence,
     )
-    corners = _corners(pilot.area, data.stopping(data.speed))
-    seen = pilot.track.last
-    rest = tail = followed_point(model, seen.position, seen.heading) * (1.0, 1.0, 0.0) + pilot.area.start * (0, 0, 1.0)
+    corners = _corners(pilot.area, data.stopping(data.speed), depth)
+    traits, seen = Traits(model), pilot.track.last
+    rest = tail = seen.position * (1.0, 1.0, 0.0) + pilot.area.start * (0, 0, 1.0)
     corner, turns, error, begin = next(corners), 0, 0.0, pilot.time
     speed, velocity = pace(model, data.speed, round(1.0 / period)), np.zeros(3)
     longest = 3.0 * LASTS_S + 10.0 * CORNERS * data.stopping(data.speed) / data.speed
+    if data.yaw_rate:  # a rover turns round at each corner
+        longest += 2.0 * CORNERS * math.pi / data.yaw_rate
     while turns < CORNERS or pilot.time - begin < LASTS_S:
         ahead = corner - rest
         left = float(np.linalg.norm(ahead))
@@ -58,12 +63,12 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
             corner, turns, velocity = next(corners), turns + 1, np.zeros(3)
             continue
         seen = pilot.track.last
-        point = followed_point(model, seen.position, seen.heading)
-        error = max(error, _tracking_error(model, point, tail, rest))
-        gap = rest - rest_point(model, seen.odometry)
-        velocity = np.array(eased(Traits(model), spatial(ahead / left * speed), spatial(velocity), period))
-        velocity = velocity * admit(gap, velocity, period, LEASH * data.tracking)
-        yield from pilot.send(follow(model, seen.heading, gap, velocity, data.speed, period + data.silence))
+        error = max(error, _tracking_error(model, seen.position, tail, rest))
+        asked = eased(traits, spatial(ahead / left * speed), spatial(velocity), period)
+        rests = spatial(rest_point(model, seen.odometry))
+        share, command = lead(traits, spatial(rest), rests, asked, seen.heading, data.speed, period)
+        velocity = share * np.array(asked)
+        yield from pilot.send(command)
         rest = rest + velocity * period
         tail = pursue(tail, rest, data.lag, data.braking, period)
         if pilot.time - begin > longest:
@@ -74,15 +79,15 @@ def zigzag(pilot: CalibrationPilot, data: Data, period: float) -> Steps[float]:
 
 
 def _tracking_error(model: VehicleModel, point: Array, tail: Array, rest: Array) -> float:
-    """Return the distance of the controlled point from the segment, m; horizontal only for a rover."""
+    """Return the distance of the vehicle from the segment, m; horizontal only for a rover."""
     return distance_to_segment(point[: model.dims], tail[: model.dims], rest[: model.dims])
 
 
-def _corners(area: CalibrationArea, stopping_distance: float) -> Iterator[Array]:
+def _corners(area: CalibrationArea, stopping_distance: float, depth: float) -> Iterator[Array]:
     """Return an endless sequence of zigzag corners, out and back, scaled to the stopping distance and the area."""
     swing = _SWING * stopping_distance
     widest = min(_MARGIN * area.beside, max(area.beside - swing, 0.5 * _MARGIN * area.beside))
-    deep = min(widest, stopping_distance + 0.5)  # half of its width; legs are 2 sqrt(2) times as long
+    deep = min(widest, stopping_distance + depth)  # half of its width; legs are 2 sqrt(2) times as long
     first = max(swing - 0.5 * area.behind, 0.0)
     count = max(1, int(((_MARGIN * area.ahead - first) / deep - 1.0) // 2.0))
     turns = (area.at(first + deep * (2 * k + 1), deep * (-1) ** k) for k in range(min(count, 4) + 1))

@@ -62,7 +62,7 @@ def test_the_notice_states_the_test_area() -> None:
 
 def test_the_output_is_a_section_of_a_world_file() -> None:
     plan = Plan("fleet/rover_1", "rover", speed=1.0, room=20.0, radius=0.3)
-    section = yaml.safe_load(written(plan, Data(1.0, 0.25, 1.5, 0.55, 0.2, 0.34, 3.0)))
+    section = yaml.safe_load(written(plan, Data(1.0, 0.25, 1.5, 0.55, 0.2, 0.07, 3.0)))
     assert section == {
         "vehicles": {
             "rover_1": {
@@ -73,7 +73,8 @@ def test_the_output_is_a_section_of_a_world_file() -> None:
                 "braking_m_s2": 1.5,
                 "silence_s": 0.55,
                 "tracking_m": 0.2,
-                "lookahead_m": 0.34,
+                "creep_tracking_m": 0.07,
+                "lookahead_m": 0,
                 "yaw_rate_rad_s": 3.0,
             }
         }
