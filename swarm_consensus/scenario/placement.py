@@ -20,6 +20,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.spawn import Ground, Occupied, polygon, throw
 from swarm_consensus.scenario.systems import link_problems
+from swarm_consensus.scenario.world import top_of
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
 CLEARANCE = 0.02  # m, between a start and the boundary of the safe set
@@ -140,15 +141,22 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
 
 
 def prisms(scenario: Scenario) -> list[Prism]:
-    return [
-        Prism(polygon=np.array([corner[:2] for corner in obstacle.polygon_m], dtype=float), height=obstacle.height_m)
-        for obstacle in scenario.obstacles
-    ]
+    """Return the space that robots must stay out of."""
+    return [_prism(obstacle.polygon_m, top_of(obstacle)) for obstacle in scenario.obstacles]
+
+
+def solids(scenario: Scenario) -> list[Prism]:
+    """Return the obstacles that physically exist, with their physical heights."""
+    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in scenario.obstacles if not obstacle.keep_out]
+
+
+def _prism(corners: list[list[float]], height: float) -> Prism:
+    return Prism(polygon=np.array([corner[:2] for corner in corners], dtype=float), height=height)
 
 
 def blocking(scenario: Scenario) -> list[Prism]:
     """Return the obstacles that block the radio."""
-    return prisms(scenario) if scenario.radio.walls == "block" else []
+    return solids(scenario) if scenario.radio.walls == "block" else []
 
 
 def link_lengths(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Array:

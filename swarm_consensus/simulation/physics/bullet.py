@@ -82,7 +82,7 @@ class BulletEngine:
         self._number = dict.fromkeys(grounds, len(robots))
         bodies.show_fence(self.client, fence_corners(scenario.bounds_m))
         for index, obstacle in enumerate(scenario.obstacles):
-            for body in bodies.add_obstacle(self.client, obstacle):
+            for body in [] if obstacle.keep_out else bodies.add_obstacle(self.client, obstacle):
                 self._number[body] = len(robots) + 1 + index
         self._number.update({body: row for row, body in enumerate(self.bodies)})
         self.states = [[*place, *orientation, *_REST] for place, orientation in self._poses()]

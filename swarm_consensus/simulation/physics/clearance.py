@@ -25,7 +25,7 @@ class Clearance:
         self._radius = np.array([robot.model.radius for robot in robots])
         self._reach: Array = self._radius[self.pairs[0]] + self._radius[self.pairs[1]]  # m
         self._walls = np.array([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles], dtype=object)
-        self._heights = np.array([obstacle.height_m for obstacle in obstacles])
+        self._heights = np.array([-np.inf if obstacle.keep_out else obstacle.height_m for obstacle in obstacles])
         shapely.prepare(self._walls)
 
     def go(self, distance: float) -> None:

@@ -75,7 +75,7 @@ def _rubs(friction: float) -> list[float]:
 
 def _add_obstacle(spec: mujoco.MjSpec, obstacle: Obstacle, index: int) -> int:
     """Add a prism with one shape per convex piece of its polygon, and return the number of shapes."""
-    pieces = convex_pieces(Polygon(obstacle.polygon_m))
+    pieces = [] if obstacle.keep_out else convex_pieces(Polygon(obstacle.polygon_m))
     for number, piece in enumerate(pieces):
         corners = np.array(piece.exterior.coords)[:-1]
         name = f"obstacle_{index}_{number}"

@@ -91,7 +91,7 @@ class Scenery:
         eye, middle, _ = camera(np.array(self._scenario.bounds_m), width, height)
         canvas = Canvas(eye, middle, VIEW, width, height, np.array(FLOOR))
         for obstacle in self._scenario.obstacles:
-            for piece in convex_pieces(Polygon(obstacle.polygon_m)):
+            for piece in [] if obstacle.keep_out else convex_pieces(Polygon(obstacle.polygon_m)):
                 for face in prism(np.array(orient(piece).exterior.coords)[:-1], 0.0, obstacle.height_m):
                     canvas.paint(face, np.array(STONE))
         fence = fence_corners(self._scenario.bounds_m)
