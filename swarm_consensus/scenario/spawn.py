@@ -41,7 +41,7 @@ class Ground:
     def has_room(self, points: Array, room: float) -> NDArray[np.bool_]:
         """Return which points (k, 2) are in the free space, at least `room` m from its boundary."""
         free = shapely.contains_xy(self._free, points[:, 0], points[:, 1])
-        return np.asarray(free & (shapely.distance(self._edge, shapely.points(points)) >= room + _HAIR))
+        return np.asarray(free & ~shapely.dwithin(self._edge, shapely.points(points), room + _HAIR))
 
     def is_on_dock(self, points: Array) -> NDArray[np.bool_]:
         """Return which points (k, 2) are on a dock, which needs a lease."""

@@ -108,11 +108,11 @@ def test_empty_file_is_rejected(here: Path) -> None:
 
 
 def test_unreadable_file_is_reported(here: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def refuse(_: Path) -> bytes:
+    def refuse(_: Path, mode: str) -> bytes:
         raise PermissionError(13, "Permission denied")
 
     (here / "mine.yaml").write_text("x")
-    monkeypatch.setattr(Path, "read_bytes", refuse)
+    monkeypatch.setattr(Path, "open", refuse)
     assert problems_of(load, "mine.yaml") == "mine.yaml: permission denied"
 
 

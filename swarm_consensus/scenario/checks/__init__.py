@@ -7,6 +7,7 @@ inside the invariant set of docs/guarantees.md, so the guarantees hold from the 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks.base import chain_problems
@@ -20,6 +21,7 @@ from swarm_consensus.scenario.checks.sortie import sortie_problems
 from swarm_consensus.scenario.checks.starts import start_problems
 from swarm_consensus.scenario.checks.systems import system_problems
 from swarm_consensus.scenario.checks.vehicles import stopping_problems, vehicle_problems
+from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
 from swarm_consensus.scenario.systems import shipped
 
@@ -68,7 +70,7 @@ _STAGES = ((_SHAPES, ""), (_PARTS, "PROBLEMS"), (_PLACES, "PLACE_PROBLEMS"), ((e
 
 
 def check(scenario: Scenario) -> list[str]:
-    """Return all problems of a scenario whose fields have valid types and bounds.
+    """Return the problems of a scenario whose fields have valid types and bounds: at most one more than `PROBLEMS`.
 
     For a partly read scenario, these are the problems that exist whatever the broken fields should be. Each stage
     likewise ignores the fields that an earlier one refused: positions mean nothing in an invalid fence.
@@ -79,8 +81,10 @@ def check(scenario: Scenario) -> list[str]:
     for stage, ours in _STAGES:
         broken: list[str] = []
         for find in (*stage, *[find for system in systems for find in system.checks(ours)]):
-            found = [*sure(find, sound)]
+            found = [*islice(sure(find, sound), PROBLEMS + 1 - len(problems))]
             problems += found
+            if len(problems) > PROBLEMS:
+                return problems
             broken += found if find not in _ASIDE else ()
         for problem in broken:
             sound = without(sound, path_of(problem))

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
 
 import shapely
 
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of, models_of
+from swarm_consensus.scenario.obstacle_index import ObstacleIndex
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import led_by, shapes_of
 
@@ -95,8 +97,11 @@ def goal_problems(scenario: Scenario) -> Iterator[str]:
         for name, route in mission.routes_m.items()
         for index, place in enumerate(route)
     }
-    for path, goal in goals.items():
-        yield from sure(_goal_problems, scenario, path, goal)
+    if goals:
+        obstacles = ObstacleIndex(scenario)
+        fence = cache(lambda: shapely.Polygon(fence_corners(scenario.bounds_m)))  # bounds_m may be invalid
+        for path, goal in goals.items():
+            yield from sure(_goal_problems, scenario, fence, obstacles, path, goal)
 
 
 def _sum(goal: Point, slot: Point) -> Point:
@@ -104,14 +109,16 @@ def _sum(goal: Point, slot: Point) -> Point:
     return [a + b for a, b in zip(goal, [*slot, 0.0], strict=False)]
 
 
-def _goal_problems(scenario: Scenario, path: str, goal: Point) -> Iterator[str]:
+def _goal_problems(
+    scenario: Scenario, fence: Callable[[], shapely.Polygon], obstacles: ObstacleIndex, path: str, goal: Point
+) -> Iterator[str]:
     if len(goal) not in (2, 3):
         yield f"{path} has {len(goal)} numbers, must be [x, y] or [x, y, z]"
         return
     point = shapely.Point(goal[:2])
-    if not shapely.Polygon(fence_corners(scenario.bounds_m)).contains(point):
+    if not shapely.contains_xy(fence(), goal[0], goal[1]):
         yield f"{path} is {goal}, outside the geofence; move it inside bounds_m"
-    for index, obstacle in enumerate(scenario.obstacles):
+    for index, obstacle in obstacles.near(goal[0], goal[1], 0.0):
         above = len(goal) == 3 and goal[2] > obstacle.height_m
         if not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"

@@ -10,6 +10,8 @@ import operator
 import re
 import reprlib
 from collections.abc import Iterator
+from functools import lru_cache
+from itertools import islice
 from typing import Any, cast
 
 import msgspec
@@ -18,17 +20,20 @@ from msgspec import inspect
 from swarm_consensus.errors import closest, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import Partly
 
-SCENARIO = inspect.type_info(Scenario)
+_type_info = lru_cache(maxsize=None)(inspect.type_info)
+SCENARIO = _type_info(Scenario)
 _AMOUNT = re.compile(r"\s*([-+]?(?:\d+[.,]?\d*|[.,]\d+))\s*([^\d\s.,:_][^\d]*\d?)?\s*")
+_LONGEST = 100  # characters of a number with its unit; `_AMOUNT` takes quadratic time
 _GRID = "; is it a UTM coordinate? Measure in metres from a point on the site, and give that point as origin"
 _UNITS = {"_m_s2": "m/s²", "_rad_s": "rad/s", "_m_s": "m/s", "_rad": "rad", "_deg": "degrees", "_m": "m", "_s": "s"}
 
 
 def form_problems(content: Any) -> list[str]:
-    """Return every reason why plain values are not a `Scenario`, each with the path of its field."""
-    return list(problems(content, SCENARIO, ""))
+    """Return why plain values are not a `Scenario`, with the fields' paths: at most one reason more than `PROBLEMS`."""
+    return list(islice(problems(content, SCENARIO, ""), PROBLEMS + 1))
 
 
 def spell(value: Any) -> str:
@@ -136,7 +141,7 @@ def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name
 
 def _typed_otherwise(value: Any, name: str) -> str:
     """Suggest how to write a number that was given with a unit, a decimal comma or quotes."""
-    amount = _AMOUNT.fullmatch(value) if isinstance(value, str) else None
+    amount = _AMOUNT.fullmatch(value) if isinstance(value, str) and len(value) <= _LONGEST else None
     if amount is None:
         return ""
     number, unit = amount[1].replace(",", "."), (amount[2] or "").strip()
@@ -172,7 +177,7 @@ def valid_part(content: Any) -> Scenario:
 
 def _converted(value: Any, target: Any) -> Iterator[Any]:
     """Yield a value converted to a type, or its valid part, or nothing."""
-    kind = inspect.type_info(target)
+    kind = _type_info(target)
     if next(problems(value, kind, ""), None) is None:
         yield msgspec.convert(value, target)
         return

@@ -8,9 +8,11 @@ from typing import Any
 import yaml
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.scenario.limits import shortened
 from swarm_consensus.scenario.partly import path_of
+from swarm_consensus.scenario.reading.size import TooLargeError, check_size
 
-_POWER = re.compile(r"[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML would read 1e-3 as text
+_POWER = re.compile(r"[-+]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)[eE][-+]?[0-9]+\Z")  # PyYAML reads 1e-3 as text
 # Numbers as in YAML 1.2: 010 is ten, not eight, and 1:30 is not ninety.
 _WHOLE = re.compile(r"(?:[-+]?[0-9]+|0x[0-9a-fA-F]+|0o[0-7]+)\Z")
 _POINT = re.compile(r"(?:[-+]?(?:[0-9]+\.[0-9]*|\.[0-9]+|\.(?:inf|Inf|INF))|\.(?:nan|NaN|NAN))\Z")
@@ -51,21 +53,48 @@ for _tool in (_Loader, _Dumper):
     _tool.add_implicit_resolver(_REAL, _POWER, list("-+.0123456789"))
 
 
+# libyaml is five times faster, but PyYAML can be installed without it.
+_FastLoader: Any = type(
+    "_FastLoader",
+    (getattr(yaml, "CSafeLoader", yaml.SafeLoader),),
+    {"yaml_implicit_resolvers": _Loader.yaml_implicit_resolvers},
+)
+_FastDumper: Any = type(
+    "_FastDumper",
+    (getattr(yaml, "CSafeDumper", yaml.SafeDumper),),
+    {"yaml_implicit_resolvers": _Dumper.yaml_implicit_resolvers},
+)
+
+
 def read(text: str, source: str) -> tuple[Any, yaml.Node | None]:
     """Return the content of a YAML text and its nodes for `line_of`, or raise `InputError`."""
     try:
-        loader = _Loader(text.replace("\u00a0", " "))  # non-breaking spaces come from web pages and some keyboards
-        node = loader.get_single_node()
-        return (None if node is None else loader.construct_document(node)), node
+        node = _nodes(text.replace("\u00a0", " "))  # non-breaking spaces come from web pages and some keyboards
+        return (None if node is None else _Loader("").construct_document(node)), node
     except yaml.MarkedYAMLError as error:
         where = f" (line {error.problem_mark.line + 1})" if error.problem_mark else ""
         tab = "indent by spaces, not tabs" if "'\\t'" in (error.problem or "") else None
-        raise InputError([f"{source}: {', '.join(filter(None, (error.context, error.problem, tab)))}{where}"]) from None
-    except RecursionError:
-        raise InputError([f"{source}: too deeply nested"]) from None
+        problem = ", ".join(filter(None, (error.context, error.problem, tab)))
+        raise InputError([f"{source}: {shortened(problem)}{where}"]) from None
     except (yaml.YAMLError, ValueError, TypeError, LookupError, AttributeError) as error:  # from tags such as !!bool
         reason = str(error).splitlines()[0] if str(error) else type(error).__name__
-        raise InputError([f"{source}: not YAML that this program reads: {reason}"]) from None
+        raise InputError([f"{source}: " + shortened(f"not YAML that this program reads: {reason}")]) from None
+
+
+def _nodes(text: str) -> yaml.Node | None:
+    try:
+        return _composed(text, _FastLoader)
+    except TooLargeError:
+        raise
+    except (yaml.YAMLError, UnicodeError):
+        # PyYAML's own parser accepts a little more, such as {a:[1]}, and its errors name what it found
+        return _composed(text, _Loader)
+
+
+def _composed(text: str, loader: Any) -> yaml.Node | None:
+    check_size(yaml.parse(text, loader))
+    node: yaml.Node | None = yaml.compose(text, loader)
+    return node
 
 
 def write(content: Any) -> str:
@@ -73,7 +102,10 @@ def write(content: Any) -> str:
 
     Other characters are escaped, because PyYAML loses some Unicode line breaks otherwise.
     """
-    return str(yaml.dump(content, Dumper=_Dumper, sort_keys=False, default_flow_style=None))
+    try:
+        return str(yaml.dump(content, Dumper=_FastDumper, sort_keys=False, default_flow_style=None))
+    except UnicodeError:  # libyaml cannot escape a lone surrogate
+        return str(yaml.dump(content, Dumper=_Dumper, sort_keys=False, default_flow_style=None))
 
 
 def line_of(sentence: str, node: yaml.Node | None) -> int | None:
