@@ -113,7 +113,7 @@ def _for_page(status: Status, age: float) -> dict[str, Any]:
         "age": round(age, 1),
         "state": status.state.value,
         "reason": status.reason.value,
-        "mode": status.mode,
+        "mode": status.text,
         "why": status.held_up_by,
         "errand": status.errand,
         "charge": None if status.charge is None else round(status.charge, 3),

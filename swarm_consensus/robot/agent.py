@@ -17,6 +17,7 @@ from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector, norm, spatial
 from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.motion.potential import shortened
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.decoded_frame import DecodedFrame
@@ -41,11 +42,13 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
+from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
 from swarm_consensus.robot.sortie import SortieControl
+from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone
@@ -104,7 +107,8 @@ class TickDecision:
 
 
 _STRAYED: Final = Limit("strayed")
-_BLOCKED: Final = Hold(Reason.BLOCKED, "held")
+_STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
+_REGAINS: Final = PreferredVelocity(_STILL, arrived=False, pushing=True)
 _Kind = TypeVar("_Kind", bound=SystemComponent)
 
 
@@ -145,7 +149,7 @@ class Agent:
         self._components, self._active_orders = Components(), ActiveOrders(config.task)
         self._roll_call = RollCall(config)
         self._geofence = Geofence(config, self._safety.clearance)
-        planner = PathPlanner(config, self._safety.clearance)
+        planner = self._planner = PathPlanner(config, self._safety.clearance)
         self._deadlock = DeadlockResolver(config, planner.ahead)
         requests = self._deadlock.requests
         self._arbiter = BehaviourArbiter(
@@ -181,6 +185,7 @@ class Agent:
         self._cut_off: Hold | None = None
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._body = Body(config)
+        self._stall, self._progress = StallMonitor(config), ProgressMonitor(config)
         self._charge: float | None = None
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
@@ -305,6 +310,8 @@ class Agent:
         if not self._roll_call.out:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
+        if self._dims == 2:
+            self._stall.command(command)
         self._active = decision.active
         if not self._reserves:
             self._reference = self._body.follow(self._reference)
@@ -362,7 +369,7 @@ class Agent:
         """Check that the vehicle is under control and within its tracking error bound: the others rely on both."""
         assert self._reference is not None
         body, sortie = self._body, self._sortie
-        adrift, room, vehicle, column = body.adrift, body.room, sortie.vehicle, sortie.column
+        adrift, vehicle, column = body.adrift, sortie.vehicle, sortie.column
         away = "" if vehicle.hold is None else vehicle.hold.text
         body.uncontrolled = sortie.uncontrolled or not self._started
         if column is None:
@@ -372,12 +379,16 @@ class Agent:
             self._reference = body.occupy(away, pose, self._reference, top, column)
             if column is not LifeState.TAKING_OFF:
                 self._deadlock.stay(self._now)
-        if vehicle.horizontal or vehicle.vertical or not self._started or neighbours.bounds.reports:
-            neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started)
+        if self._dims == 2:
+            self._stall.update(None if away else pose)
+        claim = body.recovery.claim
+        if vehicle.horizontal or vehicle.vertical or claim or not self._started or neighbours.bounds.reports:
+            neighbours.report_bounds(self._now + 1, vehicle.horizontal, vehicle.vertical, not self._started, claim)
         if body.adrift != adrift:
             neighbours.links.suspend(body.adrift)
-        if body.room != room:
-            neighbours.widen(body.room)
+        room = body.berth if body.recovery.active else body.room  # the setpoint may enter the margin for the jump
+        if room != neighbours.extra_errors[self._own]:
+            neighbours.widen(room)
         self._safety.widen(body.berth, vehicle.horizontal)
 
     def _update_life_cycle(self, context: TickContext) -> None:
@@ -416,8 +427,8 @@ class Agent:
         ordered = sortie.hold(neighbours) or (None if urgent else _of_system(self._components.reason_to_hold(True)))
         off = None if descends and not sortie.has_goal else self._body.off
         if off is not None and ordered is None:  # a robot that may be marked as lost must not move its setpoint
-            cause = Hold(Reason.TRACKING_ERROR, off.words)
-            return TickDecision(off.words, regains=off.regains and self._cut_off is None, cause=cause)
+            cause = _STALLED if self._stall.blocked else Hold(Reason.TRACKING_ERROR, off.words)
+            return TickDecision(cause.text, regains=off.regains and self._cut_off is None, cause=cause)
         waits = ordered or (None if sortie.insists else self._cut_off)
         if waits is None and not urgent:
             try:
@@ -425,7 +436,11 @@ class Agent:
                 waits = ALONE if alone else _of_system(self._components.reason_to_hold(False))
             except PluginError as fault:
                 return _failed(fault)
-        return None if waits is None else _holding(waits)
+        return self._pause() if waits is None else _holding(waits)
+
+    def _pause(self) -> TickDecision | None:
+        """Return the decision to stand between two attempts to move a stalled vehicle, or None."""
+        return TickDecision(_STALLED.text, regains=True, cause=_STALLED) if self._stall.pauses else None
 
     def _preferred_velocity(self, context: TickContext) -> PreferredVelocity:
         """Return the preferred velocity. Benchmark baselines override this."""
@@ -443,26 +458,48 @@ class Agent:
         except PluginError as fault:
             return _failed(fault)
         decision = self._steer(preferred, context.neighbours, context.tick)
-        if self._way_out is not None:
+        self._progress.update(preferred, context.here.numbers, decision.active)
+        if preferred.arrived:
+            self._stall.blocked = False
+        if self._stall.blocked:
+            decision.mode, decision.cause = _STALLED.text, _STALLED
+        elif self._way_out is not None:
             name = self.names[self._way_out[0]]
             decision.cause = Hold(Reason.GIVING_WAY, f"gives way to {name}", name)
         elif decision.mode != "moving":
-            decision.cause = _BLOCKED
+            decision.cause = Hold(Reason.BLOCKED, "held", blocker(decision.active, self.names))
         else:
             decision.cause = self._sortie.cause
         return decision
 
     def _regain(self, held: TickDecision, neighbours: Neighbours) -> TickDecision:
-        """Keep the vehicle stopped and move the setpoint towards its measured position, within the constraints."""
+        """Move the setpoint towards the vehicle's measured position, within the constraints."""
         assert self._reference is not None
+        body, recovery = self._body, self._body.recovery
+        if recovery.returns:
+            return held
         limits = self._constraints(neighbours)
+        can_ask = recovery.active and neighbours.can_make_room(body.rests[0], body.rests[1])
         if limits.blocked is not None:
             held.active = (limits.blocked,)
         elif not self._reserves:
-            x, y, z = self._body.towards(self._reference.numbers)
-            result = limits.nearest(x, y, z)
+            direct = requested = body.towards(self._reference.numbers)
+            is_far = recovery.active and recovery.is_far
+            if is_far:  # around the walls, and around the robots in between
+                direct = self._towards_vehicle(self._reference)
+                requested = self._deadlock.before_filter(direct, can_ask)
+            result = limits.nearest(requested[0], requested[1], requested[2])
             held.velocity, held.active = (result.x, result.y, result.z), result.limits
+            if is_far:
+                self._deadlock.after_filter(self._now, _REGAINS, direct, requested, held.velocity, held.active, False)
+        if recovery.active:
+            recovery.advance(norm(held.velocity[0], held.velocity[1]), can_ask)
         return held
+
+    def _towards_vehicle(self, here: Point) -> Vector:
+        """Return the velocity of a ground robot's setpoint along the shortest path to the vehicle, m/s."""
+        x, y, _ = spatial(self._planner.ahead(here.array[:2], np.array(self._body.rests[:2])))
+        return shortened((x - here.numbers[0]) / self._period, (y - here.numbers[1]) / self._period, 0.0, self._speed)
 
     def _stay_near(self, decision: TickDecision) -> TickDecision:
         """Until all robots know of this one, keep it within a few steps of its start and do not let it take off."""
@@ -513,6 +550,8 @@ class Agent:
         requested = deadlock.before_filter(original, preferred.keeps_course)
         if self._body.strayed:
             requested = self._body.towards(self._reference.numbers)
+        if self._stall.blocked:
+            requested = shortened(requested[0], requested[1], requested[2], GENTLE * self._speed)
         requested = self._body.eased(requested, self._velocity)
         result = constraints.nearest(requested[0], requested[1], requested[2])
         filtered, active = (result.x, result.y, result.z), result.limits
@@ -539,7 +578,8 @@ class Agent:
         ):
             return STOP
         body, regains = self._body, decision.regains
-        if body.away or (body.off and decision.mode != "moving" and not regains):
+        is_held = decision.mode != "moving" and not regains
+        if body.away or (body.off and is_held) or (self._stall.pauses and not regains):
             return STOP
         assert self._reference is not None
         here, rests, moves = self._reference.numbers, body.rests, decision.velocity
@@ -556,7 +596,18 @@ class Agent:
             u, v, w = share * moves[0], share * moves[1], share * moves[2]
             self._velocity, period = (u, v, w), self._period
             self._reference = Point(here[0] + period * u, here[1] + period * v, here[2] + period * w)
-        return STOP if regains else command
+        return self._recover(pose) if regains else command
+
+    def _recover(self, pose: VehiclePose) -> VelocityCommand:
+        """Return the command of a vehicle that is away from its setpoint (`JumpRecovery`)."""
+        assert self._reference is not None
+        body, recovery = self._body, self._body.recovery
+        if not recovery.active or self._stall.pauses:
+            return STOP
+        if not recovery.returns:
+            return VelocityCommand(_STILL, recovery.turn())
+        here, speed = self._reference.numbers, GENTLE * self._speed
+        return lead(body.traits, here, body.rests, (0.0, 0.0, 0.0), pose.heading, speed, self._period)[1]
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""
@@ -591,6 +642,10 @@ class Agent:
             status.errand = cause.text
         elif self._geofence.outside and (self._geofence.index or life.state is LifeState.TAKING_OFF):
             status.errand = self._geofence.errand
+        if cause is None and life.state is LifeState.IN_SWARM:
+            reason, detail = self._progress.report()
+            if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
+                status.reason, status.detail = reason, detail
         return status
 
     def _beacon(self, tick: int, neighbours: Neighbours, decision: TickDecision) -> bytes:

@@ -15,6 +15,7 @@ from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame_writer import FrameWriter
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import Traits, VehiclePose, eased, followed_point, followed_velocity, rests_at
+from swarm_consensus.robot.jump_recovery import JumpRecovery
 from swarm_consensus.robot.odometry_checks import ASTRAY, Off, carried_off, farthest, first_reference
 from swarm_consensus.robot.states import LifeState
 from swarm_consensus.robot.tracking_monitor import TrackingMonitor
@@ -28,6 +29,7 @@ class Body:
     def __init__(self, config: AgentConfig) -> None:
         self._config, self.traits = config, Traits(config.vehicle)
         self._stray = TrackingMonitor(config)
+        self.recovery = JumpRecovery(config)
         self._rate: int = config.rate
         self._period: float = config.period
         self._farthest = farthest(config.vehicle.reach)  # m, largest tracking error that the vehicle corrects by itself
@@ -116,6 +118,7 @@ class Body:
             self.tail = np.array((column[0], column[1], pose.position[2]))
             reference = Point(column[0], column[1], top)
         if away:
+            self.recovery.update(False, 0.0)
             self.off, self._drift = None, followed_velocity(self.traits, pose) * self._period
             return self.begin(pose)
         # a multirotor on the ground takes off as at its start
@@ -125,14 +128,20 @@ class Body:
         away_by = off
         if low and z < -ASTRAY:
             away_by = self._off_segment(pose.position, head, False)
+        before = self.off
         self.off = carried_off(away_by, self._config) if away_by > self._farthest else None
         if not carried:
-            self._stray.update(off)
+            self._stray.update(off, self.recovery.active)
             if self._stray.jumped and not self.off:
                 words = (
                     f"odometry jumped by {self._stray.jumped:.2f} m: stopped until the setpoint is back at the vehicle"
                 )
                 self.off = Off(words, regains=True)
+            if not self.traits.flies:
+                gap = math.hypot(self.rests[0] - head[0], self.rests[1] - head[1])
+                self.recovery.update(self.off is not None, gap)
+                if self.recovery.active and self.off is None:
+                    self.off = before
         return reference
 
     def _off_segment(self, body: Vector, head: Vector, low: bool) -> float:

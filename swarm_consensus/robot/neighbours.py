@@ -63,6 +63,7 @@ class Neighbours:
         self.wide: vec[float] = vec[float]([0.0] * count)  # m, sum of both robots' horizontal error bounds
         self.high: vec[float] = vec[float]([0.0] * count)  # m, sum of their vertical error bounds
         self.bounds = ErrorBounds(config.index, count)
+        self._claim = 0.0  # m, the part of its own reported bound that only asks the others to make room
         self.misplaced: tuple[int, ...] = ()  # robots whose odometry contradicts their start pose
         self.uncertain: tuple[int, ...] = ()  # robots that have position errors, or may descend at any time
         self.is_uncertain: vec[bool] = vec[bool]([False] * count)
@@ -130,9 +131,13 @@ class Neighbours:
         if self.bounds.hear(sender, tick, notes):
             self._measure()
 
-    def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool) -> None:
-        """Set this robot's position errors beyond the world file's bounds, m, and report them to the others."""
-        if self.bounds.put(ErrorBound(self._own, tick, horizontal, vertical, misplaced)):
+    def report_bounds(self, tick: int, horizontal: float, vertical: float, misplaced: bool, claim: float = 0.0) -> None:
+        """Set this robot's position errors beyond the world file's bounds, m, and report them to the others.
+
+        The others add `claim`, m, to the horizontal error and give way. This robot may move into the space they leave.
+        """
+        if self.bounds.put(ErrorBound(self._own, tick, horizontal + claim, vertical, misplaced)):
+            self._claim = claim
             self._measure()
 
     def widen(self, room: float) -> None:
@@ -165,7 +170,7 @@ class Neighbours:
         config, report = self._config, self.bounds.reports.get(robot)
         horizontal, vertical = config.roster[robot].localisation
         if report is not None:
-            horizontal += min(report.horizontal, config.radio_range)
+            horizontal += min(report.horizontal - (self._claim if robot == self._own else 0.0), config.radio_range)
             vertical += min(report.vertical, config.altitude[1])
         return horizontal, vertical
 
@@ -183,6 +188,15 @@ class Neighbours:
         """Return the distances to a robot. They are valid until the next call."""
         other = self.places.span(robot).other
         return Gap(self.here, other, self.wide[robot], self.high[robot], self.descends(robot))
+
+    def can_make_room(self, x: float, y: float) -> bool:
+        """Return whether every robot that moves away from this robot's setpoint also leaves the point (x, y), m."""
+        here, places = self.here, self.places
+        for robot in self._known:
+            u, v = places.x[robot] - x, places.y[robot] - y
+            if u * (places.x[robot] - here.x) + v * (places.y[robot] - here.y) <= 0.0:
+                return False
+        return True
 
     def velocity(self, robot: int) -> Vector:
         """Return the velocity of a robot's setpoint in its last frame, m/s."""

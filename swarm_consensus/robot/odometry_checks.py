@@ -84,6 +84,6 @@ def carried_off(away: float, config: AgentConfig) -> Off | None:
     """
     if away <= farthest(config.vehicle.reach):
         return None
-    if not config.vehicle.trails:
+    if config.vehicle.dims == 3 and not config.vehicle.trails:
         return Off(f"{away:.1f} m off its reference: bring it back, or restart its node")
     return Off(f"{away:.1f} m off its reference: stopped until the setpoint is back at the vehicle", regains=True)

@@ -84,9 +84,9 @@ _Report = TypeVar("_Report", bound=StatusReport)
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
 class Status:
-    """A robot's status. Programs should use `state` and `reason`; `mode` is text for people."""
+    """A robot's status. Programs should use `state` and `reason`; `text` is for people."""
 
-    mode: str  # "moving", or why not: "halted", "odometry stale", "alone", ...
+    mode: str  # "moving" while it follows its preferred velocity, or why not: "halted", "alone", ...
     reference: Array  # (3,) m, world frame: the setpoint at the next tick
     desired: Array  # (3,) m/s, world frame: the preferred velocity
     velocity: Array  # (3,) m/s, world frame: the filtered velocity
@@ -107,8 +107,8 @@ class Status:
     faulty: bool = False  # a user's behaviour or system failed; `mode` has the error
     systems: Mapping[str, Mapping[str, float | str]] = field(default_factory=dict)  # status values of systems, by name
     state: LifeState = LifeState.IN_SWARM  # of the life cycle
-    reason: Reason = Reason.NONE  # why it does not follow its mission; `mode` has the text
-    detail: str = ""  # name of the robot or the operator that the reason concerns
+    reason: Reason = Reason.NONE  # why it is not under way on its mission
+    detail: str = ""  # the robot, operator, link or wall that the reason concerns
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""
@@ -117,6 +117,22 @@ class Status:
     def report_of(self, kind: type[_Report]) -> _Report | None:
         """Return the first report of a class; None if its system is not enabled or not running."""
         return next(iter(self.reports_of(kind)), None)
+
+    @property
+    def text(self) -> str:
+        """`mode`, except that a robot that has arrived, waits or is blocked says so instead of "moving"."""
+        if self.mode != "moving":
+            return self.mode
+        if self.reason is Reason.WAITING:
+            return f"waiting for {self.detail}"
+        if self.reason is Reason.BLOCKED:
+            return f"blocked by {self.detail}" if self.detail else "blocked"
+        return "arrived" if self.reason is Reason.ARRIVED else self.mode
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether the robot cannot follow its mission. Arriving and waiting for right of way are part of it."""
+        return self.mode != "moving" or self.reason is Reason.BLOCKED
 
     @property
     def held_up_by(self) -> str:

@@ -28,7 +28,7 @@ class LifeState(str, Enum):
 
 
 class Reason(str, Enum):
-    """Why a robot does not follow its mission; the value is the status key ``reason``."""
+    """Why a robot is not under way on its mission; the value is the status key ``reason``."""
 
     NONE = ""
     HALTED = "halted"
@@ -48,8 +48,10 @@ class Reason(str, Enum):
     STALE_NEIGHBOUR = "stale_neighbour"
     NO_QUORUM = "no_quorum"
     ALONE = "alone"
-    GIVING_WAY = "giving_way"  # to a drone that lands, or whose position is uncertain
-    BLOCKED = "blocked"  # the safety filter allows no motion
+    GIVING_WAY = "giving_way"  # to a drone that lands, or to a robot whose position is uncertain
+    ARRIVED = "arrived"  # the behaviour has reached its goal
+    WAITING = "waiting"  # for a robot that has right of way
+    BLOCKED = "blocked"  # the safety filter allows no motion or no progress, or the vehicle does not move
     SYSTEM = "system"  # a system asks for the stop
     FAULT = "fault"  # a behaviour or a system has raised an error
 

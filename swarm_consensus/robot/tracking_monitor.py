@@ -4,8 +4,10 @@ The body must stay within that bound of the segment between tail and setpoint. A
 wind or a slope, or its odometry has jumped.
 
 - *Carried:* the setpoint moves towards the body as far as the constraints allow. It may happen again, so the robot
-  keeps the larger error as its bound and reports it to the others.
+  keeps the larger error as its bound and reports it to the others. A ground robot gives that margin up again step by
+  step: its usual cause is a small correction by the localiser, and the margin would close doors for good.
 - *Jumped*, or carried too far to return directly: the robot stops, and its setpoint moves to the measured position.
+  `jump_recovery` has the further steps of a ground robot.
 """
 
 from __future__ import annotations
@@ -18,6 +20,7 @@ from swarm_consensus.robot.odometry_checks import farthest
 from swarm_consensus.robot.vehicle import RESERVE
 
 GRAIN: Final = 0.05  # m; the extra error is rounded up to this
+_FORGET_S: Final = 1.0  # s within the bound, after which a ground robot reduces its extra error by one grain
 
 
 def most_room(reach: float) -> float:
@@ -32,13 +35,15 @@ class TrackingMonitor:
         self._most: float = most_room(vehicle.reach)
         # more than a vehicle can move away from its setpoint in one tick
         self._jump: float = 0.5 * vehicle.reach + RESERVE * speed * config.period
+        self._forgets: int = round(_FORGET_S * config.rate) if vehicle.dims == 2 else 0  # ticks; 0: never
+        self._calm = 0  # ticks since the bound was last exceeded or the extra error reduced
         self._last = self._before = 0.0  # m, the errors of the last two ticks
         self.beyond = 0.0  # m, present excess over the bound
         self.room = 0.0  # m, largest excess so far, not counting jumps
         self.jumped = 0.0  # m, size of a jump beyond the bound, until the body is within it again
 
-    def update(self, off: float) -> None:
-        """Update with the distance from the body's centre to its segment, m."""
+    def update(self, off: float, recovers: bool = False) -> None:
+        """Update with the distance from the body's centre to its segment, m; `recovers`: from an earlier jump."""
         if off <= self._bound:
             self.jumped = 0.0
         elif off - self._last > self._jump:
@@ -46,8 +51,11 @@ class TrackingMonitor:
         lately = min(self._last, self._before)  # one or two ticks may be noise
         self.beyond = max(min(off, lately) - self._bound, 0.0)
         self._last, self._before = off, self._last
-        if self.beyond and not self.jumped:
+        if self.beyond and not self.jumped and not recovers:
             self.room = min(max(self.room, math.ceil(self.beyond / GRAIN) * GRAIN), self._most)
+        self._calm = 0 if self.beyond else self._calm + 1
+        if self.room and self._calm >= self._forgets > 0:
+            self.room, self._calm = max(round(self.room / GRAIN) - 1, 0) * GRAIN, 0
 
     @property
     def advertised(self) -> float:

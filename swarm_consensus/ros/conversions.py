@@ -159,6 +159,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
         values["charge"] = repr(float(status.charge))
     values |= _body_values(status)
     values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
+    if status.text != status.mode:
+        values["mode"] = status.mode
     if status.errand:
         values["errand"] = status.errand
     for report in status.reports:
@@ -173,9 +175,9 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     level = DiagnosticStatus.ERROR if status.faulty else DiagnosticStatus.WARN
     message.status = [
         DiagnosticStatus(
-            level=DiagnosticStatus.OK if status.mode == "moving" else level,
+            level=level if status.is_stopped else DiagnosticStatus.OK,
             name=name,
-            message=status.mode,
+            message=status.text,
             hardware_id=name,
             values=[KeyValue(key=key, value=value) for key, value in values.items()],
         )
@@ -189,7 +191,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
         entry = message.status[0]
         values = {pair.key: pair.value for pair in entry.values}
         return Status(
-            mode=entry.message,
+            mode=values.get("mode", entry.message),
             state=LifeState(values.get("state", LifeState.IN_SWARM)),  # robots of 0.2.0 report none of the three
             reason=Reason(values.get("reason", Reason.NONE)),
             detail=values.get("reason_detail", ""),

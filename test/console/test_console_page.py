@@ -15,7 +15,7 @@ pytest.importorskip("aiohttp")
 from aiohttp.test_utils import TestServer
 from console.browser import CHROMIUM, Browser
 
-from swarm_consensus.console.picture import _told
+from swarm_consensus.console.picture import _for_page
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.robot.state import Status
 from swarm_consensus.robot.states import LifeState, Reason
@@ -173,7 +173,7 @@ def test_warnings_follow_state_and_reason_and_fall_back_to_the_text() -> None:
             for number, (state, reason, text, _) in enumerate(cases):
                 charge = 0.6 + number / 100  # marks the row of this case
                 status = Status(text, zero, zero, zero, (), (), (), 0, charge=charge, state=state, reason=reason)
-                station.first = _told(status, 0.0)
+                station.first = _for_page(status, 0.0)
                 await browser.until(f"{row}.cells[1].textContent === '{60 + number} %'")
                 keys = await browser.value(f"{row}.querySelector('small').textContent")
                 assert keys == f"{state.value}: {reason.value}".removesuffix(": ")
