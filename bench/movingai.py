@@ -2,8 +2,9 @@
 
 ``python bench/movingai.py FOLDER`` runs the first 5, 10, 20 and 40 agents of each ``MAP-random-1.scen`` in a folder.
 A cell is 1.2 m wide, so a passage of one cell fits one `rover` and not two. The cost is the sum of the arrival times
-divided by the sum of the times that each robot needs alone. If pypibt can be imported, it solves the same instances on
-the grid, and its cost is relative to its own shortest paths.
+divided by the sum of the times that each robot needs alone, on its exact shortest path at full speed. The grid cost
+uses the benchmark's path lengths in eight directions instead. If pypibt can be imported, it solves the same instances,
+and its cost is relative to its own shortest paths in four directions.
 """
 
 from __future__ import annotations
@@ -43,11 +44,17 @@ class Result:
     arrived: int
     contacts: int
     cost: float  # a robot that does not arrive counts with the whole duration
+    grid_cost: float  # the same, relative to the benchmark's own path lengths
     processor: float  # s of CPU time per simulated second
 
 
-def _agents(path: Path) -> Path:
+def _instance(path: Path) -> Path:
     return path.with_name(f"{path.stem}-random-1.scen")
+
+
+def _agents(path: Path, count: int) -> list[list[str]]:
+    """Return the columns of the first agents: 4 to 7 are start and goal, and 8 is the path length in cells."""
+    return [line.split() for line in _instance(path).read_text().splitlines()[1 : count + 1]]
 
 
 def _walls(rows: list[str]) -> list[Obstacle]:
@@ -63,7 +70,7 @@ def _walls(rows: list[str]) -> list[Obstacle]:
 def scene(path: Path, count: int) -> Scenario:
     """Return the world for the first `count` agents of a map."""
     rows = path.read_text().partition("map\n")[2].split()
-    agents = [line.split() for line in _agents(path).read_text().splitlines()[1 : count + 1]]
+    agents = _agents(path, count)
     size = [CELL * len(rows[0]), CELL * len(rows)]
 
     def middle(column: str, row: str) -> list[float]:
@@ -81,9 +88,9 @@ def scene(path: Path, count: int) -> Scenario:
     )
 
 
-def driven(scenario: Scenario) -> Result:
-    """Run a world until all rovers have arrived."""
-    began = time.process_time()
+def driven(path: Path, count: int) -> Result:
+    """Run an instance until all rovers have arrived."""
+    scenario, began = scene(path, count), time.process_time()
     place_rng, run_rng = np.random.default_rng(0).spawn(2)
     robots = place(scenario, place_rng)
     world = KinematicWorld(scenario, robots)
@@ -98,14 +105,16 @@ def driven(scenario: Scenario) -> Result:
     walls = [np.array(wall.polygon_m) for wall in scenario.obstacles]
     paths = planner_for(walls, fence, ROVER.radius + ROVER.reach + CLEARANCE)
     alone = sum(paths.distance(robot.position, goal) for robot, goal in zip(robots, goals, strict=True)) / ROVER.speed
-    return Result(int((~away[-1]).sum()), len(world.contacts), float(arrivals.sum()) / alone, used / simulation.time)
+    on_grid = sum(float(agent[8]) for agent in _agents(path, count)) * CELL / ROVER.speed
+    total = float(arrivals.sum())
+    return Result(int((~away[-1]).sum()), len(world.contacts), total / alone, total / on_grid, used / simulation.time)
 
 
 def pibt_cost(path: Path, count: int) -> str:
     """Return pypibt's cost on an instance, marked with ">" if it leaves an agent short of its goal."""
     from pypibt import PIBT, get_grid, get_scenario  # noqa: PLC0415 - optional
 
-    starts, goals = get_scenario(str(_agents(path)), count)
+    starts, goals = get_scenario(str(_instance(path)), count)
     solver = PIBT(get_grid(str(path)), starts, goals, seed=0)
     steps = solver.run(max_timestep=1000)
     away = np.array([[step[agent] != goals[agent] for agent in range(count)] for step in steps])
@@ -126,12 +135,12 @@ def main() -> None:
         print("skipped: give the folder with the MovingAI maps")
         return
     cases = [(path, count) for path in sorted(chosen.folder.glob(f"{chosen.only}*.map")) for count in chosen.robots]
-    results = Parallel(n_jobs=chosen.jobs)(delayed(driven)(scene(*case)) for case in cases)
-    table = Table("map", "arrived", "contacts", "cost", "pypibt", "CPU s per s")
+    results = Parallel(n_jobs=chosen.jobs)(delayed(driven)(*case) for case in cases)
+    table = Table("map", "arrived", "contacts", "cost", "grid cost", "pypibt", "CPU s per s")
     for (path, count), run in zip(cases, results, strict=True):
         theirs = pibt_cost(path, count) if importlib.util.find_spec("pypibt") else ""
-        cost, processor = f"{run.cost:.3f}", f"{run.processor:.2f}"
-        table.add_row(path.stem, f"{run.arrived} of {count}", str(run.contacts), cost, theirs, processor)
+        costs, processor = (f"{run.cost:.3f}", f"{run.grid_cost:.3f}", theirs), f"{run.processor:.2f}"
+        table.add_row(path.stem, f"{run.arrived} of {count}", str(run.contacts), *costs, processor)
     Console().print(table)
 
 

@@ -20,7 +20,7 @@ from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, Plan
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap, roadmap_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
-from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, timed
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, delayed, position_at, resumed, timed
 from swarm_consensus.systems.right_of_way.trip import THERE, Trip
 
 MARGIN: Final = 0.15  # m, planned beyond the minimum separation, since states are stale and the filter brakes early
@@ -30,6 +30,9 @@ _BESIDE: Final = 0.08  # m, planned beyond the minimum separation from a robot t
 _TOLL: Final = 12.0  # s per metre through a robot that would have to make way
 _KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned again
 _WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
+_BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
+_GAIN: Final = 3.0  # s that this must save in all
+_DELAYS: Final = [0.0, 1.0, 2.0, 3.0, 5.0, 8.0, 12.0, 20.0, 30.0]  # s, the delays of other robots that are considered
 _ESCAPE: Final = 30.0  # s, the longest escape
 _PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
 
@@ -64,6 +67,7 @@ class PrioritisedPlanner:
         self._found: Found | None = None
         self._elastic = False  # it squeezes past an oncoming robot
         self._planned = -math.inf  # s, time of the last search
+        self._bargained = -math.inf  # s, time of the last attempt to go ahead of another robot
         self._pinned = math.inf  # s, since when it has no trajectory
         self._escape: _Escape | None = None
         self.course: Trajectory | None = None  # to follow instead of the behaviour
@@ -93,7 +97,8 @@ class PrioritisedPlanner:
         if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):
             return Plan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
         self._escape = None
-        reserved = self._reserve(direct[0], trip.rank, others, None if displaces and not trip.done else trip.target)
+        shared = None if displaces and not trip.done else trip.target
+        reserved = self._reserve(direct[0], trip.rank, others, shared)
         # Hysteresis: a conflict must be real to leave the shortest path, and gone to return to it.
         tolerance = 0.0 if self.course is not None else MARGIN - 0.02 if trip.rank == PARKED else 0.5 * MARGIN
         self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
@@ -106,6 +111,9 @@ class PrioritisedPlanner:
             trip.leave(now)
             reserved = self._reserve(direct[0], trip.rank, others, trip.target)
         found = self._kept(reserved, speed, stays) or self._search(reserved, end, speed, stays, direct[-1][0] - now)
+        if found is not None and now == self._planned and now - self._bargained > _BARGAIN:
+            self._bargained = now
+            found = self._overtake(trip, direct, speed, others, stays, shared, found)
         self._found, self.course = found, None if found is None else found.trajectory
         if found is not None and found.complete:
             self._pinned = math.inf
@@ -181,6 +189,39 @@ class PrioritisedPlanner:
                 return squeezed
         return found
 
+    def _overtake(
+        self,
+        trip: Trip,
+        direct: Trajectory,
+        speed: float,
+        others: list[Other],
+        stays: bool,
+        shared: tuple[float, float] | None,
+        found: Found,
+    ) -> Found:
+        """Go ahead of other robots if that saves more time than it costs them, and return the trajectory to follow.
+
+        This forms platoons in long aisles, and fills a dead end from its far end.
+        """
+        now, x, y = direct[0]
+        lost = found.cost - (direct[-1][0] - now)
+        if lost < 1.5 * _GAIN:
+            return found
+        reserved = self._reserve(direct[0], trip.rank, others, shared)
+        blockers = {reserved.first_conflict(delayed(direct, now, 0.2 * k * lost), stays, MARGIN) for k in range(5)}
+        ranks = [other.plan.rank for other in others if other.plan is not None and other.robot in blockers]
+        field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
+        for rank in [rank for rank in sorted(ranks, reverse=True) if trip.may_overtake(rank)][:3]:
+            reserved = self._reserve(direct[0], rank - 1, others, shared)
+            better = Search(self._roadmap, field, reserved, speed).fastest(stays, found.cost - _GAIN)
+            if better is not None and better.complete:
+                behind = [other for other in others if other.plan is not None and rank <= other.plan.rank < trip.rank]
+                if _delay_of(behind, better.trajectory, stays) + _GAIN < found.cost - better.cost:
+                    trip.overtake(rank)
+                    self._elastic = False
+                    return better
+        return found
+
     def _must_escape(
         self, found: Found | None, reserved: Reservations, end: tuple[float, float], pushers: list[Other]
     ) -> bool:
@@ -204,8 +245,8 @@ class PrioritisedPlanner:
             toll = math.inf if plan is not None and plan.rank == FIXED else _TOLL
             bodies.add_disc(other.robot, other.x, other.y, other.apart + _BESIDE, toll)
             if plan is not None and other.robot in escape.paths:
-                paths.add_path(other.robot, escape.paths[other.robot], radius)
-                paths.add_path(other.robot, self.direct(now, other.x, other.y, plan.target, speed), radius)
+                paths.add_path(other.robot, escape.paths[other.robot], True, radius)
+                paths.add_path(other.robot, self.direct(now, other.x, other.y, plan.target, speed), True, radius)
                 if math.dist(plan.target, trip.target) > radius:
                     ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
         field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
@@ -222,6 +263,21 @@ class PrioritisedPlanner:
         """Return the velocity that reaches the course in `lead` seconds, m/s."""
         u, v = position_at(self.course, now + lead) if self.course else (x, y)
         return (u - x) / lead, (v - y) / lead
+
+
+def _delay_of(others: list[Other], trajectory: Trajectory, stays: bool) -> float:
+    """Return for how long other robots must wait to let a trajectory pass, summed over them, s."""
+    now, x, y = trajectory[0]
+    reserved, total = Reservations(now, x, y), 0.0
+    reserved.add_path(NOBODY - 1, trajectory, stays, max([0.0, *[other.apart for other in others]]))
+    for plan in [other.plan for other in others if other.plan is not None]:
+        for delay in _DELAYS:
+            if reserved.first_conflict(delayed(plan.trajectory, now, delay), plan.stays, MARGIN) == NOBODY:
+                total += delay + 1.0 if delay else 0.0
+                break
+        else:
+            return math.inf
+    return total
 
 
 def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = THERE) -> bool:

@@ -95,9 +95,9 @@ class Reservations:
         for sweep in sweeps:
             self._index(sweep)
 
-    def add_path(self, robot: int, trajectory: Trajectory, radius: float) -> None:
-        """Reserve `radius` around the whole of a trajectory, its end included, without regard to this robot."""
-        for sweep in _sweeps(robot, trajectory, True, radius, self.now):
+    def add_path(self, robot: int, trajectory: Trajectory, stays: bool, radius: float) -> None:
+        """Reserve a trajectory as `add_trajectory` does, but without allowances for this robot's position."""
+        for sweep in _sweeps(robot, trajectory, stays, radius, self.now):
             self._index(sweep)
 
     def _index(self, sweep: Sweep) -> None:

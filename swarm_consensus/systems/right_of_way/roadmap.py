@@ -74,6 +74,16 @@ class Roadmap:
         """Return whether a position is in the free space."""
         return not self._tile(self._index(x), self._index(y)).holds(x, y)
 
+    def sees(self, x: float, y: float, u: float, v: float) -> bool:
+        """Return whether the segment from (x, y) to (u, v) is in the free space."""
+        pieces = 1 + int(math.hypot(u - x, v - y) / self.longest)
+        u, v = (u - x) / pieces, (v - y) / pieces
+        for _ in range(pieces):
+            if self._tile(self._index(x), self._index(y)).cuts(x, y, x + u, y + v):
+                return False
+            x, y = x + u, y + v
+        return True
+
     def _index(self, coordinate: float) -> int:
         return math.floor(coordinate / self._cell)
 

@@ -12,12 +12,14 @@ from typing import Final
 
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
-from swarm_consensus.systems.right_of_way.trajectory import Trajectory
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, hastened
 
 EXPANSIONS: Final = 4000  # per search; this bounds the time that one tick takes
 BUFFER: Final = 0.2  # s between two robots' uses of a node, beyond their separation
 _GREED: Final = 1.05  # weight of the heuristic: trajectories may take this much longer, and searches are much shorter
 _SHORT: Final = 3.0  # cost of ending short of the goal, as a multiple of the time that the rest would take
+_SKIPPED: Final = 8  # edges that one shortcut may replace
+_CUT: Final = 0.04  # m by which a shortcut may enter a reservation
 _PATIENCE: Final = 90.0  # s that reaching the goal is worth
 
 
@@ -82,7 +84,7 @@ class Search:
                 return None if best is None else Found(best.trajectory(), bound, False)
             node = state.node
             if node is goal and (state.end == math.inf or not stays):
-                return Found(state.trajectory(), state.cost, True)
+                return Found(self._smoothed(state.trajectory(), stays), state.cost, True)
             if state.end == math.inf:
                 cost = state.cost + _SHORT * self._left(node) / self._speed + (0.0 if taken else _PATIENCE)
                 if cost < bound:
@@ -102,6 +104,27 @@ class Search:
                 return state.trajectory()
             self._expand(state, 0.0)
         return None
+
+    def _smoothed(self, trajectory: Trajectory, stays: bool) -> Trajectory:
+        """Cut the corners that only the lattice causes, and arrive earlier if that is free of conflicts."""
+        found, first, reserved = [trajectory[0]], 0, self._reserved
+        for last in range(2, len(trajectory)):
+            (_, x, y), (_, u, v) = found[-1], trajectory[last]
+            (_, a, b), (_, c, d) = trajectory[last - 2], trajectory[last - 1]
+            shortcut = [found[-1], trajectory[last]]
+            if (
+                last - first > _SKIPPED
+                or (a == c and b == d)  # a stop stays where it is
+                or (c == u and d == v)
+                or not self._roadmap.sees(x, y, u, v)
+                or reserved.first_disc(shortcut) is not None
+                or reserved.first_conflict(shortcut, False, _CUT) != NOBODY
+            ):
+                first = last - 1
+                found.append(trajectory[first])
+        found.append(trajectory[-1])
+        faster = hastened(found, self._speed)
+        return faster if reserved.first_conflict(faster, stays, _CUT) == NOBODY else found
 
     def _is_behind(self, node: Node, discs: list[Disc]) -> bool:
         following = self._first_step(node) if discs else None

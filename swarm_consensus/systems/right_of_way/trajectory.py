@@ -52,6 +52,21 @@ def resumed(trajectory: Trajectory, now: float, x: float, y: float, speed: float
     return found
 
 
+def hastened(trajectory: Trajectory, speed: float) -> Trajectory:
+    """Return a trajectory at full speed along the same path, whose stops end when they did."""
+    found = [trajectory[0]]
+    for planned, u, v in trajectory[1:]:
+        time, x, y = found[-1]
+        found.append((planned if x == u and y == v else time + math.hypot(u - x, v - y) / speed, u, v))
+    return found
+
+
+def delayed(trajectory: Trajectory, now: float, delay: float) -> Trajectory:
+    """Return the rest of a trajectory from `now` on, with a stop of `delay` seconds at its start."""
+    x, y = position_at(trajectory, now)
+    return [(now, x, y), (now + delay, x, y), *[(time + delay, u, v) for time, u, v in trajectory if time > now]]
+
+
 def simplified(trajectory: Trajectory, tolerance: float) -> Trajectory:
     """Return a trajectory with fewer waypoints that is within `tolerance`, m, of this one at every time."""
     found, first = [trajectory[0]], 0
