@@ -6,6 +6,7 @@ separate topics, because it comes from different sources.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import msgspec
@@ -15,6 +16,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import FASTEST, MTU
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.scenario.systems import read_reports
 
 _AXES = 3  # components of a velocity
 
@@ -27,6 +29,7 @@ class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
     yaw_rate: float  # rad/s
     frame: bytes
     status: Status | None
+    reports: dict[str, str] = {}  # the entries of the status's reports, whose classes a decoder cannot know
 
     @property
     def command(self) -> VelocityCommand:
@@ -75,13 +78,19 @@ def unpack_input(data: bytes) -> TickInput | None:
 
 def pack_output(tick: int, response: TickOutput) -> bytes:
     """Serialise a tick output."""
-    command = response.command
-    return _encoder.encode(TickAnswer(tick, command.linear, command.yaw_rate, response.frame, response.status))
+    command, status, entries = response.command, response.status, {}
+    if status is not None and status.reports:
+        entries = {key: value for report in status.reports for key, value in report.entries().items()}
+        status = replace(status, reports=())
+    return _encoder.encode(TickAnswer(tick, command.linear, command.yaw_rate, response.frame, status, entries))
 
 
 def unpack_output(data: bytes) -> TickAnswer | None:
     """Deserialise a tick output, or return None if the data is invalid."""
     try:
-        return _answers.decode(data)
-    except UNREADABLE:
+        answer = _answers.decode(data)
+        if answer.status is not None and answer.reports:
+            answer.status.reports = read_reports(answer.reports)
+    except (*UNREADABLE, KeyError):
         return None
+    return answer
