@@ -103,6 +103,7 @@ class PathPlanner:
         self._dims = config.vehicle.dims
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: ShortestPaths | None = None
+        self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
@@ -162,6 +163,7 @@ class PathPlanner:
 
     def ahead(self, position: Array, goal: Array) -> Array:
         """Return the next waypoint towards any point, (d,) m."""
+        self.asked = goal
         return goal if self._paths is None else self._paths.waypoint(position, goal)
 
     def past_walls(self, position: Array, goal: Array) -> Array:

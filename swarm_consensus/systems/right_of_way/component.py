@@ -128,7 +128,10 @@ class RightOfWay(SystemComponent):
         plan = self._travel(context, situation, target, own is not None, stalled, plans)
         near = [limit.robot for limit in context.active if limit.kind == "near"]
         self._keeps_course = plan is not None and stalled < STALLED and all(robot in plans for robot in near)
-        if own is None and self._blocked_at is None and self._planner.course is None and not self._is_displaced:
+        returns = own is None and _is_idle(preferred) and self._is_displaced
+        if returns and plan is not None and self._planner.course is None and self._level is None:
+            self._planner.course = plan.trajectory  # its behaviour would not take it back
+        if own is None and self._blocked_at is None and self._planner.course is None and self._level is None:
             self._trip, self._keeps_course = None, False
             return None
         return plan
@@ -262,14 +265,15 @@ class RightOfWay(SystemComponent):
 
     def _inferred_target(self, situation: Situation, preferred: PreferredVelocity) -> Array:
         """Return where the behaviour seems to be going, (d,) m."""
-        here, velocity, goal = situation.position, preferred.velocity, situation.goal
+        here, velocity = situation.position, preferred.velocity
         if _is_idle(preferred):
             return here if self._trip is None or not self._trip.done else np.array((*self._trip.target, *here[2:]))
         speed = math.sqrt(float(velocity @ velocity))
-        if goal is not None:
-            ahead = self._robot.planner.ahead(here, goal) - here
-            if float(ahead @ velocity) > 0.7 * speed * math.sqrt(float(ahead @ ahead)):
-                return goal
+        for goal in (self._robot.planner.asked, situation.goal):
+            if goal is not None and len(goal) == len(here):
+                ahead = self._robot.planner.past_walls(here, goal) - here
+                if float(ahead @ velocity) > 0.7 * speed * math.sqrt(float(ahead @ ahead)):
+                    return goal
         # A behaviour slows down over the last second to its target.
         length = AHEAD if speed > 0.95 * situation.speed else speed
         while length > THERE and not self._planner.paths.sees(here, here + velocity * (length / speed)):

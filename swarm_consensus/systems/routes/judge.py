@@ -3,13 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any
+
+import numpy as np
+import shapely
 
 from swarm_consensus.arrays import length
 from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.paths import free_regions
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.systems.routes.component import Route
 from swarm_consensus.systems.routes.configuration import route_of
 
 WITHIN = 0.5  # m, arrival tolerance, which allows for tracking error
@@ -21,7 +27,7 @@ class RoutesJudge(Judge):
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._expected = scenario.expect.visited_at_least
         found = [(index, robot, route_of(scenario, robot)) for index, robot in enumerate(robots)]
-        self._routes = [(index, robot, route) for index, robot, route in found if route is not None]
+        self._routes = [(index, robot, _reachable(scenario, robot, route)) for index, robot, route in found if route]
         self._visited = dict.fromkeys([index for index, _, _ in self._routes], 0)
         self._stayed = dict(self._visited)  # ticks at the current waypoint
 
@@ -47,6 +53,15 @@ class RoutesJudge(Judge):
     def metrics(self) -> dict[str, Any]:
         """Return the number of waypoints that each robot visited."""
         return {"visited": {robot.name: self._visited[index] for index, robot, _ in self._routes}}
+
+
+def _reachable(scenario: Scenario, robot: PlacedRobot, route: Route) -> Route:
+    """Move each waypoint that is too near a wall to the nearest point that the robot can reach."""
+    free, places = shapely.union_all(free_regions(scenario, robot.model)), []
+    for place in route.places:
+        nearest = shapely.get_coordinates(shapely.shortest_line(free, shapely.Point(place[:2])))
+        places.append(np.concatenate((nearest[0], place[2:])) if len(nearest) else place)
+    return replace(route, places=tuple(places))
 
 
 def judges(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> Iterator[Judge]:

@@ -1,0 +1,90 @@
+"""Searched trajectories keep clear of the reserved ones, judged by sampling both."""
+
+from __future__ import annotations
+
+import itertools
+import math
+
+import numpy as np
+import pytest
+import shapely
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from swarm_consensus.systems.right_of_way.reservations import NOBODY, Reservations
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
+from swarm_consensus.systems.right_of_way.search import Found, Search
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, simplified, timed
+
+APART, RESERVED, SPEED = 0.72, 0.87, 0.6  # m, m, m/s: those of a rover
+LANE = shapely.box(-6.0, -0.15, 6.0, 0.15)
+OPEN, WITH_BAY, NO_BAY = (
+    Roadmap(free, RESERVED / 2.0) for free in (shapely.box(-6, -6, 6, 6), LANE | shapely.box(-3.1, 0, -2.9, 1.5), LANE)
+)
+ONCOMING = timed([[5.0, 0.0], [-5.8, 0.0]], 0.0, SPEED, math.inf)
+places = st.tuples(st.floats(-4.0, 4.0), st.floats(-4.0, 4.0))
+
+
+def _search(roadmap: Roadmap, start: tuple, goal: tuple, others: list[Trajectory], stays: bool = True) -> Found | None:
+    reserved = Reservations(0.0, *start)
+    for robot, trajectory in enumerate(others):
+        reserved.add_trajectory(robot, trajectory, stays, RESERVED)
+    return Search(roadmap, DistanceField(roadmap, *goal, Node(*start)), reserved, SPEED).fastest(True)
+
+
+def _nearest(one: Trajectory, other: Trajectory) -> float:
+    times = np.arange(0.0, max(one[-1][0], other[-1][0]) + 0.1, 0.05).tolist()
+    return min(math.dist(position_at(one, time), position_at(other, time)) for time in times)
+
+
+def test_robot_alone_drives_straight_at_full_speed() -> None:
+    found = _search(OPEN, (-3.0, -1.0), (3.0, 1.0), [])
+    assert found.trajectory[-1] == pytest.approx((math.hypot(6.0, 2.0) / SPEED, 3.0, 1.0), rel=0.01)
+
+
+@settings(max_examples=20)
+@given(places, st.lists(st.tuples(places, places), min_size=1, max_size=3))
+def test_trajectory_keeps_its_distance_and_its_speed_limit(goal: tuple, paths: list) -> None:
+    """The robot starts beyond the others' paths, so that it gets no head start."""
+    others = [timed([list(start), list(end)], 0.0, SPEED, math.inf) for start, end in paths]
+    trajectory = _search(OPEN, (-5.5, -5.5), goal, others).trajectory
+    assert min(_nearest(trajectory, other) for other in others) >= APART - 0.02
+    for (before, x, y), (after, u, v) in itertools.pairwise(trajectory):
+        assert math.hypot(u - x, v - y) <= SPEED * (after - before) + 1e-9
+
+
+def test_robot_backs_into_a_bay_and_goes_on() -> None:
+    found = _search(WITH_BAY, (-1.0, 0.0), (5.0, 0.0), [ONCOMING])
+    assert found.complete
+    assert max(y for _, _, y in found.trajectory) > APART
+    assert _nearest(found.trajectory, ONCOMING) >= APART
+
+
+def test_robot_cannot_pass_through_an_oncoming_one() -> None:
+    assert _search(NO_BAY, (-1.0, 0.0), (5.0, 0.0), [ONCOMING]) is None
+
+
+def test_robot_waits_next_to_a_goal_that_is_taken() -> None:
+    found = _search(OPEN, (-4.0, 0.0), (0.0, 0.0), [[(0.0, 0.0, 0.0)]])
+    assert not found.complete
+    assert RESERVED <= math.hypot(*found.trajectory[-1][1:]) <= 1.5 * RESERVED
+
+
+def test_paths_that_cross_at_different_times_do_not_conflict() -> None:
+    reserved = Reservations(0.0, 0.0, -3.0)
+    reserved.add_trajectory(7, timed([[-3.0, 0.0], [3.0, 0.0]], 0.0, SPEED, math.inf), True, RESERVED)
+    at_once, later = (timed([[0.0, -3.0], [0.0, 3.0]], start, SPEED, math.inf) for start in (0.0, 3.0))
+    assert (reserved.first_conflict(at_once, True, 0.0), reserved.first_conflict(later, True, 0.0)) == (7, NOBODY)
+
+
+def test_robot_that_is_late_keeps_its_stops_and_its_speed_limit() -> None:
+    planned = [(0.0, 0.0, 0.0), (2.0, 1.2, 0.0), (9.0, 1.2, 0.0), (11.0, 2.4, 0.0)]
+    assert resumed(planned, 3.0, 0.6, 0.0, SPEED) == pytest.approx([(3.0, 0.6, 0.0), (4.0, 1.2, 0.0), *planned[2:]])
+
+
+@given(st.lists(st.tuples(st.floats(0.1, 2.0), places), min_size=1, max_size=12))
+def test_simplified_trajectory_stays_within_its_tolerance(steps: list) -> None:
+    times = np.cumsum([pause for pause, _ in steps]).tolist()
+    trajectory = [(time, 0.05 * x, 0.05 * y) for time, (_, (x, y)) in zip(times, steps, strict=True)]
+    fewer = simplified(trajectory, 0.1)
+    assert all(math.dist(position_at(fewer, time), (x, y)) <= 0.1 + 1e-9 for time, x, y in trajectory)
