@@ -283,6 +283,7 @@ class Agent:
         self._check_vehicle(pose, neighbours)
         here = self._reference
         self._geofence.look(here.numbers, self._body.tail)
+        self._safety.observe(pose, here.numbers, self._body.tail)
         context = TickContext(
             tick=tick,
             here=here,
@@ -547,7 +548,7 @@ class Agent:
         near_cylinder = bool(neighbours.uncertain)
         if near_cylinder and pushing and self._dims == 3 and self._way_out is None:
             original = self._airspace.overfly(neighbours, original, self._geofence.band)
-        requested = deadlock.before_filter(original, preferred.keeps_course)
+        requested = self._safety.off_walls(deadlock.before_filter(original, preferred.keeps_course))
         if self._body.strayed:
             requested = self._body.towards(self._reference.numbers)
         if self._stall.blocked:
@@ -591,7 +592,7 @@ class Agent:
             )[1]
         if body.off is not None and not regains:  # it lands or is to be disarmed: descend vertically
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
-        share, command = lead(body.traits, here, rests, moves, pose.heading, self._speed, self._period)
+        share, command = lead(body.traits, here, rests, moves, pose.heading, self._speed, self._period, self._safety.margin)
         if _moves(moves):
             u, v, w = share * moves[0], share * moves[1], share * moves[2]
             self._velocity, period = (u, v, w), self._period

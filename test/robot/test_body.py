@@ -60,9 +60,9 @@ def test_stopping_point_follows_the_vehicle_model_at_any_heading(speed: float, t
     assert way == pytest.approx([far * math.cos(turn), far * math.sin(turn), 0.0], abs=1e-9)
 
 
-def test_stopping_point_of_a_rovers_lookahead_point_includes_the_yaw_rate() -> None:
+def test_stopping_point_of_a_rover_that_turns_on_the_spot_is_its_axle() -> None:
     seen = Odometry(0, np.zeros(3), np.array([0.0, 0.0, 0.0, 1.0]), np.zeros(3), np.array([0.0, 0.0, 0.5]))
-    assert rest_point(HUSKY, seen)[:2] == pytest.approx([0.4, 0.2 * 0.2 + 0.2**2 / 2], abs=1e-9)  # at 0.4 * 0.5 m/s
+    assert rest_point(HUSKY, seen)[:2] == pytest.approx([0.0, 0.0], abs=1e-9)
 
 
 def swing(law: Callable[[np.ndarray], float]) -> float:
