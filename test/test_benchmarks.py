@@ -24,6 +24,7 @@ SHARED = {
     "campaign",
     "drawing",
     "fuzz_targets",
+    "gazebo_server",
     "moves",
     "random_scenario",
     "records",

@@ -27,7 +27,8 @@ class Exploration(Judge):
         obstacles = prisms(scenario)
         self._unseen = free_samples(fence_corners(scenario.bounds_m), obstacles, 0.0, SAMPLES)
         self._total = len(self._unseen)
-        self._walls = [(prism.height, shapely.Polygon(prism.polygon)) for prism in obstacles]
+        solid = [each for each in scenario.obstacles if not each.keep_out]
+        self._walls = [(each.height_m, shapely.Polygon(each.polygon_m)) for each in solid]
         self._tall: dict[int, shapely.Geometry] = {}  # union of the walls taller than a robot, by their number
 
     @property

@@ -32,7 +32,9 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
     return {
         "name": scenario.name,
         "fence": fence_corners(scenario.bounds_m).tolist(),
-        "walls": [{"corners": [list(c[:2]) for c in each.polygon_m]} for each in scenario.obstacles],
+        "walls": [
+            {"corners": [list(c[:2]) for c in each.polygon_m], "zone": each.keep_out} for each in scenario.obstacles
+        ],
         "docks": [
             {"name": each.name, "at": list(each.position_m[:2]), "reach": each.reach_m} for each in scenario.docks
         ],
@@ -47,7 +49,10 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
 
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
     """Return the geofence, walls and docks for RViz and Foxglove."""
-    walls = [(np.array([corner[:2] for corner in each.polygon_m]), each.height_m) for each in scenario.obstacles]
+    walls = [
+        (np.array([corner[:2] for corner in each.polygon_m]), 0.01 if each.keep_out else each.height_m)  # zones: flat
+        for each in scenario.obstacles
+    ]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
     return list(ground(fence_corners(scenario.bounds_m), walls, docks))
 

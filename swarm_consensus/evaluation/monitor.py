@@ -105,7 +105,9 @@ class Monitor:
         self._formation = FormationJudge(scenario, robots)
         self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
         self._is_box = len(scenario.bounds_m) == 2
-        shapely.prepare(self._fence)
+        closed = [each.polygon_m for each in scenario.obstacles if each.keep_out or not each.fly_over]
+        self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
+        shapely.prepare([self._fence, self._closed])
         self._low, self._high = _bounds(self._fence, scenario, robots)
         self._take_off = TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
@@ -304,6 +306,8 @@ class Monitor:
         out = self.alive & ~within.all(axis=-1)
         if not self._is_box:
             out |= self.alive & ~shapely.intersects_xy(self._fence, path[..., 0], path[..., 1])
+        if not self._closed.is_empty:
+            out |= self.alive & shapely.intersects_xy(self._closed, path[..., 0], path[..., 1])
         if out.any():
             step = int(out.any(axis=1).argmax())
             names = tuple(self.names[i] for i in np.flatnonzero(out[step]))

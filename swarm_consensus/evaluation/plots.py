@@ -33,7 +33,8 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     """Draw the map with the paths, the goals and the final radio links."""
     axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
     for obstacle in scenario.obstacles:
-        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, facecolor=_WALL, edgecolor=GREY)
+        face, hatch = ("none", "//") if obstacle.keep_out else (_WALL, None)
+        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, fc=face, ec=GREY, hatch=hatch)
     angle = np.linspace(0.0, 2.0 * np.pi, 48)
     for dock in scenario.docks:
         x, y = dock.position_m[0] + dock.reach_m * np.cos(angle), dock.position_m[1] + dock.reach_m * np.sin(angle)

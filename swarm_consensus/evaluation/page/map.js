@@ -176,7 +176,14 @@ export class GroundMap {
     shape(plan.fence), pen.closePath(), pen.stroke();
     pen.setLineDash([]);
     pen.fillStyle = line;
-    plan.walls.forEach((wall) => (shape(wall.corners), pen.closePath(), pen.fill(), pen.stroke()));
+    plan.walls.forEach((wall) => {
+      pen.globalAlpha = wall.zone ? 0.4 : 1;
+      pen.setLineDash(wall.zone ? [6, 4] : []);
+      shape(wall.corners), pen.closePath(), pen.fill();
+      pen.globalAlpha = 1;
+      pen.stroke();
+    });
+    pen.setLineDash([]);
     plan.docks.forEach((dock) => {
       const [x, y] = this.pixel(...dock.at);
       pen.beginPath(), pen.arc(x, y, dock.reach * this.view.scale, 0, 7), pen.stroke();
