@@ -48,7 +48,7 @@ class RightOfWay(SystemComponent):
         self._index: int = config.index
         self._rate: int = config.rate
         self._every: int = max(1, round(EVERY * config.rate))
-        self._apart: float = 2.0 * (me.radius + me.reach)
+        self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
         self._margins: list[float] = [MARGIN + peer.speed * peer.silence for peer in config.roster]
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance)
@@ -128,7 +128,9 @@ class RightOfWay(SystemComponent):
         plan = self._travel(context, situation, target, own is not None, stalled, plans)
         near = [limit.robot for limit in context.active if limit.kind == "near"]
         self._keeps_course = plan is not None and stalled < STALLED and all(robot in plans for robot in near)
-        returns = own is None and _is_idle(preferred) and self._is_displaced
+        if plan is None or plan.rank == PARKED:
+            self._blocked_at = None
+        returns = own is None and situation.goal is None and _is_idle(preferred) and self._is_displaced
         if returns and plan is not None and self._planner.course is None and self._level is None:
             self._planner.course = plan.trajectory  # its behaviour would not take it back
         if own is None and self._blocked_at is None and self._planner.course is None and self._level is None:
@@ -159,7 +161,8 @@ class RightOfWay(SystemComponent):
         if trip is None or (is_new and own):
             planner.clear()
             trip = self._trip = Trip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
-        trip.target = u, v
+            self._progress, stalled = (now, x, y), 0.0
+        trip.target, trip.passes = (u, v), not (own or trip.done) and math.hypot(u - x, v - y) > MOVED
         trip.update(now, x, y, math.inf if docks else stay or 0.0)
         if stalled > STUCK:
             ranks = [plan.trajectory[-1][0] for plan in plans.values()]
@@ -266,19 +269,28 @@ class RightOfWay(SystemComponent):
     def _inferred_target(self, situation: Situation, preferred: PreferredVelocity) -> Array:
         """Return where the behaviour seems to be going, (d,) m."""
         here, velocity = situation.position, preferred.velocity
+        trip = self._trip
         if _is_idle(preferred):
-            return here if self._trip is None or not self._trip.done else np.array((*self._trip.target, *here[2:]))
+            return np.array((*trip.target, *here[2:])) if trip and trip.done and situation.goal is None else here
         speed = math.sqrt(float(velocity @ velocity))
         for goal in (self._robot.planner.asked, situation.goal):
             if goal is not None and len(goal) == len(here):
                 ahead = self._robot.planner.past_walls(here, goal) - here
                 if float(ahead @ velocity) > 0.7 * speed * math.sqrt(float(ahead @ ahead)):
-                    return goal
+                    return goal if goal is not situation.goal else self._edge_of_crowd(situation, goal)
         # A behaviour slows down over the last second to its target.
         length = AHEAD if speed > 0.95 * situation.speed else speed
         while length > THERE and not self._planner.paths.sees(here, here + velocity * (length / speed)):
             length -= THERE
         return np.asarray(here + velocity * (length / speed))
+
+    def _edge_of_crowd(self, situation: Situation, goal: Array) -> Array:
+        """Return where the trip to a goal of the whole swarm ends, so that robots that gather there stay put."""
+        here, radius = situation.position, situation.widest * (1.0 + math.sqrt(0.5 * situation.count))
+        if not self._planner.paths.sees(here, goal):
+            return goal
+        distance = math.dist(here[:2], goal[:2])
+        return here if distance < radius else np.asarray(goal + (here - goal) * (radius / distance))
 
 
 def _is_idle(preferred: PreferredVelocity) -> bool:

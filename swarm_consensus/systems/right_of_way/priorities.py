@@ -89,9 +89,9 @@ class PrioritisedPlanner:
         `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
         """
         now, _x, _y = direct[0]
-        stays = (direct[-1][0] - now) * speed <= HORIZON
-        if not stays:
-            left = (direct[-1][0] - now) * speed
+        left = (direct[-1][0] - now) * speed
+        stays = left <= HORIZON and not trip.passes
+        if left > HORIZON:
             direct = timed([[u, v] for _, u, v in direct], now, speed, HORIZON - (HORIZON - left) % _STAGE)
         end = direct[-1][1], direct[-1][2]
         if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):

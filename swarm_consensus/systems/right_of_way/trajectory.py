@@ -42,7 +42,7 @@ def resumed(trajectory: Trajectory, now: float, x: float, y: float, speed: float
     first = 1
     while first < len(trajectory) - 1 and trajectory[first][0] <= now:
         (_, a, b), (_, c, d) = trajectory[first], trajectory[first + 1]
-        if math.hypot(a - x, b - y) > _REACHED and (x - a) * (c - a) + (y - b) * (d - b) < 0.0:
+        if math.hypot(a - x, b - y) > _REACHED and (x - a) * (c - a) + (y - b) * (d - b) <= 0.0:
             break
         first += 1
     found = [(now, x, y)]

@@ -26,6 +26,7 @@ class Trip:
     def __init__(self, index: int, rate: int, target: tuple[float, float], due: float) -> None:
         self._index, self._rate = index, rate
         self.target, self._due = target, round(due * rate)
+        self.passes = False  # the target is only a point on the robot's way
         self.done = False  # the robot has been at its target, or as near as it can get
         self._rests = False
         self._borrowed = 0  # by how much its rank is ahead of its own

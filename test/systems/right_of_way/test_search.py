@@ -6,7 +6,6 @@ import itertools
 import math
 
 import numpy as np
-import pytest
 import shapely
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -37,9 +36,11 @@ def _nearest(one: Trajectory, other: Trajectory) -> float:
     return min(math.dist(position_at(one, time), position_at(other, time)) for time in times)
 
 
-def test_robot_alone_drives_straight_at_full_speed() -> None:
+def test_robot_alone_takes_nearly_the_shortest_path_at_full_speed() -> None:
     found = _search(OPEN, (-3.0, -1.0), (3.0, 1.0), [])
-    assert found.trajectory[-1] == pytest.approx((math.hypot(6.0, 2.0) / SPEED, 3.0, 1.0), rel=0.01)
+    time, *end = found.trajectory[-1]
+    assert end == [3.0, 1.0]
+    assert 1.0 <= time * SPEED / math.hypot(6.0, 2.0) <= 1.03  # sixteen directions: 1 / cos(13.3 degrees)
 
 
 @settings(max_examples=20)
@@ -79,7 +80,7 @@ def test_paths_that_cross_at_different_times_do_not_conflict() -> None:
 
 def test_robot_that_is_late_keeps_its_stops_and_its_speed_limit() -> None:
     planned = [(0.0, 0.0, 0.0), (2.0, 1.2, 0.0), (9.0, 1.2, 0.0), (11.0, 2.4, 0.0)]
-    assert resumed(planned, 3.0, 0.6, 0.0, SPEED) == pytest.approx([(3.0, 0.6, 0.0), (4.0, 1.2, 0.0), *planned[2:]])
+    assert np.allclose(resumed(planned, 3.0, 0.6, 0.0, SPEED), [(3.0, 0.6, 0.0), (4.0, 1.2, 0.0), *planned[2:]])
 
 
 @given(st.lists(st.tuples(st.floats(0.1, 2.0), places), min_size=1, max_size=12))
