@@ -22,11 +22,15 @@ def generate_launch_description() -> LaunchDescription:
             DeclareLaunchArgument(
                 "seal", default_value="identity", description="authentication: identity, group, none or simulated"
             ),
+            DeclareLaunchArgument("use_sim_time", default_value="false", description="use simulated time from /clock"),
             *(DeclareLaunchArgument(name, default_value="", description=text) for name, text in ARGUMENTS.items()),
             Node(
                 package="swarm_consensus",
                 executable="ground_station",
-                parameters=[{name: ParameterValue(LaunchConfiguration(name), value_type=str) for name in names}],
+                parameters=[
+                    {name: ParameterValue(LaunchConfiguration(name), value_type=str) for name in names},
+                    {"use_sim_time": ParameterValue(LaunchConfiguration("use_sim_time"), value_type=bool)},
+                ],
                 output="screen",
             ),
         ]

@@ -39,8 +39,9 @@ BASES = {  # topics relative to the robot's namespace; config/ has a parameter f
     "clearpath": {"odom": "platform/odom/filtered", "battery": "platform/bms/state", "tf": "tf"},
     "turtlebot3": {"battery": "battery_state"},
     "turtlebot4": {"battery": "battery_state", "tf": "tf"},
+    "gazebo": {},
 }
-NEEDS_DEADMAN = {"turtlebot3"}  # bases without a command timeout, which need the deadman node
+NEEDS_DEADMAN = {"turtlebot3", "gazebo"}  # bases without a command timeout, which need the deadman node
 DEADMAN_GRACE_S = 1.0  # the deadman outlives the robot node by its timeout (0.4 s) and the time to send the stop
 
 
@@ -57,6 +58,12 @@ def generate_launch_description() -> LaunchDescription:
                 default_value="",
                 choices=["", "true", "false"],
                 description="true: the robot rejoins after a crash",
+            ),
+            DeclareLaunchArgument(
+                "use_sim_time",
+                default_value="",
+                choices=["", "true", "false", "True", "False"],  # an including launch file passes on its own value
+                description="true: all nodes use simulated time from /clock",
             ),
             DeclareLaunchArgument("seal", default_value="", description="identity (default), group, none, simulated"),
             DeclareLaunchArgument("keys", default_value="", description="key directory ($SWARM_KEYS or ~/.swarm/keys)"),
@@ -116,6 +123,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     if argument("rejoin"):
         own["rejoin"] = argument("rejoin") == "true"
+    clock = [{"use_sim_time": argument("use_sim_time").lower() == "true"}] if argument("use_sim_time") else []
     failed: list[str] = []  # one message per node that exited unexpectedly
 
     def ended(event: ProcessExited, context: LaunchContext) -> None:
@@ -133,7 +141,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
             package="swarm_consensus",
             executable=executable,
             namespace=robot,
-            parameters=parameters,
+            parameters=[*parameters, *clock],
             remappings=_remappings({name: argument(name) for name in TOPICS}, BASES.get(base, {})),
             output="screen",
             on_exit=ended,

@@ -26,6 +26,7 @@ from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.ros.stopwatch import Stopwatch
 
 NAME = "deadman"  # lets the robot node distinguish this node from a base and from a competing controller
 POLL_S = 0.05
@@ -37,19 +38,24 @@ TYPES = {
 
 
 class DeadmanNode(Node):
-    """Publishes a stop if the last non-zero command is older than `timeout` s on the monotonic clock `steady`."""
+    """Publishes a stop if the last non-zero command is older than `timeout` s on the monotonic clock `steady`.
+
+    With ``use_sim_time`` the timeout is in simulated time, and a stop is also published if that time stands still.
+    """
 
     def __init__(
         self, timeout: float, stamped: bool = True, steady: Callable[[], float] = time.monotonic, **node: Any
     ) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
-        self._timeout, self._stamped, self._steady = timeout, stamped, steady
+        self._timeout, self._stamped, self._steady = timeout, stamped, Stopwatch.of(self, steady)
         self._moves = -math.inf  # time of the last non-zero command; -inf after a stop from any publisher
         kind = TwistStamped if stamped else Twist
         self._stop = kind()
         self._commands = self.create_publisher(kind, "cmd_vel", CLOCK.command)
         self.create_subscription(kind, "cmd_vel", self._on_command, CLOCK.command)
         self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        if self._steady.is_simulated:  # the simulation may be faster than real time
+            self.create_timer(POLL_S, self._look)
 
     def _on_command(self, message: Any) -> None:
         twist = message.twist if self._stamped else message
@@ -57,11 +63,13 @@ class DeadmanNode(Node):
         self._moves = self._steady() if moves else -math.inf
 
     def _look(self) -> None:
-        if self._moves > -math.inf and self._steady() - self._moves > self._timeout:
+        paused, late = self._steady.is_paused(), self._steady() - self._moves > self._timeout
+        if self._moves > -math.inf and (late or paused):
             if self._stamped:
                 self._stop.header.stamp = self.get_clock().now().to_msg()
             self._commands.publish(self._stop)
-            self.get_logger().warning("stopped: no command from the robot node", throttle_duration_sec=5.0)
+            if late:
+                self.get_logger().warning("stopped: no command from the robot node", throttle_duration_sec=5.0)
 
 
 def run(arguments: list[str]) -> None:

@@ -51,13 +51,19 @@ class PreflightProbe:
     """Keeps a robot from moving until its on-board preflight checks pass.
 
     After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
-    `steady` is a monotonic clock in s.
+    `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
     """
 
     def __init__(
-        self, node: Node, agent: Agent, orders: RobotParameters, steady: Callable[[], float] = time.monotonic
+        self,
+        node: Node,
+        agent: Agent,
+        orders: RobotParameters,
+        steady: Callable[[], float] = time.monotonic,
+        *,
+        simulated: bool = False,
     ) -> None:
-        self._node, self._agent, self._steady = node, agent, steady
+        self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name = orders.robot
         self._folder = orders.storage or orders.scenario.parent / FOLDER
         self._store = store_time(self._folder)
@@ -148,7 +154,7 @@ class PreflightProbe:
             refused=dict(agent.refused()),
             free=free_bytes(self._folder),
             store=self._store,
-            synchronised=synchronised(),
+            synchronised=self._simulated or synchronised(),
         )
 
     def _publish(self, measured: Readiness) -> None:

@@ -80,7 +80,9 @@ from swarm_consensus.ros.robot.robot_parameters import (
     warning,
     with_start_checks,
 )
+from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
+from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 
@@ -152,6 +154,7 @@ class RobotNode(Node):
             self.create_subscription(UInt8MultiArray, "asked", self._on_question, QUERIES, raw=True)
         self._real, self._drivers = pace == "clock", drivers
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
+        self.stopwatch = Stopwatch.of(self)
         self._inputs = self._source(qualities)
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
@@ -166,7 +169,7 @@ class RobotNode(Node):
         if not self._real:
             return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
-        return FromClock(self, self._rate, qualities, self._tick, drivers=self._drivers, **needs)
+        return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, drivers=self._drivers, **needs)
 
     def _wants(self, publisher: Any) -> bool:
         """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
@@ -174,9 +177,11 @@ class RobotNode(Node):
 
     def _watch(self) -> None:
         """Stop the vehicle if ticks have stopped, as they do after a backward clock jump until the clock catches up."""
-        if self._inputs.tick == self._seen:
+        within_tick = tick_at(self.get_clock().now().nanoseconds, self._rate) >= self._inputs.tick
+        slow = not self.stopwatch.is_paused() and self.stopwatch.is_simulated and within_tick  # a slow simulation
+        if self._inputs.tick == self._seen and not slow:
             self.stop()
-            if self.get_parameter("use_sim_time").value:  # normal before a simulation starts and after it ends
+            if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
             else:
                 self.get_logger().warning("stopped: the clock was set back", throttle_duration_sec=5.0)
@@ -323,7 +328,7 @@ def _serve(orders: RobotParameters) -> None:
     drivers = DriverSettings(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
     node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
     if orders.pace == "clock" and orders.seal != "simulated":
-        PreflightProbe(node, agent, orders)
+        PreflightProbe(node, agent, orders, node.stopwatch, simulated=node.stopwatch.is_simulated)
     serve(node, agent, orders)
 
 

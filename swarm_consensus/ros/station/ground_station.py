@@ -26,6 +26,7 @@ from pathlib import Path
 from typing import Any, cast, get_args
 
 from geometry_msgs.msg import PoseStamped
+from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from std_msgs.msg import String, UInt8MultiArray
 
@@ -96,7 +97,8 @@ class GroundStation(Node):
             self.create_subscription(UInt8MultiArray, comes, self._on_frame, CLOCK.air, raw=True)
         if goals:
             self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
-        self.create_timer(AGAIN_S, self._send)
+        # A halt must be repeated even if simulated time stands still.
+        self.create_timer(AGAIN_S, self._send, clock=Clock(clock_type=ClockType.STEADY_TIME))
         if side.body is not None:
             self.ask(side.body)
 

@@ -8,7 +8,6 @@ in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray    the robot's s
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
@@ -16,23 +15,32 @@ from typing import Any
 from diagnostic_msgs.msg import DiagnosticArray
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
+from rclpy.parameter import Parameter
 
+from swarm_consensus.errors import SwarmError
 from swarm_consensus.preflight.readiness import Readiness, decode
 from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.preflight_probe import MEASURED, TOPIC
+from swarm_consensus.ros.stopwatch import Stopwatch
 
 POLL_S = 0.1  # s, polling period
 
 
 class PreflightNode(Node):
-    """Calls `end` once every robot has reported its measurements, battery included, or after `wait` s."""
+    """Calls `end` once every robot has reported its measurements, battery included, or after `wait` s.
+
+    With ``use_sim_time``, `wait` is in simulated time, and a pause of the simulation ends the wait.
+    """
 
     def __init__(self, names: Sequence[str], wait: float, end: Callable[[], None], **node: Any) -> None:
         super().__init__("preflight", start_parameter_services=False, enable_rosout=False, **node)
         self.readiness: dict[str, Readiness] = {}
         self.modes: dict[str, str] = {}
-        self._names, self._until, self._end = names, time.monotonic() + wait, end
+        self.paused = False  # simulated time stood still
+        self._stopwatch, self._wall = Stopwatch.of(self), Stopwatch()
+        self._names, self._until, self._end = names, self._stopwatch() + wait, end
+        self._discovered = self._wall() + wait  # by then /clock has arrived, if there is one
         for name in names:
             self.create_subscription(DiagnosticArray, f"/{name}/{TOPIC}", partial(self._on_report, name), CLOCK.report)
             self.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), CLOCK.report)
@@ -50,14 +58,18 @@ class PreflightNode(Node):
 
     def _look(self) -> None:
         complete = sum(not each.battery_pending for each in self.readiness.values())
-        if complete == len(self._names) or time.monotonic() >= self._until:
+        self.paused = self._stopwatch.is_paused() and self._wall() >= self._discovered
+        if complete == len(self._names) or self._stopwatch() >= self._until or self.paused:
             self._end()
 
 
-def listen(names: Sequence[str], wait: float) -> tuple[dict[str, Readiness], dict[str, str]]:
+def listen(names: Sequence[str], wait: float, sim_time: bool = False) -> tuple[dict[str, Readiness], dict[str, str]]:
     """Return the measurements and status modes of the robots that report within `wait` s.
 
-    Raises `KeyboardInterrupt` on SIGINT or SIGTERM.
+    Raises `KeyboardInterrupt` on SIGINT or SIGTERM, and `SwarmError` if `sim_time` is set but does not advance.
     """
-    node = visit(lambda end: PreflightNode(names, wait, end))
+    overrides = [Parameter("use_sim_time", value=sim_time)]
+    node = visit(lambda end: PreflightNode(names, wait, end, parameter_overrides=overrides))
+    if node.paused:
+        raise SwarmError("--sim-time: simulated time (/clock) is not advancing: start or resume the simulation")
     return node.readiness, node.modes
