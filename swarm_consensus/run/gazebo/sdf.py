@@ -54,7 +54,7 @@ def world_sdf(
     *,
     lockstep: bool = False,
 ) -> str:
-    """Return the SDF of a world with its robots at their starts. The geofence is not a wall, so it is left out.
+    """Return the SDF of a world with its robots at their starts. The geofence and keep-out zones are not solid.
 
     Parameters
     ----------
@@ -82,6 +82,8 @@ def world_sdf(
     _fill(ground, normal=(0, 0, 1), size=(2.0 * max(abs(x) for corner in scenario.bounds_m for x in corner),) * 2)
     _fixture(world, "site-ground", ground, (0.8, 0.8, 0.8))  # robot names cannot contain a hyphen
     for number, obstacle in enumerate(scenario.obstacles):
+        if obstacle.keep_out:
+            continue
         prism = Element("polyline")
         for corner in obstacle.polygon_m:
             _fill(prism, point=tuple(corner))

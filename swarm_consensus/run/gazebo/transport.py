@@ -41,11 +41,17 @@ def environment() -> dict[str, str]:
     }
 
 
-class Transport:
-    """A node of Gazebo Transport. Raises `OSError` if the library does not load.
+def client_environment() -> dict[str, str]:
+    """Return the variables for a process of another Python installation that uses `Transport`.
 
-    Create it before importing numpy or rclpy: a conda build needs its own C++ runtime, not the system's older one.
+    A conda build needs its own C++ runtime, but numpy and rclpy would load the system's older one first.
     """
+    runtime = prefix() / "lib" / "libstdc++.so.6"
+    return {"LD_PRELOAD": f"{runtime} {os.environ.get('LD_PRELOAD', '')}".strip()} if environment() else {}
+
+
+class Transport:
+    """A node of Gazebo Transport. Raises `OSError` if the library does not load; see `client_environment`."""
 
     def __init__(self) -> None:
         own = prefix() / "lib" / LIBRARY

@@ -1,0 +1,96 @@
+"""The node ``gazebo_bridge``: connects an exported Gazebo world to ROS 2, so that ros_gz_bridge is not required.
+
+=========================  ==========================  ================================================
+out ``/clock``             rosgraph_msgs/Clock         Gazebo's simulated time
+out ``/<robot>/odom``      nav_msgs/Odometry           the Gazebo topic of the same name
+in ``/<robot>/cmd_vel``    geometry_msgs/TwistStamped  m/s forward and rad/s, to the Gazebo topic
+parameter ``scenario``     string                      world file, for the robots' names
+=========================  ==========================  ================================================
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from functools import partial
+from typing import Any
+
+import numpy as np
+from builtin_interfaces.msg import Time
+from geometry_msgs.msg import TwistStamped
+from nav_msgs.msg import Odometry
+from rclpy.node import Node
+from rosgraph_msgs.msg import Clock
+
+from swarm_consensus.errors import SwarmError
+from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.parameters import read_parameters
+from swarm_consensus.ros.processes import die_with_parent
+from swarm_consensus.ros.qos import CLOCK
+from swarm_consensus.run.gazebo.messages import TWIST, read_clock, read_odometry, write_twist
+from swarm_consensus.run.gazebo.transport import Transport
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
+
+NAME = "gazebo_bridge"
+
+
+class GazeboBridge(Node):
+    """Forwards the clock, and the odometry and commands of the named robots."""
+
+    def __init__(self, gazebo: Transport, robots: Sequence[str]) -> None:
+        super().__init__(NAME, start_parameter_services=False)
+        clock = self.create_publisher(Clock, "/clock", 1)
+        gazebo.subscribe("/clock", lambda data: clock.publish(Clock(clock=_stamp(read_clock(data)))))
+        for robot in robots:
+            odom, cmd_vel = f"/{robot}/odom", f"/{robot}/cmd_vel"
+            gazebo.subscribe(odom, partial(_on_odometry, self.create_publisher(Odometry, odom, 1)))
+            drive = partial(_on_command, gazebo.advertise(cmd_vel, TWIST))
+            self.create_subscription(TwistStamped, cmd_vel, drive, CLOCK.command)
+
+
+def _on_command(publish: Callable[[bytes], None], message: TwistStamped) -> None:
+    publish(write_twist(message.twist.linear.x, message.twist.angular.z))
+
+
+def _on_odometry(publisher: Any, data: bytes) -> None:
+    found, message = read_odometry(data), Odometry()
+    message.header.stamp, message.header.frame_id = _stamp(found.stamp), found.frame
+    message.child_frame_id = found.child_frame
+    pose, twist = message.pose.pose, message.twist.twist
+    pose.position.x, pose.position.y, pose.position.z = found.position
+    pose.orientation.x, pose.orientation.y, pose.orientation.z, pose.orientation.w = found.orientation
+    twist.linear.x, twist.linear.y, twist.linear.z = found.linear
+    twist.angular.x, twist.angular.y, twist.angular.z = found.angular
+    publisher.publish(message)
+
+
+def _stamp(nanoseconds: int) -> Time:
+    return Time(sec=nanoseconds // 10**9, nanosec=nanoseconds % 10**9)
+
+
+def run(arguments: list[str]) -> None:
+    """Run the node until a signal arrives."""
+    with session(arguments):
+        given, _ = read_parameters(arguments, NAME, {"scenario": str})
+        if not given.get("scenario"):
+            raise SwarmError("parameter scenario is missing")
+        robots = [robot.name for robot in place(load(given["scenario"]), np.random.default_rng(0))]
+        try:
+            gazebo = Transport()
+        except OSError as error:
+            raise SwarmError(str(error)) from error
+        with closing(EventLoop()) as loop, closing(gazebo):
+            loop.add(GazeboBridge(gazebo, robots))
+            loop.run()
+
+
+def main() -> int:
+    """Console script ``gazebo_bridge``."""
+    die_with_parent()
+    return run_main(run, sys.argv)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,125 @@
+"""The export of a world to Gazebo, and Gazebo's messages. One test needs Gazebo itself."""
+
+from __future__ import annotations
+
+import math
+import os
+import struct
+import subprocess
+import sys
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+import numpy as np
+import pytest
+import yaml
+from hypothesis import example, given
+from hypothesis import strategies as st
+
+from swarm_consensus.errors import InputError
+from swarm_consensus.run.gazebo import transport
+from swarm_consensus.run.gazebo.export import export
+from swarm_consensus.run.gazebo.messages import read_clock, read_odometry, write_twist
+from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import find_world, load
+from swarm_consensus.scenario.reading.loading import parse
+
+ROOT = Path(__file__).parents[2]
+WORLD = """
+file_version: 1
+name: hall
+bounds_m: [[-6, -6], [6, 6]]
+radio: {range_m: 20}
+obstacles:
+  - {polygon_m: [[1, 1], [2, 1], [1, 3]], height_m: 0.8}
+  - {polygon_m: [[4, 4], [5, 4], [5, 5]], keep_out: true}
+robots:
+  - {name: a, vehicle: turtlebot, position_m: [-2, 1], heading_rad: 0.5}
+  - {name: b, vehicle: rover, position_m: [-2, -1]}
+mission: {behaviour: rendezvous}
+duration_s: 10
+"""
+# A TurtleBot 4 drives at the wall for 5 s, and a Jackal likewise; both have less than 1 m to go.
+INTO_THE_WALL = """
+from dataclasses import replace
+import numpy as np
+from gazebo import CASES, CHASSIS, place, started, world_of
+for name, chassis in CHASSIS.items():
+    world = world_of(replace(CASES[name], door=3.0), np.random.default_rng(0))
+    robot = replace(place(world, None)[0], position=np.array([-1.0, 3.0, 0.0]), heading=0.0)
+    with started(world, [robot], chassis) as gazebo:
+        for _ in range(100):
+            gazebo.step(np.array([[0.3, 0.0, 0.0, 0.0]]))
+    print(gazebo.true[0, 0], gazebo.wheels[0, 0], *(contact.second for contact in gazebo.contacts))
+"""
+
+
+def test_export_has_the_solid_obstacles_the_robots_and_their_topics(tmp_path: Path) -> None:
+    scenario = parse(WORLD, "hall")
+    folder = export(scenario, place(scenario, np.random.default_rng(0)), str(tmp_path / "out"), 0)
+    sdf = ET.parse(folder / "world.sdf")
+    models = {model.attrib["name"]: model for model in sdf.iter("model")}
+    assert set(models) == {"site-ground", "obstacle-0", "a", "b"}
+    assert [part.text for part in models["obstacle-0"].findall(".//collision//polyline/*")] == [
+        "1 1",
+        "2 1",
+        "1 3",
+        "0.8",
+    ]
+    assert models["a"].findtext("pose") == "-2 1 0 0 0 0.5"
+    assert models["b"].findtext(".//cylinder/radius") == "0.18"
+    assert models["a"].findtext(".//min_linear_acceleration") == "-0.9"
+    assert models["b"].find(".//min_linear_acceleration") is None  # it has no inertia
+    bridged = {each["topic_name"] for each in yaml.safe_load((folder / "bridge.yaml").read_text())}
+    assert bridged == {"/clock", "/a/odom", "/a/cmd_vel", "/b/odom", "/b/cmd_vel"}
+    assert bridged - {element.text for element in sdf.iter()} == {"/clock"}
+    assert [robot.name for robot in load(folder / "world.yaml").robots] == ["a", "b"]
+
+
+def test_world_with_a_multirotor_is_refused_before_anything_is_written(tmp_path: Path) -> None:
+    scenario = load(find_world("swap"))
+    with pytest.raises(InputError, match="drone_south is a multirotor"):
+        export(scenario, place(scenario, np.random.default_rng(0)), str(tmp_path / "out"), 0)
+    assert not (tmp_path / "out").exists()
+
+
+def test_missing_installation_is_reported_with_the_repair(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv(transport.VARIABLE, str(tmp_path))
+    with pytest.raises(OSError, match="has no bin/gz: install Gazebo Harmonic"):
+        transport.prefix()
+
+
+@pytest.mark.parametrize("command", [(0.0, -0.0), (math.nan, 1.0), (1.0, math.inf)])
+def test_stop_and_non_finite_commands_are_the_empty_twist(command: tuple[float, float]) -> None:
+    assert write_twist(*command) == b""
+
+
+@given(st.floats(1e-4, 100.0), st.sampled_from([-1.0, 1.0]))
+@example(0.5, 1.0)
+@example(2.125, -1.0)
+def test_twist_is_a_c_string_and_never_faster_than_commanded(speed: float, sign: float) -> None:
+    data = write_twist(sign * speed, 1.0)
+    assert 0 not in data
+    assert (data[:3], data[11:14]) == (b"\x12\x09\x11", b"\x1a\x09\x21")  # linear.x and angular.z
+    share = struct.unpack("<d", data[3:11])[0] / (sign * speed)
+    assert (0.94 if 2.0 <= speed < 2.13 else 0.9997) <= share <= 1.0
+
+
+def test_omitted_fields_are_zero_and_varints_span_bytes() -> None:
+    assert read_odometry(b"").position == (0.0, 0.0, 0.0)
+    assert read_clock(b"\x1a\x02\x08\x07" + b"\x22\x05\x08\xac\x02\x10\x05") == 300 * 10**9 + 5  # real; simulated
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not os.environ.get(transport.VARIABLE), reason=f"{transport.VARIABLE} names no Gazebo installation")
+def test_exported_wall_stops_a_robot_and_the_benchmark_sees_the_contact() -> None:
+    alone = ["unshare", "-n", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    if subprocess.run([*alone, "true"], check=False).returncode:
+        pytest.skip("no network namespace can be made (unshare -n)")
+    command = [*alone, sys.executable, "-c", INTO_THE_WALL]
+    lines = subprocess.run(command, cwd=ROOT / "bench", stdout=subprocess.PIPE, text=True, check=True).stdout
+    for line, half_length in zip(lines.splitlines(), (0.171, 0.254), strict=True):
+        true, rolled, touched = line.split()
+        assert float(true) == pytest.approx(-half_length, abs=0.005)
+        assert float(rolled) > 1.3  # the wheels spin on
+        assert touched == "obstacle-1"
