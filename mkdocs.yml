@@ -76,6 +76,7 @@ nav:
       - concepts.md
       - design.md
       - guarantees.md
+      - traffic.md
       - averaging.md
       - graphs.md
       - optimization.md

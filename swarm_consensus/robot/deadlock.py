@@ -8,7 +8,7 @@ velocity, or stops the robot, so none of them affects safety, and none waits for
 3. The right-hand rule turns the preferred velocity aside while the filter blocks it.
 4. Making way: a robot that stays blocked sets ``pushing`` in its beacon, and robots that have arrived step aside.
 
-Right of way in narrow passages needs the map and messages of its own, and is a system.
+In worlds with walls or routes, the system `right_of_way` plans around other robots before any of these apply.
 """
 
 from __future__ import annotations
