@@ -477,7 +477,7 @@ class Agent:
         """Move the setpoint towards the vehicle's measured position, within the constraints."""
         assert self._reference is not None
         body, recovery = self._body, self._body.recovery
-        if recovery.returns:
+        if recovery.returns or recovery.looks:
             return held
         limits = self._constraints(neighbours)
         can_ask = recovery.active and neighbours.can_make_room(body.rests[0], body.rests[1])
@@ -592,7 +592,10 @@ class Agent:
             )[1]
         if body.off is not None and not regains:  # it lands or is to be disarmed: descend vertically
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
-        share, command = lead(body.traits, here, rests, moves, pose.heading, self._speed, self._period, self._safety.margin)
+        speed = GENTLE * self._speed if self._stall.blocked else self._speed
+        share, command = lead(body.traits, here, rests, moves, pose.heading, speed, self._period, self._safety.margin)
+        if regains and body.recovery.active:  # the vehicle does not follow, and a detour may lead away from it
+            share = 1.0
         if _moves(moves):
             u, v, w = share * moves[0], share * moves[1], share * moves[2]
             self._velocity, period = (u, v, w), self._period
@@ -606,7 +609,7 @@ class Agent:
         if not recovery.active or self._stall.pauses:
             return STOP
         if not recovery.returns:
-            return VelocityCommand(_STILL, recovery.turn())
+            return VelocityCommand(_STILL, recovery.yaw_rate)
         here, speed = self._reference.numbers, GENTLE * self._speed
         return lead(body.traits, here, body.rests, (0.0, 0.0, 0.0), pose.heading, speed, self._period)[1]
 

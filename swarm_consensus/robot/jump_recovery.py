@@ -6,8 +6,9 @@ The setpoint never jumps, because the other robots rely on its speed limit. The 
 2. If that position is within a wall's clearance or another robot's separation, the vehicle drives slowly to the
    setpoint. It does so only from inside the disc about the setpoint that the constraints keep free, so that its
    guaranteed distance from every wall and robot grows on the way.
-3. From outside that disc it does not drive. It turns on the spot, because a localiser such as AMCL updates only after
-   motion, and it asks the robots in the way to make room.
+3. From outside that disc it does not drive. The setpoint goes around walls, and robots in its way are asked to make
+   room. Before it leaves, the vehicle turns on the spot: so large a jump may be wrong, and a localiser such as AMCL
+   updates only after motion.
 
 The constraints on the setpoint hold throughout, so no guarantee depends on that request.
 """
@@ -18,11 +19,12 @@ import math
 from typing import Final
 
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.safety import wall_clearance
 from swarm_consensus.robot.tracking_monitor import GRAIN, most_room
 
 _STUCK_S: Final = 0.3  # s without progress of the setpoint, after which the vehicle moves instead
 _PROGRESS: Final = 0.25  # share of the speed limit below which the setpoint makes no progress
-_TURN: Final = 1.0  # rad; AMCL's default is an update every 0.2 rad
+_TURN: Final = 0.6  # rad; AMCL's default is an update every 0.2 rad
 _TURN_RATE: Final = 0.5  # rad/s
 
 
@@ -32,11 +34,11 @@ class JumpRecovery:
         self._period: float = config.period
         self._slow: float = _PROGRESS * config.roster[config.index].speed
         self._tracking: float = vehicle.tracking
-        self._free: float = vehicle.radius + vehicle.reach + vehicle.uncertainty  # m, radius of the free disc
+        self._free: float = wall_clearance(config)  # m, radius of the free disc
         self._most: float = most_room(vehicle.reach)
         self._turn_rate: float = min(_TURN_RATE, vehicle.yaw_rate)
         self._stuck = 0.0  # s for which the setpoint has made no progress
-        self._turned = 0.0  # rad
+        self._far = 0.0  # s for which the vehicle has been outside the free disc
         self._asks = False
         self.active = False
         self.gap = 0.0  # m, from the setpoint to the vehicle's stopping point
@@ -48,7 +50,9 @@ class JumpRecovery:
         self.gap = gap
         self.active = jumped or (self.active and gap > self._tracking)
         if not self.active:
-            self._stuck, self._turned, self._asks = 0.0, 0.0, False
+            self._stuck, self._far, self._asks = 0.0, 0.0, False
+        elif self.is_far:
+            self._far += self._period
 
     def advance(self, speed: float, may_ask: bool) -> None:
         """Note the speed of the setpoint, m/s, and whether other robots could make room for it."""
@@ -70,9 +74,12 @@ class JumpRecovery:
         """The extra distance that the other robots are asked to make, m."""
         return min(math.ceil(self.gap / GRAIN) * GRAIN, self._most) if self._asks else 0.0
 
-    def turn(self) -> float:
-        """Return this tick's yaw rate for a vehicle that does not drive, rad/s."""
-        if self._stuck < _STUCK_S or self._turned >= _TURN:
-            return 0.0
-        self._turned += self._turn_rate * self._period
-        return self._turn_rate
+    @property
+    def looks(self) -> bool:
+        """Whether the setpoint waits while the vehicle turns for a new position fix."""
+        return self.active and self.is_far and self._far < _STUCK_S + _TURN / self._turn_rate
+
+    @property
+    def yaw_rate(self) -> float:
+        """The command of a vehicle that does not drive, rad/s. It first waits for an outlier to pass."""
+        return self._turn_rate if self.looks and self._far > _STUCK_S else 0.0

@@ -23,7 +23,8 @@ class ProgressMonitor:
         self._period: float = config.period
         self._step = min(_STEP, speed)
         self._idle = _IDLE * speed
-        self._patience: float = BLOCKED_S + 2.0 * config.vehicle.lag
+        turning: float = math.pi / config.vehicle.yaw_rate if config.vehicle.dims == 2 else 0.0  # s, on the spot
+        self._patience: float = BLOCKED_S + 2.0 * config.vehicle.lag + turning
         self._place: Vector = (math.inf, 0.0, 0.0)  # m, where the setpoint last made progress
         self._wanted: Vector = (0.0, 0.0, 0.0)  # m, integral of the preferred velocity since then
         self._time = 0.0  # s for which it has wanted to move since then

@@ -82,7 +82,9 @@ class StallMonitor:
         self._pause: int = round(PAUSE_S * config.rate)
         patience = _PATIENCE_S + 3.0 * vehicle.lag + speed / vehicle.braking
         # a stalled vehicle holds its setpoint back, which limits the command
-        least = min(_LEAST_SPEED, 0.5 * vehicle.gain * LEASH * vehicle.tracking, GENTLE * speed)
+        least = min(
+            _LEAST_SPEED, 0.5 * vehicle.gain * LEASH * min(vehicle.tracking, vehicle.creep_reach), GENTLE * speed
+        )
         self._forward = _Axis(least, patience, config.period)
         self._yaw = _Axis(min(_LEAST_TURN, 0.5 * vehicle.yaw_rate), patience, config.period)
         self._length: float = _LEG + 2.0 * vehicle.stopping(speed) + vehicle.uncertainty

@@ -13,12 +13,14 @@ from rich.progress import BarColumn, Progress, TextColumn, track
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.monitor import Monitor
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.simulation.record import TickRecord
 
 _REFRESH_S = 0.2  # s of wall time between updates, so that the display does not slow the run
 _BAR = 8  # characters
 _QUIET_S = 10.0  # s of simulated time between lines when the output is not a terminal
 _MANY = 100  # without a terminal, a sweep of at least this many runs prints a line every 10 %
+_COUNTED = (Reason.BLOCKED, Reason.WAITING, Reason.ARRIVED)  # the most urgent first
 _Run = TypeVar("_Run")
 
 
@@ -43,6 +45,7 @@ class ProgressLine:
         self._start: float | None = None  # wall time of the first tick in s; start-up is excluded from the speed
         self._shown = 0.0  # s of wall time at the last update
         self._printed = 0.0  # s of simulated time at the last line
+        self._reasons: dict[int, Reason] = {}  # the last of each robot; over DDS only some ticks have a status
         self._bar = Progress(
             BarColumn(_BAR),
             TextColumn("{task.fields[text]}"),
@@ -70,6 +73,7 @@ class ProgressLine:
 
     def record(self, record: TickRecord) -> None:
         """Update the display if an update is due."""
+        self._reasons.update((robot, each.reason) for robot, each in enumerate(record.status) if each is not None)
         if self._start is None:
             self._start = time.monotonic()
         if self._console.is_terminal:
@@ -86,17 +90,24 @@ class ProgressLine:
         """Wall time since the first tick, s."""
         return 0.0 if self._start is None else time.monotonic() - self._start
 
+    def _counts(self, record: TickRecord) -> list[tuple[int, str]]:
+        """Return how many living robots are blocked, wait and have arrived, without the zeros."""
+        reasons = [reason for robot, reason in self._reasons.items() if record.alive[robot]]
+        return [(reasons.count(each), each.value) for each in _COUNTED if each in reasons]
+
     def _short(self, record: TickRecord) -> str:
         """Return a summary that fits next to the bar in 80 columns, even for one hour with 100 robots."""
         self._monitor.settle()
         speed, apart = record.time / max(self.elapsed, 1e-9), self._monitor.separation.worst.value
         lambda2 = self._monitor.series.lambda2[-1] if self._monitor.series.lambda2 else 0.0
+        counts = self._counts(record) if record.alive.all() else []  # there is space for one count
+        count, word = counts[0] if counts else (int(record.alive.sum()), "alive")
         parts = [
             f"{record.time:.0f} of {self._duration:g} s",
             f"{speed:.1f}x speed",
             f"lambda2 {lambda2:.2f}",
             *([f"apart {apart:.2f} m"] if math.isfinite(apart) else []),  # infinite at the start, or with one robot
-            f"{int(record.alive.sum())} alive",
+            f"{count} {word}",
         ]
         return ", ".join(parts)
 
@@ -107,4 +118,4 @@ class ProgressLine:
         return (
             f"{record.time:5.1f} of {self._duration:g} s   {speed:4.1f} x real time   lambda2 {lambda2:5.2f}   "
             f"smallest separation {self._monitor.separation.worst.value:5.2f} m   alive {int(record.alive.sum())}"
-        )
+        ) + "".join(f"   {word} {count}" for count, word in self._counts(record))

@@ -2,20 +2,52 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 import numpy as np
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry, Status
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 RATE = 20
+Place = tuple[float, float]
+
+
+def world(
+    vehicle: str,
+    trips: Mapping[Place, Place],
+    walls: Sequence[object] = (),
+    localisation: float = 0.0,
+    meeting: Place | None = None,
+    *,
+    radio: float = 30.0,
+) -> Scenario:
+    """Return a world of robots r0, r1, ... that go from start to goal, or gather at a `meeting` point."""
+    robots = ", ".join(f"{{name: r{i}, vehicle: base, position_m: {list(start)}}}" for i, start in enumerate(trips))
+    goals = ", ".join(f"r{i}: {list(goal)}" for i, goal in enumerate(trips.values()))
+    mission = (
+        f"behaviour: rendezvous, goal_m: {list(meeting)}" if meeting else f"behaviour: go_to, goals_m: {{{goals}}}"
+    )
+    text = f"""
+file_version: 1
+name: recovery
+duration_s: 600
+bounds_m: [[-7, -5], [9, 5]]
+radio: {{range_m: {radio}}}
+obstacles: [{", ".join(f"{{polygon_m: {wall}}}" for wall in walls)}]
+vehicles: {{base: {{kind: rover, like: {vehicle}, localisation_m: [{localisation}, 0]}}}}
+robots: [{robots}]
+mission: {{{mission}}}
+"""
+    return parse(text, "recovery")
 
 
 class Rig:
@@ -35,6 +67,10 @@ class Rig:
     def places(self) -> np.ndarray:
         """The true positions, (n, 2) m."""
         return self.world.truth().position[:, :2]
+
+    @property
+    def arrived(self) -> bool:
+        return all(status.reason is Reason.ARRIVED for status in self.statuses[-1])
 
     def run(self, seconds: float, until: Callable[[], bool] = lambda: False) -> bool:
         """Run for some time, or until a condition holds; return whether it does."""

@@ -165,6 +165,7 @@ def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
     *others, fifth = drive([*map(Agent, row(4)), Agent(row(5)[4])], 300)
     assert min(status.reference[0] for status in others) > 10.0
     assert fifth.reference[0] <= 0.5  # the first steps: 0.5 s at 1 m/s
+    assert fifth.reason.value == "not_acknowledged"
     assert "the world files or the keys may differ" in fifth.mode
 
 

@@ -27,6 +27,7 @@ from swarm_consensus.robot.state import (
     Value,
     VelocityCommand,
 )
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.ros.conversions import (
     charge_from_ros,
     charge_to_ros,
@@ -373,3 +374,22 @@ def test_a_charge_keeps_its_32_bits(charge: float) -> None:
 @pytest.mark.parametrize("percentage", [*BROKEN, -0.01, 1.5])
 def test_a_charge_that_is_no_share_is_none(percentage: float) -> None:
     assert charge_from_ros(BatteryState(percentage=percentage)) is None
+
+
+@pytest.mark.parametrize(
+    ("reason", "detail", "text", "level"),
+    [
+        (Reason.ARRIVED, "", "arrived", DiagnosticStatus.OK),
+        (Reason.WAITING, "rover_2", "waiting for rover_2", DiagnosticStatus.OK),
+        (Reason.BLOCKED, "link rover_2", "blocked by link rover_2", DiagnosticStatus.WARN),
+    ],
+)
+def test_status_message_says_arrived_waiting_or_blocked(reason: Reason, detail: str, text: str, level: bytes) -> None:
+    zero = np.zeros(3)
+    message = status_to_ros(
+        Status("moving", zero, zero, zero, (), (), (), 0, reason=reason, detail=detail), 0, RATE, "a"
+    )
+    assert (message.status[0].message, message.status[0].level) == (text, level)
+    read = status_from_ros(message)
+    assert read is not None
+    assert (read.mode, read.reason, read.detail) == ("moving", reason, detail)

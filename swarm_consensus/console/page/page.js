@@ -9,6 +9,7 @@ const LOW = 0.15; // state of charge below which a warning is shown
 // Values of `LifeState` and `Reason` in robot/states.py.
 const ALARM_STATES = ["pilot", "failsafe"], ALARM_REASONS = ["low_battery", "gnss"];
 const PARKED = ["ready", "landed"], UNREADY = ["booting", "preflight"];
+const MISSION_REASONS = ["arrived", "waiting"];
 const ROUTINE_REASONS = ["", "ordered_down", "disarmed", "vehicle"]; // expected during take-off, return and landing
 const get = (id) => document.getElementById(id);
 const make = (name, text, kind) => {
@@ -180,7 +181,7 @@ function condition(robot, i) {
   if (ALARM_STATES.includes(state) || ALARM_REASONS.includes(reason)) return [3, text, "warn"];
   // Robots of version 0.2 always read as in_swarm without a reason, so only their text shows a hold.
   const held = state === "in_swarm" ? reason || !moving : !PARKED.includes(state) && !ROUTINE_REASONS.includes(reason);
-  if (held || UNREADY.includes(state)) return [2, text, "warn"];
+  if ((held && !MISSION_REASONS.includes(reason)) || UNREADY.includes(state)) return [2, text, "warn"];
   if (robot.charge !== null && robot.charge < LOW) return [2, "battery is low", "warn"];
   if (state !== "in_swarm") return [0, text, ""];
   return robot.why ? [1, text, ""] : [0, text, "good"];
