@@ -131,8 +131,8 @@ def _add_run(parser: argparse.ArgumentParser) -> None:
 
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), a "
-        "GeoJSON file, or the geofence of a QGroundControl plan."
+        "Create a world file with a geofence, obstacles and a few rovers from a Nav2 map (its YAML file), "
+        "GeoJSON, KML, KMZ, or a geofence of QGroundControl or Mission Planner."
     )
     parser.add_argument("map", metavar="FILE", help="map file")
     parser.add_argument(
@@ -144,6 +144,12 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "--origin", type=float, nargs=2, metavar=("LAT", "LON"), help="world origin, degrees (default: the plan's home)"
+    )
+    parser.add_argument(
+        "--inside", type=float, nargs=2, metavar=("X", "Y"), help="a point of the site: metres, or degrees on its map"
+    )
+    parser.add_argument(
+        "--keep-out", "--keepout", action="append", default=[], metavar="FILE", help="YAML file of a Nav2 keep-out mask"
     )
     parser.add_argument("--out", metavar="FILE", help="write the world to this file instead of printing it")
     parser.set_defaults(command=_import)
@@ -290,7 +296,8 @@ def _import(args: argparse.Namespace) -> int:
     if out is not None and out.exists():
         raise InputError([f"--out {out}: exists; name another file"])
     origin = None if args.origin is None else origin_at(*args.origin)
-    text, notes = imported(Path(args.map), args.tolerance, origin)
+    inside = None if args.inside is None else (args.inside[0], args.inside[1])
+    text, notes = imported(Path(args.map), args.tolerance, origin, inside, [Path(mask) for mask in args.keep_out])
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)

@@ -1,1 +1,1 @@
-"""Import existing maps (Nav2 maps, GeoJSON, QGroundControl plans) as world files."""
+"""Import existing maps (Nav2 maps, GeoJSON, KML, autopilot geofences) as world files."""

@@ -1,85 +1,61 @@
-"""Import a Nav2 occupancy map: an image and a YAML file with its resolution and origin."""
+"""Turn the free cells of a Nav2 map into a site: one connected area, with everything else solid."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated, Any, Literal
 
-import msgspec
 import numpy as np
 import shapely
-from msgspec import Meta, inspect
-from numpy.typing import NDArray
-from PIL import Image, UnidentifiedImageError
-from shapely import affinity
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.maps.outlines import Outline, shrunk
-from swarm_consensus.scenario.reading.form import problems
+from swarm_consensus.maps.limits import SHAPES, at_most
+from swarm_consensus.maps.occupancy import Cells
+from swarm_consensus.maps.outlines import GRID, Barrier, Outline, Place, chosen, cut_off, grown, polygons_of, shrunk
 
 AROUND = 0.5  # m, solid border around the map, so that its outer walls become obstacles too
-_UNKNOWN = 100  # in raw mode, brighter pixels are unknown
-_GREY = 205  # unknown in trinary mode, although Nav2's default free_thresh of 0.25 would classify it as free
-_Share = Annotated[float, Meta(ge=0, le=1)]
+_ROOM = 10.0  # m², least area around [0, 0] that is taken for the inside of a building
+_BORDER = 0.9  # share of the image's border along which the outside of a building runs
 
 
-class _Plan(msgspec.Struct):
-    """The keys of the map's YAML file that the import uses."""
+def floor_plan(free: Cells, masks: Sequence[Cells], path: Path, tolerance: float, inside: Place | None) -> Outline:
+    """Return the free area at `inside`, by default the largest one, with the masks as keep-out zones.
 
-    image: str
-    resolution: Annotated[float, Meta(gt=0)]  # m per pixel
-    origin: list[float]  # x, y and yaw of the lower left corner, m and rad
-    negate: Any = 0
-    occupied_thresh: _Share = 0.65
-    free_thresh: _Share = 0.25
-    mode: Literal["trinary", "scale", "raw"] = "trinary"
-
-
-def read_plan(content: dict[str, Any], path: Path, tolerance: float) -> Outline:
-    """Return the outline of the largest connected free area of a map; everything else is solid.
-
-    Raises `InputError` if the map or its image cannot be read, or has no free space.
+    Raises `InputError` if there is no such area.
     """
-    known = {key: value for key, value in content.items() if key in _Plan.__struct_fields__}
-    found = [f"{path}: {problem}" for problem in problems(known, inspect.type_info(_Plan), "")]
-    if not found and len(known["origin"]) not in (2, 3):
-        found = [f"{path}: origin has {len(known['origin'])} numbers, must have 3: x, y and yaw"]
-    if found:
-        raise InputError(found)
-    plan = msgspec.convert(known, _Plan)
-    x, y, yaw = (*plan.origin, 0.0)[:3]
-    free = _outline(_free(plan, path.parent / plan.image, path))
-    free = affinity.affine_transform(free, [plan.resolution, 0.0, 0.0, plan.resolution, x, y])
-    free = affinity.rotate(free, yaw, origin=(x, y), use_radians=True)
-    interior = shrunk(free, tolerance)
-    if interior.is_empty:
-        raise InputError([f"{path}: {plan.image} has no free space at {plan.resolution:g} m per pixel"])
+    notes = [note for cells in (free, *masks) for note in cells.notes]
+    if not free.areas:
+        raise InputError([f"{path}: its image has no free space; check negate and free_thresh"])
+    if inside is None and _is_outside(free.areas[0], free.frame):
+        words = "the largest free area reaches the image's border all around, so it includes any building's outside"
+        if any(area.area >= _ROOM and shapely.contains_xy(area, 0.0, 0.0) for area in free.areas):
+            inside = (0.0, 0.0)
+            words += "; the rovers start near [0, 0], where mapping starts"
+        notes.append(f"{words}; to start elsewhere, pass --inside X Y")
+    area, others = chosen(free.areas, inside)
+    if inside is not None and not shapely.intersects_xy(area, *inside):
+        x, y = shapely.shortest_line(area, shapely.Point(inside)).coords[0]
+        where = f"the nearest is at [{x:.2f}, {y:.2f}], in metres in the map's frame"
+        raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: is not in the free space of {path}; {where}"])
+    shell, *holes = shapely.polygons(shapely.get_rings(area))
+    at_most(len(holes), SHAPES, "separate obstacles", path, "remove speckles from the image, or crop it")
+    parts = polygons_of(shrunk(shell, tolerance).difference(grown(shapely.GeometryCollection(holes), tolerance)))
+    if not parts:
+        raise InputError([f"{path}: its image has no free space wider than --tolerance, {tolerance:g} m"])
+    interior, behind_gaps = chosen(parts, inside)
+    notes += cut_off([*others, *behind_gaps], "are solid")
     fence = shapely.box(*np.add(interior.bounds, (-AROUND, -AROUND, AROUND, AROUND)).tolist())
-    lost = sum(part.area for part in shapely.get_parts(free) if not part.intersects(interior))
-    notes = (f"{lost:.0f} m² of free space are cut off from the largest area, and are solid",) if lost >= 1.0 else ()
-    return Outline(fence, fence.difference(interior), notes=notes)
+    barriers = [Barrier(fence.difference(interior))]
+    for number, mask in enumerate(masks, 1):
+        at_most(len(mask.areas), SHAPES, f"zones in keep-out mask {number}", path)
+        zones = polygons_of(shapely.MultiPolygon(mask.areas).intersection(interior))  # masks often repeat the walls
+        if zones:
+            barriers.append(Barrier(grown(shapely.GeometryCollection(zones), tolerance), keep_out=True))
+        else:
+            notes.append(f"keep-out mask {number} marks no free space of the site; check its origin and negate")
+    return Outline(fence, barriers, notes, inside)
 
 
-def _free(plan: _Plan, image_path: Path, path: Path) -> NDArray[np.bool_]:
-    """Return the mask of pixels that are known to be free, bottom row first."""
-    try:
-        with Image.open(image_path) as image:
-            opaque = np.asarray(image.convert("RGBA"))[::-1, :, 3] == 255
-            lightness = np.asarray(image.convert("RGB"), dtype=float)[::-1].mean(axis=-1)
-    except FileNotFoundError:
-        raise InputError([f"{path}: image is '{plan.image}', and there is no {image_path}"]) from None
-    except (UnidentifiedImageError, Image.DecompressionBombError, OSError) as error:
-        raise InputError([f"{path}: image is '{plan.image}', which can't be read: {error}"]) from None
-    if plan.mode == "raw":
-        return np.asarray(lightness <= _UNKNOWN * plan.free_thresh)
-    occupied = lightness / 255.0 if plan.negate else 1.0 - lightness / 255.0
-    known = opaque & (lightness != _GREY) if plan.mode == "trinary" else opaque
-    return np.asarray((occupied < plan.free_thresh) & known)
-
-
-def _outline(pixels: NDArray[np.bool_]) -> shapely.Geometry:
-    """Return the union of the set pixels as unit squares, the first at [0, 0]."""
-    edges = np.diff(np.pad(pixels, ((0, 0), (1, 1))).astype(np.int8), axis=1)
-    row, begins = np.nonzero(edges == 1)
-    _, ends = np.nonzero(edges == -1)
-    return shapely.union_all(shapely.box(begins, row, ends, row + 1))
+def _is_outside(area: shapely.Polygon, frame: shapely.Polygon) -> bool:
+    """Return whether a free area runs along nearly the whole border of the image."""
+    return bool(area.exterior.intersection(frame.exterior.buffer(GRID)).length >= _BORDER * frame.length)

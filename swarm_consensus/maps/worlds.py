@@ -2,65 +2,104 @@
 
 from __future__ import annotations
 
-import json
 import math
 import re
+from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any
 
 import shapely
 from msgspec import inspect
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.maps.floor_plan import read_plan
-from swarm_consensus.maps.geographic import read_fence, read_geojson
-from swarm_consensus.maps.outlines import Outline, without_holes
+from swarm_consensus.maps.features import Features
+from swarm_consensus.maps.floor_plan import floor_plan
+from swarm_consensus.maps.formats import read_map
+from swarm_consensus.maps.geographic import geographic
+from swarm_consensus.maps.limits import at_most
+from swarm_consensus.maps.occupancy import Cells, read_cells
+from swarm_consensus.maps.outlines import (
+    GRID,
+    NARROW,
+    Barrier,
+    Outline,
+    Place,
+    chosen,
+    cut_off,
+    polygons_of,
+    widest,
+    without_holes,
+)
 from swarm_consensus.scenario import Expect, Obstacle, Radio, Robot, Scenario, Spawn
+from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.scenario.limits import CORNERS, OBSTACLES
 from swarm_consensus.scenario.reading.form import problems
 from swarm_consensus.scenario.reading.loading import dump, parse
-from swarm_consensus.scenario.reading.text import read
 from swarm_consensus.scenario.vehicles import Origin
 
-WALLS = 0.4  # m, clearance between a rover and the walls
 ROOMY = 1.2  # m, free radius that a group of rovers needs; with less, one rover is placed
 SPACING = 0.8  # m, between rovers at the start
+NEAR = (3.0, 15.0)  # m, distances from a given point within which a start is sought, before the whole area
 
 
-def imported(path: Path, tolerance: float, origin: Origin | None = None) -> tuple[str, tuple[str, ...]]:
-    """Return the text of a world file for a map, and warnings for the user.
+def imported(
+    path: Path,
+    tolerance: float,
+    origin: Origin | None = None,
+    inside: Place | None = None,
+    keep_out: Sequence[Path] = (),
+) -> tuple[str, tuple[str, ...]]:
+    """Return the text of a world file for a map, and notes on all that the import left out or had to assume.
 
     Parameters
     ----------
     path
-        The YAML file of a Nav2 map, a GeoJSON file, or a QGroundControl plan.
+        A map in one of the formats of docs/maps.md.
     tolerance
         How far simplification may move walls and geofence, m. The free area only shrinks.
     origin
         Geographic position of the world origin. None selects the plan's home position, or the map's centre.
+    inside
+        A point that belongs to the site: m in the world frame or, for a map in degrees, longitude and latitude.
+    keep_out
+        The YAML files of Nav2 keep-out masks.
 
     Raises
     ------
     InputError
-        If the format is not supported, or the free area is too narrow for a rover.
+        If the format is not supported, the map exceeds a limit, or the free area is too narrow for a rover.
     """
-    site = _site(path, tolerance, origin)
-    free_area = site.fence.difference(site.solid)
-    name = re.sub(r"\W+", "_", path.stem).strip("_") or "site"
+    if inside is not None and not all(abs(number) <= LARGEST for number in inside):
+        raise InputError([f"--inside {inside[0]:g} {inside[1]:g}: must be two numbers within ±{LARGEST:,.0f}"])
+    site = _site(path, tolerance, origin, inside, keep_out)
+    obstacles = [obstacle for barrier in site.barriers for obstacle in _obstacles(barrier)]
+    corners = len(site.fence.exterior.coords) + sum(len(obstacle.polygon_m) for obstacle in obstacles)
+    at_most(len(obstacles), OBSTACLES, "obstacles", path)
+    at_most(corners, CORNERS, "corners after simplification", path, "raise --tolerance, or cut the map to your site")
+    free = polygons_of(site.fence.difference(shapely.union_all([barrier.shape for barrier in site.barriers])))
+    if not free:
+        raise InputError([f"{path}: obstacles and zones cover the whole geofence"])
+    start, others = chosen(free, site.inside)
+    notes = [*site.notes, *cut_off(others, "the rovers cannot reach them")]
+    if inside is not None and not start.dwithin(shapely.Point(site.inside), 2.0 * tolerance):
+        notes.append("--inside is in an obstacle or a zone, so the rovers start in the nearest free area")
+    unknown = sum(not obstacle.fly_over for obstacle in obstacles)
+    if unknown:
+        repair = "to let drones cross one, set its height_m and delete its fly_over"
+        notes.append(f"obstacles of unknown height are never overflown ({unknown:,}); {repair}")
     scenario = Scenario(
         file_version=1,
-        name=name,
-        bounds_m=_corners(site.fence),
-        # Maps have no heights. The default height equals the default flight ceiling, so walls cannot be overflown.
-        obstacles=[Obstacle(polygon_m=_corners(wall)) for wall in without_holes(site.solid)],
+        name=re.sub(r"\W+", "_", path.stem).strip("_") or "site",
+        bounds_m=_corners(polygons_of(shapely.set_precision(site.fence, GRID))[0]),
+        obstacles=obstacles,
         radio=Radio(range_m=20.0),
-        robots=[_robots(free_area, path)],
-        expect=Expect(connected=True, contacts=0),
+        robots=[_robots(start, site.inside, path)],
+        expect=Expect(connected=True, contacts=0, inside_fence=True),
         duration_s=30.0,
         origin=site.origin,
     )
     text = dump(scenario)
     parse(text, str(path))
-    return text, site.notes
+    return text, tuple(notes)
 
 
 def origin_at(latitude: float, longitude: float) -> Origin:
@@ -72,48 +111,48 @@ def origin_at(latitude: float, longitude: float) -> Origin:
     return Origin(**given)
 
 
-def _site(path: Path, tolerance: float, origin: Origin | None) -> Outline:
-    """Detect the format of a map and read it."""
-    content = _content(path)
-    if isinstance(content, dict):
-        if content.get("fileType") == "Plan":
-            return read_fence(content, path, tolerance, origin)
-        if isinstance(content.get("type"), str):
-            return read_geojson(content, path, tolerance, origin)
-        if "image" in content or "resolution" in content:
-            if origin is not None:
-                raise InputError([f"{path}: --origin is for maps in degrees, and this is a floor plan in metres"])
-            return read_plan(content, path, tolerance)
-    raise InputError([f"{path}: must be the YAML file of a Nav2 map, a GeoJSON file, or a QGroundControl plan"])
+def _site(path: Path, tolerance: float, origin: Origin | None, inside: Place | None, masks: Sequence[Path]) -> Outline:
+    content = read_map(path)
+    if isinstance(content, Features):
+        if masks:
+            raise InputError([f"{path}: --keep-out is for Nav2 maps, and this is a map in degrees"])
+        return geographic(content, tolerance, origin, inside)
+    if origin is not None:
+        raise InputError([f"{path}: --origin is for maps in degrees, and this is a floor plan in metres"])
+    return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
 
 
-def _content(path: Path) -> Any:
-    """Parse a JSON or YAML file."""
-    try:
-        text = path.read_text(encoding="utf-8-sig")
-    except UnicodeDecodeError:
-        words = "is not a text file; for a map image, pass its YAML file"
-        raise InputError([f"{path}: {words}"]) from None
-    if not text.lstrip().startswith("{"):
-        return read(text, str(path))[0]
-    try:
-        return json.loads(text)
-    except (json.JSONDecodeError, RecursionError) as error:
-        raise InputError([f"{path}: can't be read as JSON: {error}"]) from None
+def _mask(path: Path) -> Cells:
+    content = read_map(path)
+    if isinstance(content, Features):
+        raise InputError([f"--keep-out {path}: is a map in degrees, must be the YAML file of a Nav2 mask"])
+    return read_cells(content, path, keep_out=True)
+
+
+def _obstacles(barrier: Barrier) -> Iterator[Obstacle]:
+    for corners in map(_corners, without_holes(barrier.shape)):
+        if barrier.keep_out:
+            yield Obstacle(polygon_m=corners, keep_out=True)
+        elif barrier.height is None:
+            yield Obstacle(polygon_m=corners, fly_over=False)
+        else:
+            yield Obstacle(polygon_m=corners, height_m=barrier.height)
 
 
 def _corners(shape: shapely.Polygon) -> list[list[float]]:
-    return [[round(x, 3), round(y, 3)] for x, y in shape.exterior.coords[:-1]]
+    return [[round(x, 3), round(y, 3)] for x, y in shapely.get_coordinates(shape.exterior)[:-1].tolist()]
 
 
-def _robots(free_area: shapely.Geometry, path: Path) -> Robot:
-    """Place three rovers in the widest free area, or one rover if that area is small."""
-    widest = max(shapely.get_parts(free_area), key=shapely.area)
-    circle = shapely.maximum_inscribed_circle(widest, tolerance=0.05)
-    x, y = circle.coords[0]
-    free = circle.length - WALLS
+def _robots(area: shapely.Polygon, near: Place | None, path: Path) -> Robot:
+    """Place three rovers in the widest part of a free area, or one rover if that part is small."""
+    nearby = [] if near is None else [polygons_of(area.intersection(shapely.Point(near).buffer(r))) for r in NEAR]
+    for part in [*(chosen(parts, near)[0] for parts in nearby if parts), area]:
+        (x, y), radius = widest(part)
+        if radius > 0.5 * NARROW:
+            break
+    free = radius - 0.5 * NARROW
     if free <= 0.0:
-        raise InputError([f"{path}: no free area is {2.0 * WALLS:g} m wide, which a rover needs"])
+        raise InputError([f"{path}: the free area is nowhere {NARROW:g} m wide, which a rover needs; try --inside X Y"])
     if free < ROOMY:
         return Robot(name="rover", vehicle="rover", position_m=[round(x, 3), round(y, 3)])
     half = min(free / math.sqrt(2.0), 3.0)

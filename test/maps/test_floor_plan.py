@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import pytest
@@ -13,6 +15,7 @@ from hypothesis.extra.numpy import arrays
 from PIL import Image
 
 from swarm_consensus.errors import InputError
+from swarm_consensus.maps.occupancy import read_cells
 from swarm_consensus.maps.outlines import grown, shrunk, without_holes
 from swarm_consensus.maps.worlds import imported
 from swarm_consensus.motion.planning.path_planner import planner_for
@@ -99,8 +102,9 @@ def test_simplification_is_conservative(pixels: np.ndarray, tolerance: float) ->
         ({"image": "other.pgm"}, "image is 'other.pgm', and there is no"),
         ({"image": "plan.yaml"}, "image is 'plan.yaml', which can't be read"),
         ({"origin": [1]}, "origin has 1 numbers, must have 3"),
+        ({"negate": "perhaps"}, "negate is 'perhaps', must be true or false"),
         ({"mode": "trinry"}, "mode is 'trinry'"),
-        ({"negate": 1}, "plan.pgm has no free space"),
+        ({"negate": 1}, "its image has no free space"),
     ],
 )
 def test_invalid_map_is_reported(tmp_path: Path, changes: dict[str, object], words: str) -> None:
@@ -109,3 +113,102 @@ def test_invalid_map_is_reported(tmp_path: Path, changes: dict[str, object], wor
         imported(path, 0.1)
     assert words in str(caught.value)
     assert str(path) in str(caught.value)
+
+
+@given(pixels=arrays(bool, (7, 9), elements=st.booleans()))
+def test_free_areas_are_exactly_the_free_pixels(tmp_path_factory: pytest.TempPathFactory, pixels: np.ndarray) -> None:
+    folder = tmp_path_factory.getbasetemp()
+    Image.fromarray(pixels[::-1]).save(folder / "bits.png")
+    areas = read_cells({"image": "bits.png", "resolution": 1, "origin": [0, 0, 0]}, folder / "bits.yaml").areas
+    rows, columns = np.nonzero(pixels)
+    expected = shapely.union_all(shapely.box(columns, rows, columns + 1, rows + 1))
+    assert shapely.is_valid(areas).all()
+    assert shapely.union_all(areas).symmetric_difference(expected).area == 0.0
+
+
+@pytest.mark.parametrize("height", [399, 400, 401])  # a strip has 200,000 / 1,000 = 200 rows
+def test_an_image_of_several_strips_has_no_seams(tmp_path: Path, height: int) -> None:
+    pixels = np.full((height, 1000), FREE)
+    pixels[190:200, 10:20] = pixels[200:210, 30:40] = pixels[195:205, 50:60] = WALL
+    _saved(tmp_path, pixels)
+    (area,) = read_cells({"image": "plan.pgm", "resolution": 1, "origin": [0, 0, 0]}, tmp_path / "plan.yaml").areas
+    assert (area.area, len(area.interiors)) == (height * 1000 - 300, 3)
+
+
+def _grey(pixels: np.ndarray) -> Image.Image:
+    return Image.fromarray(pixels.astype(np.uint8))
+
+
+def _clear(pixels: np.ndarray) -> Image.Image:
+    """Draw all that is not free as transparent white."""
+    return Image.merge("LA", [_grey(np.full_like(pixels, 255)), _grey(np.where(pixels == FREE, 255, 0))])
+
+
+@pytest.mark.parametrize(
+    ("name", "draw", "keys"),
+    [
+        ("a.png", lambda p: Image.fromarray((p * 257).astype(np.uint16)), {}),
+        ("a.png", lambda p: Image.fromarray((p * 256).astype(np.uint16)), {}),
+        ("a.pgm", lambda p: Image.fromarray((p * 257).astype(np.int32)), {}),
+        ("a.tif", lambda p: Image.fromarray((p / 255).astype(np.float32)), {}),
+        ("a.png", lambda p: Image.fromarray(p == FREE), {}),
+        ("a.png", lambda p: _grey(p).convert("P"), {"mode": "TRINARY"}),
+        ("a.bmp", lambda p: _grey(p).convert("RGB"), {"negate": "false"}),
+        ("a.png", lambda p: _grey(p).convert("RGBA"), {"negate": "'0'"}),
+        ("a.png", _clear, {}),
+        ("a.png", _clear, {"mode": "Scale"}),
+        ("a.png", lambda p: _grey(255 - p), {"negate": "true", "free_thresh": 0.196}),
+        ("a.png", lambda p: _grey(np.select([p == FREE, p < UNKNOWN], [0, 100], 255)), {"mode": "RAW", "negate": 1}),
+    ],
+)
+def test_every_encoding_of_a_plan_gives_the_same_world(tmp_path: Path, name: str, draw: Any, keys: Any) -> None:
+    pixels = _two_rooms()
+    pixels[50:60, 30:40] = UNKNOWN
+    pixels[90:100, 130:140] = 60  # a grey wall
+    expected = imported(_saved(tmp_path, pixels), 0.1)[0]
+    draw(pixels).save(tmp_path / name)
+    assert imported(_saved(tmp_path, pixels, image=name, **keys), 0.1)[0] == expected
+
+
+def test_a_closed_room_is_noted_and_can_be_selected(tmp_path: Path) -> None:
+    pixels = _two_rooms()
+    pixels[60:84, 99:102] = WALL
+    path = _saved(tmp_path, pixels)
+    text, notes = imported(path, 0.1)
+    assert _room(parse(text, "plan")).bounds[2] < 0.0  # the western room is a pixel wider
+    option = re.search(r"--inside (\S+) (\S+) \(16 m²\)", " ".join(notes))
+    assert option is not None
+    other = parse(imported(path, 0.1, inside=(float(option[1]), float(option[2])))[0], "plan")
+    assert _room(other).bounds[0] > 0.0
+    with pytest.raises(InputError, match=r"--inside 0 0: is not in the free space .* nearest is at \[-0.05, 0.00\]"):
+        imported(path, 0.1, inside=(0.0, 0.0))
+
+
+@pytest.mark.parametrize("door", [False, True])
+def test_rovers_start_in_the_hall_and_not_on_the_paper_around_it(tmp_path: Path, door: bool) -> None:
+    pixels = np.full((600, 600), FREE)
+    pixels[240:360, 240:360] = WALL
+    pixels[242:358, 242 : 362 if door else 358] = FREE
+    text, notes = imported(_saved(tmp_path, pixels, origin=[-15, -15, 0]), 0.1)
+    spawn = parse(text, "plan").robots[0].spawn
+    assert spawn is not None
+    assert np.abs(spawn.polygon_m).max() < 3.0
+    assert any("outside" in note for note in notes)
+
+
+def test_a_mask_with_its_own_frame_becomes_a_keep_out_zone(tmp_path: Path) -> None:
+    (tmp_path / "mask").mkdir()
+    pixels = np.full((20, 20), FREE)
+    pixels[:10, :10], pixels[15:, 15:] = WALL, 128
+    mask = _saved(tmp_path / "mask", pixels, resolution=0.1, origin=[1, -1, 0], mode="scale")
+    text, notes = imported(_saved(tmp_path, _two_rooms()), 0.1, keep_out=[mask])
+    (zone,) = (each for each in parse(text, "plan").obstacles if each.keep_out)
+    assert shapely.Polygon(zone.polygon_m).bounds == pytest.approx((1.0, 0.0, 2.0, 1.0), abs=0.1)
+    assert any("25 pixels are unknown or have a cost below lethal" in note for note in notes)
+
+
+def test_a_mask_that_only_repeats_the_walls_is_noted(tmp_path: Path) -> None:
+    path = _saved(tmp_path, _two_rooms())
+    text, notes = imported(path, 0.1, keep_out=[path])
+    assert "keep_out" not in text
+    assert any("marks no free space" in note for note in notes)

@@ -1,0 +1,193 @@
+"""Read the cells of a Nav2 map or mask as Nav2's map server does (nav2_map_server, map_io.cpp)."""
+
+from __future__ import annotations
+
+import warnings
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Annotated, Any, Literal, NamedTuple
+
+import msgspec
+import numpy as np
+import shapely
+from msgspec import Meta, inspect
+from numpy.typing import NDArray
+from PIL import Image, UnidentifiedImageError
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import InputError
+from swarm_consensus.maps.limits import CORNERS, PIXELS, at_most
+from swarm_consensus.scenario.basics import Number, Share
+from swarm_consensus.scenario.reading.form import problems, spell
+
+Mask = NDArray[np.bool_]
+_Rule = Callable[[Array, Array | float], tuple[Mask, dict[str, Mask]]]  # `_free` or `_forbidden`
+
+_FORMATS = ("PNG", "PPM", "BMP", "JPEG", "TIFF", "GIF", "WEBP", "TGA")  # of others, some start external programs
+_WHITE = 255.0
+_LETHAL = 100  # in raw mode, the value of an occupied cell; brighter pixels are unknown
+_GREY = 205  # unknown in trinary mode, although Nav2's default free_thresh of 0.25 would classify it as free
+_STRIP = 200_000  # pixels classified at once, so that a large image needs little more memory than its pixels
+_TRUTH = {"true": True, "y": True, "yes": True, "on": True, "false": False, "n": False, "no": False, "off": False}
+_SMALLER = "crop the image, or lower its resolution"
+
+
+class _Plan(msgspec.Struct):
+    """The keys of the map's YAML file that the import uses."""
+
+    image: str
+    resolution: Annotated[float, Meta(gt=0, le=100)]  # m per pixel
+    origin: list[Number]  # x, y and yaw of the lower left corner, m and rad
+    negate: bool = False
+    occupied_thresh: Share = 0.65
+    free_thresh: Share = 0.25
+    mode: Literal["trinary", "scale", "raw"] = "trinary"
+
+
+class Cells(NamedTuple):
+    """The free cells of a map, or the forbidden cells of a mask."""
+
+    areas: list[shapely.Polygon]  # m, connected areas, largest first
+    frame: shapely.Polygon  # m, the extent of the image
+    notes: list[str]
+
+
+def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -> Cells:
+    """Return the free areas of a map, or the occupied areas of a `keep_out` mask; else raise `InputError`."""
+    plan = _plan(content, path)
+    image = _image(plan, path)
+    width, height = image.size
+    rule = partial(_forbidden if keep_out else _free, plan)
+    marked = np.zeros((height + 2, width + 2), dtype=bool)  # top row first, with an unmarked rim
+    doubtful: Counter[str] = Counter()  # pixels by the note on them
+    corners, count, rows = [], 0, max(_STRIP // width, 1)
+    for top in range(0, height + 1, rows):
+        end = min(top + rows, height)
+        if top < end:
+            marked[top + 1 : end + 1, 1:-1], doubts = _classified(image.crop((0, top, width, end)), rule, path)
+            doubtful.update(doubts)
+        corners.append(_corners(marked[top : top + rows + 1]) + np.array([0, top]))
+        count += len(corners[-1])
+        at_most(count, CORNERS, "corners in the outlines of its image", path, f"remove speckles, {_SMALLER}")
+    x, y, yaw = (*plan.origin, 0.0)[:3]
+    axes = plan.resolution * np.array([[np.cos(yaw), np.sin(yaw)], [np.sin(yaw), -np.cos(yaw)]])
+    shapes = [shapely.box(0, 0, width, height), *_areas(np.concatenate(corners), marked)]
+    frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + (x, y))
+    notes = [f"{plan.image}: {pixels:,} pixels {note}" for note, pixels in doubtful.items() if pixels]
+    return Cells(sorted(areas, key=lambda area: -area.area), frame, notes)
+
+
+def _plan(content: dict[str, Any], path: Path) -> _Plan:
+    known = {key: value for key, value in content.items() if key in _Plan.__struct_fields__}
+    if isinstance(known.get("mode"), str):
+        known["mode"] = known["mode"].lower()
+    negate = known.get("negate", False)
+    if isinstance(negate, str):
+        negate = int(negate) if negate in ("0", "1") else _TRUTH.get(negate.lower(), negate)
+    known["negate"] = bool(negate) if isinstance(negate, int) else negate
+    found = [f"{path}: {problem}" for problem in problems(known, inspect.type_info(_Plan), "")]
+    if not found and len(known["origin"]) not in (2, 3):
+        found = [f"{path}: origin has {len(known['origin'])} numbers, must have 3: x, y and yaw"]
+    if found:
+        raise InputError(found)
+    return msgspec.convert(known, _Plan)
+
+
+def _image(plan: _Plan, path: Path) -> Image.Image:
+    """Load a map's image, after checking the size in its header."""
+    file = path.parent / plan.image
+    try:
+        with warnings.catch_warnings(), file.open("rb") as stream:
+            warnings.simplefilter("ignore", Image.DecompressionBombWarning)  # PIXELS is the limit
+            image = Image.open(stream, formats=_FORMATS)
+            at_most(image.width * image.height, PIXELS, "pixels", file, _SMALLER)
+            at_most(image.width, _STRIP, "pixels in a row", file, _SMALLER)
+            image.load()
+    except Image.DecompressionBombError:
+        at_most(PIXELS + 1, PIXELS, "pixels", file, _SMALLER)
+    except FileNotFoundError:
+        raise InputError([f"{path}: image is {spell(plan.image)}, and there is no {file}"]) from None
+    except UnidentifiedImageError:
+        raise InputError([f"{path}: image is '{plan.image}', which can't be read; save it as PGM or PNG"]) from None
+    except (OSError, ValueError, SyntaxError) as error:  # Pillow reports damaged files with all three
+        raise InputError([f"{path}: image is '{plan.image}', which can't be read: {error}"]) from None
+    return image
+
+
+def _classified(image: Image.Image, rule: _Rule, path: Path) -> tuple[Mask, dict[str, int]]:
+    """Return the pixels that a rule marks, and the number of pixels for each of its notes."""
+    if image.mode == "L" and not image.has_transparency_data:  # most maps: classify the 256 shades instead
+        marks, doubts = rule(np.arange(256.0), _WHITE)
+        pixels = np.array(image.histogram())
+        counts = {note: int(pixels[shades].sum()) for note, shades in doubts.items()}
+        return np.asarray(image.point(marks.astype(int).tolist())).view(bool), counts
+    marks, doubts = rule(*_channels(image, path))
+    return marks, {note: int(np.count_nonzero(where)) for note, where in doubts.items()}
+
+
+def _channels(image: Image.Image, path: Path) -> tuple[Array, Array | float]:
+    """Return the mean of each pixel's colours, and its opacity, both from 0 to 255."""
+    if image.mode.startswith(("I", "F")):  # Pillow's conversions clip these instead of scaling them
+        values, white = np.asarray(image), 1.0 if image.mode == "F" else 65535.0
+        if not ((values >= 0) & (values <= white)).all():
+            raise InputError([f"{path}: image has values outside 0 to {white:g}; save it with 8 or 16 bits"])
+        clear = image.info.get("transparency")
+        return values / (white / _WHITE), _WHITE if clear is None else np.where(values == clear, 0.0, _WHITE)
+    red, green, blue, alpha = (np.asarray(band, dtype=float) for band in image.convert("RGBA").split())
+    return (red + green + blue) / 3.0, alpha
+
+
+def _occupancy(plan: _Plan, lightness: Array) -> Array:
+    return lightness / _WHITE if plan.negate else 1.0 - lightness / _WHITE
+
+
+def _free(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mask, dict[str, Mask]]:
+    """Return the free pixels, and by reason those that are solid although their shade is free."""
+    if plan.mode == "raw":
+        return np.round(lightness) <= _LETHAL * plan.free_thresh, {}
+    light = _occupancy(plan, lightness) < min(plan.free_thresh, plan.occupied_thresh)
+    clear = light & (alpha < _WHITE)
+    if plan.mode == "trinary" and clear.any():  # Nav2 averages the opacity in
+        clear &= (alpha == 0) | (_occupancy(plan, (3.0 * lightness + alpha) / 4.0) >= plan.free_thresh)
+    grey = light & ~clear & (lightness > _GREY - 1) & (lightness < _GREY + 1) & (plan.mode == "trinary")
+    doubts = {
+        "are transparent, so they are unknown space, which is solid": clear,
+        f"have the grey of unknown space ({_GREY}), so they are solid although free_thresh admits them": grey,
+    }
+    return light & ~clear & ~grey, doubts
+
+
+def _forbidden(plan: _Plan, lightness: Array, alpha: Array | float) -> tuple[Mask, dict[str, Mask]]:
+    """Return the occupied pixels of a mask, and those that are neither free nor occupied."""
+    if plan.mode == "raw":
+        value = np.round(lightness)
+        occupied, free = value == _LETHAL, value == 0
+    else:
+        share = _occupancy(plan, lightness)
+        occupied = (share > plan.occupied_thresh) & (alpha > 0)
+        free = (share < plan.free_thresh) | (alpha == 0)
+    return occupied, {"are unknown or have a cost below lethal, and are not kept out of": ~occupied & ~free}
+
+
+def _corners(marked: Mask) -> NDArray[np.intp]:
+    """Return the points between pixels at which an outline turns, (k, 2) columns and rows.
+
+    A point at which two marked pixels touch diagonally occurs twice, since two outlines turn there.
+    """
+    steps = marked[:, 1:] != marked[:, :-1]
+    turns = np.flatnonzero(steps[1:] != steps[:-1])
+    touches = np.flatnonzero(steps[1:] & steps[:-1] & (marked[1:, 1:] != marked[:-1, 1:]))
+    rows, columns = np.divmod(np.concatenate([turns, touches, touches]), steps.shape[1])
+    return np.column_stack([columns, rows])
+
+
+def _areas(corners: NDArray[np.intp], marked: Mask) -> list[shapely.Polygon]:
+    """Return the marked areas, in pixels. Along each row and each column, successive corners pair up into edges."""
+    if not len(corners):
+        return []
+    ends = np.concatenate([corners[np.lexsort(keys)] for keys in (corners.T, corners.T[::-1])])
+    faces = shapely.get_parts(shapely.polygonize(shapely.linestrings(ends.reshape(-1, 2, 2).astype(float))))
+    columns, rows = shapely.get_coordinates(shapely.point_on_surface(faces)).astype(int).T
+    return list(faces[marked[rows + 1, columns + 1]])
