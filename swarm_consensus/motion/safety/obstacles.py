@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Final
 
 import numpy as np
@@ -37,20 +38,42 @@ def blocking_walls(walls: Sequence[Prism], altitude: float, clearance: float) ->
     return [wall for wall in walls if wall.height + clearance > altitude]
 
 
+class Decomposition:
+    """The convex `pieces` of polygons and of a wall around a geofence, with a spatial index.
+
+    `sources` gives the index of each piece's polygon, or the number of polygons for the geofence.
+    """
+
+    def __init__(self, polygons: Sequence[Array], fence: Array) -> None:
+        shapes: list[shapely.Geometry] = [Polygon(polygon) for polygon in polygons]
+        if len(fence):
+            inside = Polygon(fence)
+            shapes.append(inside.buffer(_RIM, join_style="mitre").difference(inside))
+        parts = [(piece, source) for source, shape in enumerate(shapes) for piece in convex_pieces(shape)]
+        self.pieces: list[Polygon] = [piece for piece, _ in parts]
+        self.sources: list[int] = [source for _, source in parts]
+        self.tree = STRtree(self.pieces)
+
+
+def decomposed(walls: Sequence[Prism], fence: Array) -> Decomposition:
+    """Return the decomposition of a map, shared by all robots of a process. `fence` is (m, 2) m, and may be empty."""
+    outlines = [fence, *[wall.polygon for wall in walls]]
+    return _decomposed(tuple([np.asarray(corners, dtype=float).tobytes() for corners in outlines]))
+
+
+@lru_cache(maxsize=8)
+def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
+    polygons = [np.frombuffer(corners).reshape(-1, 2) for corners in outlines]
+    return Decomposition(polygons[1:], polygons[0])
+
+
 class FreeSpace:
     """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty."""
 
     def __init__(self, obstacles: Sequence[Prism], fence: Array) -> None:
-        shapes = [
-            (Polygon(prism.polygon), prism.height, Limit("obstacle", name=f"obstacle {i + 1}"))
-            for i, prism in enumerate(obstacles)
-        ]
-        if len(fence):
-            inside = Polygon(fence)
-            shapes.append((inside.buffer(_RIM, join_style="mitre").difference(inside), np.inf, Limit("fence")))
-        parts = [(piece, height, source) for shape, height, source in shapes for piece in convex_pieces(shape)]
-        self._pieces = [WallPiece(_corners(piece), height, source) for piece, height, source in parts]
-        self._tree = STRtree([piece for piece, _, _ in parts])
+        self._map = decomposed(obstacles, fence)
+        self._heights: list[float] = [float(prism.height) for prism in obstacles]
+        self._pieces: dict[int, WallPiece] = {}  # created on first use; each robot has its own, since they hold state
         self._query = (0.0, 0.0, -1.0)  # x, y and radius of the last tree query, m
         self._near: list[WallPiece] = []
         self._free = (0.0, 0.0, 0.0, 0.0)  # centre and radius of a ball in which no constraint can be active, m
@@ -83,8 +106,19 @@ class FreeSpace:
         at_x, at_y, queried = self._query
         if norm(x - at_x, y - at_y) + reach > queried:
             self._query = (x, y, reach + _NEIGHBOURHOOD)
-            found = self._tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
-            self._near = [self._pieces[index] for index in sorted(found.tolist())]
+            found = self._map.tree.query(shapely.Point(x, y), predicate="dwithin", distance=self._query[2])
+            self._near = [self._piece(index) for index in sorted(found.tolist())]
+
+    def _piece(self, index: int) -> WallPiece:
+        piece = self._pieces.get(index)
+        if piece is None:
+            source, corners = self._map.sources[index], _corners(self._map.pieces[index])
+            if source < len(self._heights):
+                piece = WallPiece(corners, self._heights[source], Limit("obstacle", name=f"obstacle {source + 1}"))
+            else:
+                piece = WallPiece(corners, np.inf, Limit("fence"))
+            self._pieces[index] = piece
+        return piece
 
 
 def _corners(piece: Polygon) -> list[tuple[float, float]]:
@@ -95,7 +129,7 @@ def convex_pieces(shape: shapely.Geometry) -> list[Polygon]:
     """Decompose a shape into convex polygons, by constrained Delaunay triangulation unless it is convex."""
     if isinstance(shape, Polygon) and not shape.interiors and shape.convex_hull.equals(shape):
         return [shape]
-    return list(shapely.constrained_delaunay_triangles(shape).geoms)
+    return list(shapely.get_parts(shapely.constrained_delaunay_triangles(shape)))
 
 
 def fence_corners(bounds: Sequence[Sequence[float]]) -> Array:

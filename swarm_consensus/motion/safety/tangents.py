@@ -17,9 +17,10 @@ from dataclasses import dataclass
 
 import numpy as np
 import shapely
+from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, inner, length
-from swarm_consensus.motion.safety.obstacles import Prism, convex_pieces
+from swarm_consensus.motion.safety.obstacles import Prism, decomposed
 
 _POINT = 1e-12  # m, avoids division by zero
 
@@ -38,36 +39,40 @@ class Pieces:
 
 def pieces_of(walls: Sequence[Prism]) -> Pieces:
     """Decompose prisms into convex pieces."""
-    found = [(piece, wall.height) for wall in walls for piece in convex_pieces(shapely.Polygon(wall.polygon))]
-    rings = [_ring(piece) for piece, _ in found]
-    most = max(map(len, rings), default=3)
-    corners = np.array([np.concatenate((ring, np.repeat(ring[-1:], most - len(ring), 0))) for ring in rings])
-    corners = corners.reshape(-1, most, 2)
-    cones = [_cones(ring, most) for ring in rings]
+    found = decomposed(walls, np.zeros((0, 2)))
+    at, ring = _rings(found.pieces)
+    edge = at[_shifted(ring, 1)] - at
+    after = np.arctan2(-edge[:, 0], edge[:, 1])  # outward normal of the edge that leaves each corner
+    width = 0.5 * np.mod(after - after[_shifted(ring, -1)], 2.0 * math.pi)
+    counts = np.bincount(ring)[:, None]
+    padded = np.cumsum(counts, axis=0) - counts + np.minimum(np.arange(counts.max(initial=3)), counts - 1)
+    corners = at[padded]
     return Pieces(
         corners=corners,
-        cone=np.array([middle for middle, _ in cones]).reshape(-1, most),
-        width=np.array([width for _, width in cones]).reshape(-1, most),
-        heights=np.array([height for _, height in found]),
+        cone=(after - width)[padded],
+        width=width[padded],
+        heights=np.array([walls[source].height for source in found.sources]),
         low=corners.min(axis=1, initial=np.inf),
         high=corners.max(axis=1, initial=-np.inf),
     )
 
 
-def _ring(piece: shapely.Polygon) -> Array:
-    """Return the corners of a convex polygon counter-clockwise, without collinear ones."""
-    corners = np.array(shapely.get_coordinates(shapely.orient_polygons(piece.convex_hull, exterior_cw=False))[:-1])
-    before, after = corners - np.roll(corners, 1, axis=0), np.roll(corners, -1, axis=0) - corners
-    bend = before[:, 0] * after[:, 1] - before[:, 1] * after[:, 0]
-    return corners[bend > _POINT] if (bend > _POINT).sum() >= 3 else corners
+def _rings(pieces: Sequence[shapely.Polygon]) -> tuple[Array, NDArray[np.intp]]:
+    """Return the corners of convex polygons counter-clockwise, without collinear ones, and each one's polygon."""
+    hulls = shapely.orient_polygons(shapely.convex_hull(np.array(pieces, dtype=object)))
+    at, ring = shapely.get_coordinates(hulls, return_index=True)
+    kept = np.flatnonzero(ring[:-1] == ring[1:])  # a ring ends with its first point
+    at, ring = at[kept], ring[kept]
+    before, after = at - at[_shifted(ring, -1)], at[_shifted(ring, 1)] - at
+    bends = before[:, 0] * after[:, 1] - before[:, 1] * after[:, 0] > _POINT
+    bends |= np.bincount(ring, weights=bends)[ring] < 3
+    return at[bends], ring[bends]
 
 
-def _cones(ring: Array, most: int) -> tuple[Array, Array]:
-    edge = np.roll(ring, -1, axis=0) - ring
-    after = np.arctan2(-edge[:, 0], edge[:, 1])  # outward normal of the edge that leaves each corner
-    width = 0.5 * np.mod(after - np.roll(after, 1), 2.0 * math.pi)
-    padding = (0, most - len(ring))
-    return np.pad(after - width, padding, mode="edge"), np.pad(width, padding, mode="edge")
+def _shifted(ring: NDArray[np.intp], steps: int) -> NDArray[np.intp]:
+    """Return the index of the corner that is `steps` after each corner in its own ring."""
+    first, end = np.searchsorted(ring, ring), np.searchsorted(ring, ring, side="right")
+    return np.asarray(first + (np.arange(len(ring)) - first + steps) % (end - first))
 
 
 def nearest(points: Array, corners: Array) -> Array:

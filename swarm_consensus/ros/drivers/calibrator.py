@@ -10,7 +10,6 @@ Names are relative to the robot's namespace. The manoeuvres are in `swarm_consen
 
 from __future__ import annotations
 
-import math
 import time
 from collections.abc import Callable
 from typing import Any
@@ -32,7 +31,7 @@ from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, read_numbers
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.plan import Plan
-from swarm_consensus.vehicles.calibration.track import STALE_S, Reading
+from swarm_consensus.vehicles.calibration.track import STALE_S, Reading, StampClock
 
 RATE = 20  # Hz, the command rate of a robot
 WATCH_S = 0.5  # s, watchdog period
@@ -59,7 +58,7 @@ class Calibrator(Node):
         self._doing = ""
         self._reading: Reading | None = None  # received since the last step
         self._last = b""  # the last odometry message
-        self._least_age = math.inf  # s, of any stamped odometry at its arrival
+        self._stamps = StampClock()
         self.begun = False  # the driver has been found
         self._born = self._stepped = time.monotonic()
         self._coordinates = pack_texts(f"{plan.robot}/base_link")
@@ -92,15 +91,9 @@ class Calibrator(Node):
         self._last = data
 
     def _measured_at(self, stamp: int) -> float:
-        """Return the time of a stamp in ns on the clock of `_now`, s; the arrival time if it is 0.
-
-        The least age so far counts as an offset of the vehicle's clock. Early times would shorten the measured stops.
-        """
-        if not stamp:
-            return self._now()
+        """Return the time of a stamp in ns on the clock of `_now`, s; the arrival time if it is 0."""
         age = float(self.get_clock().now().nanoseconds - stamp) * 1e-9
-        self._least_age = min(self._least_age, age)
-        return self._now() - age + max(self._least_age, 0.0)
+        return self._stamps.measured_at(self._now(), age) if stamp else self._now()
 
     def _step(self) -> None:
         self._stepped = time.monotonic()

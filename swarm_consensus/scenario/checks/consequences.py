@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from swarm_consensus.robot.wall_margin import SPENT
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.models import ahead_at, fastest, model_of
 from swarm_consensus.scenario.placement import link_length, room, separation
@@ -28,5 +29,8 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             f"{name}: clearance from walls and the geofence is {clear:.2f} m, so a passage must be "
             f"{2.0 * clear:.2f} m wide"
         )
+        if model.on_axle and model.creep_reach < model.tracking:
+            wide = 2.0 * (clear + (model.tracking - model.creep_reach) / SPENT)
+            yield f"{name}: it slows to {model.creep_speed:.2f} m/s there; {model.speed:g} m/s need {wide:.2f} m"
         yield f"{name}: longest link between two of them is {link_length(scenario, model, model):.2f} m"
         yield f"{name}: after a failure it may come to rest up to {overrun:.2f} m from its last setpoint"

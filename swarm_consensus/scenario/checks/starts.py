@@ -14,6 +14,7 @@ from swarm_consensus.graph import components, cut_nodes
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.scenario import Obstacle, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
+from swarm_consensus.scenario.obstacle_index import ObstacleIndex
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.placement import (
     PlacedRobot,
@@ -42,7 +43,7 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
     """
     singles: list[PlacedRobot] = []
     misplaced: list[str] = []
-    whole = True
+    whole, obstacles = True, ObstacleIndex(scenario)
     for index, entry in enumerate(scenario.robots):
         path = f"robots[{index}]"
         if not any(sure(_has_position, entry)):
@@ -52,7 +53,8 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
         for robot in sure(_placed, scenario, entry):
             singles.append(robot)
             misplaced += sure(_fence_problems, scenario, path, robot)
-            for number, obstacle in enumerate(scenario.obstacles):
+            x, y = robot.position[:2].tolist()
+            for number, obstacle in obstacles.near(x, y, room(robot.model) + robot.model.lookahead):
                 misplaced += sure(_obstacle_problems, path, robot, number, obstacle)
     yield from misplaced
     yield from _overlap_problems(singles)

@@ -42,6 +42,22 @@ class Reading:
         return np.asarray(body + 2.0 * np.cross(axis, np.cross(axis, body) + scalar * body))
 
 
+class StampClock:
+    """Dates odometry by its stamps.
+
+    An early date shortens the measured stops. The least age so far therefore counts as an offset of the vehicle's
+    clock, if it is positive: a clock that is behind cannot be told from latency.
+    """
+
+    def __init__(self) -> None:
+        self._least = math.inf  # s
+
+    def measured_at(self, arrival: float, age: float) -> float:
+        """Return the time of a measurement, s, from its arrival time and its age by the stamp."""
+        self._least = min(self._least, age)
+        return arrival - age + max(self._least, 0.0)
+
+
 class OdometryTrack:
     """All readings in order, of a vehicle whose top speed is `speed`, m/s."""
 
