@@ -12,6 +12,8 @@ import numpy as np
 import shapely
 from mypy_extensions import i64
 
+from swarm_consensus.arrays import Array
+
 _MOST: Final = 200  # maximum number of cells per axis
 _SLACK: Final = 1e-9  # m, margin when selecting cells
 
@@ -65,33 +67,37 @@ class _Edge:
         return first <= last
 
 
+class _Row:
+    """The edges that touch one row of the grid, and those of each of its cells."""
+
+    def __init__(self, columns: int) -> None:
+        self.edges: list[_Edge] = []
+        self.cells: list[list[_Edge]] = [[] for _ in range(columns)]
+
+
 class EdgeGrid:
-    """A spatial index of the polygons of `shape`, m."""
+    """A spatial index of the polygons of `shape`, m. Each row is filled on first use."""
 
     def __init__(self, shape: shapely.Geometry) -> None:
         points, ring = shapely.get_coordinates(shapely.get_rings(shapely.get_parts(shape)), return_index=True)
-        ends: list[list[float]] = np.hstack((points[:-1], points[1:]))[ring[:-1] == ring[1:]].tolist()
-        edges = [_Edge(x, y, u, v) for x, y, u, v in ends]
-        west, south, east, north = shapely.bounds(shape).tolist() if edges else (0.0, 0.0, 1.0, 1.0)
+        self._ends: Array = np.hstack((points[:-1], points[1:]))[ring[:-1] == ring[1:]]  # (k, 4) m
+        self._low: Array = np.minimum(self._ends[:, 1], self._ends[:, 3])
+        self._high: Array = np.maximum(self._ends[:, 1], self._ends[:, 3])
+        count = len(self._ends)
+        west, south, east, north = shapely.bounds(shape).tolist() if count else (0.0, 0.0, 1.0, 1.0)
         self._west: float = west
         self._south: float = south
-        side = max(math.sqrt((east - west) * (north - south) / (len(edges) + 1)), (east - west) / _MOST)
+        side = max(math.sqrt((east - west) * (north - south) / (count + 1)), (east - west) / _MOST)
         self._side: float = max(side, (north - south) / _MOST, _SLACK)
         self._columns: i64 = int((east - west) / self._side) + 1
         self._lines: i64 = int((north - south) / self._side) + 1
-        self._cells: list[list[_Edge]] = [[] for _ in range(self._columns * self._lines)]
-        self._rows: list[list[_Edge]] = [[] for _ in range(self._lines)]
-        for edge in edges:
-            column, last = self._column(min(edge.x, edge.u)), self._column(max(edge.x, edge.u))
-            for line in range(self._line(min(edge.y, edge.v)), self._line(max(edge.y, edge.v)) + 1):
-                self._rows[line].append(edge)
-                for number in range(column, last + 1):
-                    self._cells[line * self._columns + number].append(edge)
+        self._rows: list[_Row | None] = [None for _ in range(self._lines)]
+        self._blocker: _Edge | None = None  # of the last segment; it often blocks the next one too
 
     def holds(self, x: float, y: float) -> bool:
         """Return whether a point, m, is inside a polygon."""
         inside = False
-        for edge in self._rows[self._line(y)]:
+        for edge in self._row(self._line(y)).edges:
             if (edge.y > y) != (edge.v > y):
                 share = (y - edge.y) / (edge.v - edge.y)
                 if edge.x + share * (edge.u - edge.x) > x:
@@ -100,31 +106,58 @@ class EdgeGrid:
 
     def cuts(self, x: float, y: float, u: float, v: float) -> bool:
         """Return whether the segment from (x, y) to (u, v), m, intersects a polygon."""
-        return self.holds(x, y) or self._meets([(x, y), (u, v)])
+        blocker = self._blocker
+        if blocker is not None and blocker.meets(x, y, u, v):
+            return True
+        low, high = min(y, v), max(y, v)
+        first, last = self._line(low - _SLACK), self._line(high + _SLACK)
+        for step in range(last - first + 1):
+            line = first + step if y <= v else last - step  # the nearest walls first
+            one, other = x, u
+            if first < last and low < high:
+                south, north = self._band(line, low, high)
+                one, other = x + (south - y) / (v - y) * (u - x), x + (north - y) / (v - y) * (u - x)
+            cells = self._row(line).cells
+            for column in range(self._column(min(one, other) - _SLACK), self._column(max(one, other) + _SLACK) + 1):
+                for edge in cells[column]:
+                    if edge.meets(x, y, u, v):
+                        self._blocker = edge
+                        return True
+        return self.holds(x, y)
 
     def cuts_into(self, corners: list[tuple[float, float]]) -> bool:
-        """Return whether an edge intersects the convex hull of `corners`, m."""
-        return self._meets(_hull(corners))
-
-    def _meets(self, corners: list[tuple[float, float]]) -> bool:
-        """Test the edges in the cells that a convex shape touches, row by row."""
+        """Return whether an edge intersects the convex hull of `corners`, m, which must have an area."""
+        corners = _hull(corners)
         low, high = corners[0][1], corners[0][1]
         for _, y in corners:
             low, high = min(low, y), max(high, y)
-        straight = len(corners) == 2
-        (x, y), (u, v) = corners[0], corners[1]
-        first, last = self._line(low - _SLACK), self._line(high + _SLACK)
-        for line in range(first, last + 1):
-            # the outermost rows extend to infinity
-            south = low if line == first else self._south + float(line) * self._side - _SLACK
-            north = high if line == last else self._south + float(line + 1) * self._side + _SLACK
+        for line in range(self._line(low - _SLACK), self._line(high + _SLACK) + 1):
+            south, north = self._band(line, low, high)
             west, east = _between(corners, south, north)
-            start = line * self._columns
-            for cell in range(start + self._column(west - _SLACK), start + self._column(east + _SLACK) + 1):
-                for edge in self._cells[cell]:
-                    if edge.meets(x, y, u, v) if straight else edge.enters(corners):
+            cells = self._row(line).cells
+            for column in range(self._column(west - _SLACK), self._column(east + _SLACK) + 1):
+                for edge in cells[column]:
+                    if edge.enters(corners):
                         return True
         return False
+
+    def _band(self, line: i64, low: float, high: float) -> tuple[float, float]:
+        """Return the part of a range of y, m, that lies in a row. What lies outside the grid has no edges."""
+        south = self._south + float(line) * self._side
+        return min(max(south - _SLACK, low), high), max(min(south + self._side + _SLACK, high), low)
+
+    def _row(self, line: i64) -> _Row:
+        row = self._rows[line]
+        if row is None:
+            row = self._rows[line] = _Row(int(self._columns))
+            south, north = self._band(line, -math.inf, math.inf)
+            ends: list[list[float]] = self._ends[(self._high >= south) & (self._low <= north)].tolist()
+            for x, y, u, v in ends:
+                edge = _Edge(x, y, u, v)
+                row.edges.append(edge)
+                for column in range(self._column(min(x, u)), self._column(max(x, u)) + 1):
+                    row.cells[column].append(edge)
+        return row
 
     def _column(self, x: float) -> i64:
         number = math.floor(min(max((x - self._west) / self._side, 0.0), float(self._columns - 1)))

@@ -13,6 +13,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.planning.free_space import parts_of
 from swarm_consensus.motion.planning.kept_corner import WaypointCache
 from swarm_consensus.motion.planning.path_planner import planner_for, planner_with_walls
 from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
@@ -21,16 +22,6 @@ _SPARE: Final = 0.05  # m, minimum height above the clearance for a path over a 
 _EXTRA_HEIGHT: Final = 0.3  # m, extra height if the ceiling allows, for line of sight with data 0.3 s old
 NOBODY: Final = np.zeros((0, 3))
 _NEARLY: Final = 0.05  # m, altitude tolerance, since the climb converges asymptotically
-
-
-def free_parts(polygons: Sequence[Array], fence: Array, clearance: float) -> list[shapely.Polygon]:
-    """Return the connected components of the free space.
-
-    `polygons` (the walls) and `fence` are corners of shape (m, 2), m. `clearance`, m, applies to both.
-    """
-    walls = shapely.union_all([shapely.Polygon(polygon) for polygon in polygons]).buffer(clearance)
-    free = shapely.Polygon(fence).buffer(-clearance).difference(walls)
-    return [part for part in shapely.get_parts(free) if not part.is_empty]
 
 
 def part_of(parts: Sequence[shapely.Polygon], place: Array) -> int:
@@ -54,20 +45,29 @@ class Level:
         self.passed = max([wall.height for wall in walls if wall.height + clearance <= altitude], default=0.0)
         self.guidance = planner_with_walls(planner_for(lasting, fence, clearance), more)
         self.waypoint = WaypointCache(self.guidance).waypoint
-        self._parts = free_parts(blocking, fence, clearance)
-        self._walls = shapely.union_all([shapely.Polygon(polygon) for polygon in blocking])
+        self._blocking = blocking
+        self._parts: list[shapely.Polygon] | None = None  # found on first use, which a ground robot never makes
+        self._walls: shapely.Geometry | None = None
+
+    def _components(self) -> list[shapely.Polygon]:
+        if self._parts is None:
+            self._parts = parts_of(self.guidance.free)
+        return self._parts
 
     @property
     def whole(self) -> bool:
         """Whether the free space is connected."""
-        return len(self._parts) < 2
+        return len(self._components()) < 2
 
     def joins(self, start: Array, end: Array) -> bool:
         """Return whether a path joins two points. None starts above a wall, where a robot cannot descend."""
         if self.whole:
             return True
+        if self._walls is None:
+            self._walls = shapely.union_all([shapely.Polygon(polygon) for polygon in self._blocking])
+        parts = self._components()
         above = shapely.contains_xy(self._walls, *start[:2])
-        return not above and part_of(self._parts, start) == part_of(self._parts, end)
+        return not above and part_of(parts, start) == part_of(parts, end)
 
 
 class Overflight:

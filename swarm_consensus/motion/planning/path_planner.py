@@ -18,6 +18,8 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
+from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
+from swarm_consensus.motion.planning.visibility import ROUND_OFF
 from swarm_consensus.motion.planning.visibility_graph import VisibilityEdges, VisibilityGraph
 
 KEPT: Final = 128  # cached goals; bounds the memory that a moving goal uses
@@ -25,13 +27,16 @@ MAPS: Final = 8  # cached maps per process
 GRAZE: Final = 0.9  # fraction of the clearance used by `sees`, so that a robot sliding along a wall can see along it
 GRAZED: Final = 0.3  # m, how far inside the clearance a path may start or end
 HAIR: Final = 1e-4  # m, by which obstacles are shrunk for visibility tests
-ROUND: Final = 4  # corners per quarter circle of an inflated wall
 THIN: Final = 1e-8  # m, by which a closed region is shrunk so that rounding keeps the edges along its boundary
 _HERE: Final = 1e-9  # m, minimum edge length, since a zero length means no edge
 _FAR: Final = 1e7  # m, the extent of a map without a geofence
+_ENDLESS: Final = 1e300  # m, more than any path length but less than that of no path
 _NOTHING: Final = shapely.Polygon()
-FIRST: Final = 32  # size of the first batch of candidate corners
+FIRST: Final = 16  # size of the first batch of candidate corners
 LOOKING: Final = 16  # corners expanded per batch
+PATIENT: Final = 2  # batches of one query after which the map counts as cluttered
+SWEEP: Final = 2048  # corners then expanded at once, since a batch advances the search by only one bend
+SLACK: Final = 0.01  # m, tolerance on the bounds that one query gives for the next
 SURE: Final = 1e-6  # m, tolerance on the shortest known length, so that ties do not depend on earlier queries
 
 
@@ -63,22 +68,27 @@ class ShortestPaths:
         self._open = bool(shapely.is_empty(walls))  # compiled code rejects a numpy.bool
         self._fence, self._clearance = fence, clearance
         inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
-        self._free = _free_space(walls, inside, clearance)
+        self._free = free_space(walls, inside, clearance)
         self._taken: tuple[shapely.Geometry, ...] = ()  # closed regions not yet subtracted from it
         if self._open:
             return
         self._graph = VisibilityGraph(self._free)
         around = shapely.box(*inside.buffer(1.0 + clearance).bounds)
-        self._solid: tuple[shapely.Geometry, ...] = (around.difference(_free_space(walls, inside, clearance - HAIR)),)
+        self._solid: tuple[shapely.Geometry, ...] = (around.difference(self._free.buffer(HAIR, join_style="mitre")),)
         self._edges: tuple[EdgeGrid, ...] = (EdgeGrid(self._solid[0]),)  # spatial index of `_solid`
-        self._near: tuple[shapely.Geometry, ...] = (walls.buffer(GRAZE * clearance),)
+        self._near: list[tuple[shapely.Geometry, float]] = [(walls, GRAZE * clearance)]  # and their distances in `sees`
         self._reset()
 
     def _reset(self) -> None:
         """Prepare the geometries and reset the caches."""
-        for each in (*self._solid, *self._near):
+        for each in (*self._solid, *[walls for walls, _ in self._near]):
             shapely.prepare(each)
+        corners = self._graph.corners
+        self._table: Array = np.hstack((corners.at, corners.before, corners.after))  # (n, 6) m
+        self._xs: Array = corners.at[:, 0].copy()
+        self._ys: Array = corners.at[:, 1].copy()
         self._fields: dict[bytes, _Field] = {}  # by goal
+        self._latest: dict[bytes, tuple[float, float, float]] = {}  # by goal: the last start and its path length, m
         self._projections: dict[tuple[float, float], Array] = {}  # projections onto the free space
         self._parts: NDArray[np.object_] | None = None  # connected components of the free space
 
@@ -92,6 +102,7 @@ class ShortestPaths:
         """The free space of the robot's centre."""
         if self._taken:
             self._free, self._taken = self._free.difference(shapely.union_all(self._taken)), ()
+            shapely.prepare(self._free)
         return self._free
 
     def without(self, closed: shapely.Geometry) -> ShortestPaths:
@@ -118,7 +129,7 @@ class ShortestPaths:
         other._open = False
         other._graph = self._graph.without(closed, core)
         other._free, other._taken = self._free, (*self._taken, closed)
-        other._solid, other._near = (*self._solid, solid), (*self._near, near)
+        other._solid, other._near = (*self._solid, solid), [*self._near, (near, 0.0)]
         other._edges = (*self._edges, EdgeGrid(solid))
         other._reset()
         return other
@@ -136,14 +147,16 @@ class ShortestPaths:
 
     def way(self, position: Array, goal: Array) -> Array:
         """Return the points of the path, (k, 2) m; a straight line if the goal is unreachable."""
-        points = [position[:2]]
         if not self._open:
             end = self.nearest_free_point(goal)
             corner, _ = self._ahead(self.nearest_free_point(position), end)
-            while corner is not None and corner < len(self._graph.corners.at):
-                points.append(self._graph.corners.at[corner])
-                corner = int(self._field(end).following[corner])
-        return np.array([*points, goal[:2]])
+            if corner is not None:
+                following, corners = self._field(end).following, []
+                while corner < len(following):
+                    corners.append(corner)
+                    corner = int(following.item(corner))
+                return np.concatenate((position[None, :2], self._graph.corners.at.take(corners, 0), goal[None, :2]))
+        return np.array((position[:2], goal[:2]))
 
     def distance(self, position: Array, goal: Array) -> float:
         """Return the path length, m; infinite if there is no path or an end is inside an obstacle."""
@@ -161,8 +174,12 @@ class ShortestPaths:
 
     def sees(self, start: Array, end: Array) -> bool:
         """Return whether the segment between two points, (d,) m, keeps almost the clearance from every wall."""
-        line = shapely.LineString((start[:2], end[:2]))
-        return self._open or not any(near.intersects(line) for near in self._near)
+        if self._open:
+            return True
+        ends = np.array((start[:2], end[:2]))
+        # GEOS finds no distance to a line without length
+        line = shapely.points(ends[0]) if ends[0].tolist() == ends[1].tolist() else shapely.linestrings(ends)
+        return not any(shapely.dwithin(walls, line, distance) for walls, distance in self._near)
 
     def next_corners(self, position: Array, goal: Array) -> Array:
         """Return the first three points of the path, (3, 2) m; only the start if the goal is visible or unreachable."""
@@ -176,6 +193,9 @@ class ShortestPaths:
     def is_free(self, start: Array, end: Array) -> bool:
         """Return whether the segment between two points of the free space, (2,) m, is collision-free."""
         (x, y), (u, v) = start.tolist(), end.tolist()
+        return self._is_clear(x, y, u, v)
+
+    def _is_clear(self, x: float, y: float, u: float, v: float) -> bool:
         return not any(edges.cuts(x, y, u, v) for edges in self._edges)
 
     def overlooks(self, x: float, y: float, half: float, end: Array) -> bool:
@@ -207,9 +227,11 @@ class ShortestPaths:
 
     def _project(self, place: Array) -> Array:
         """Project a point onto the free space, (2,) m."""
-        if self.free.is_empty or shapely.intersects_xy(self.free, *place):
+        free, point = self.free, shapely.points(place)
+        if shapely.intersects(free, point):
             return place
-        return np.asarray(shapely.get_coordinates(shapely.shortest_line(self.free, shapely.Point(place)))[0])
+        ends = shapely.get_coordinates(shapely.shortest_line(free, point))
+        return np.asarray(ends[0]) if len(ends) else place  # the free space may be empty
 
     def _sees(self, here: Array, places: Array) -> NDArray[np.bool_]:
         """Return which `places`, (k, 2) m, are visible from `here`."""
@@ -223,35 +245,59 @@ class ShortestPaths:
         if self.is_free(here, goal):
             return None, math.dist(here, goal)
         here = self._project(here)  # a point just outside the free space would be on the wrong side of corners
-        away = length(self._graph.corners.at - here)
+        x, y = here.tolist()
+        key, corner, least = goal.tobytes(), None, math.inf
+        latest = self._latest.get(key)
+        if latest is not None and self._is_clear(x, y, latest[0], latest[1]):
+            # by the triangle inequality, the path length has changed by at most the distance between the two starts
+            change = math.hypot(x - latest[0], y - latest[1]) + SLACK
+            corner, least = self._search(here, goal, latest[2] - change, latest[2] + change)
+        if corner is None:
+            corner, least = self._search(here, goal, 0.0, _ENDLESS)
+        if corner is not None:
+            self._latest[key] = x, y, least
+        return corner, least
+
+    def _search(self, here: Array, goal: Array, low: float, high: float) -> tuple[int | None, float]:
+        """Return what `_ahead` does, for a path whose length is between `low` and `high`, m."""
+        x, y = here.tolist()
+        east, north = self._xs - x, self._ys - y
+        away = np.sqrt(east * east + north * north)
         away[away < _HERE] = math.inf  # a robot on a corner has passed it
+        batches = 0
         while True:
             total = self._field(goal).distance + away
-            corner, least = self._first(here, total)
+            corner, least = self._first(x, y, total, low, high)
             if self._graph.whole or (corner is None and not self._joined(here, goal)):
                 return corner, least
             # a shorter path must use an unexpanded corner, and the first of these has a total below the best
-            open_ = np.flatnonzero(~self._graph.looked & (total < least + SURE))
-            if not len(open_):
+            bound = min(least, high) + SURE
+            batch = self._unexpanded(total, bound, LOOKING)
+            if not len(batch):
                 return corner, least
-            self._graph.expand_corners(open_[np.argsort(total[open_], kind="stable")[:LOOKING]])
+            if batches >= PATIENT:
+                straight = away + length(self._graph.corners.at - goal)
+                batch = np.union1d(batch, self._unexpanded(straight, bound, SWEEP * (batches - PATIENT + 1)))
+            self._graph.expand_corners(batch)
+            batches += 1
 
-    def _first(self, here: Array, total: Array) -> tuple[int | None, float]:
-        """Return the visible corner with the smallest path length `total`, and that length, m."""
-        at = self._graph.corners.at
-        looked, many = 0, FIRST
-        while looked < len(at):
-            order = np.argpartition(total, many - 1)[:many] if many < len(at) else np.arange(len(at))
-            best = order[np.argsort(total[order], kind="stable")][looked:]
-            best = best[np.isfinite(total[best])]
-            if not len(best):
-                break
-            looked, many = looked + len(best), 4 * many
-            best = best[self._graph.corners.bend(best, here - at[best])]
-            seen = self._sees(here, at[best])
-            if seen.any():
-                corner = int(best[seen.argmax()])
-                return corner, float(total[corner])
+    def _unexpanded(self, total: Array, bound: float, most: int) -> NDArray[np.intp]:
+        """Return the unexpanded corners with the smallest path lengths `total` below a bound, m."""
+        found = np.flatnonzero(~self._graph.looked & (total < bound))
+        return found[np.argsort(total[found], kind="stable")[:most]]
+
+    def _first(self, x: float, y: float, total: Array, low: float, high: float) -> tuple[int | None, float]:
+        """Return the visible corner with the smallest path length `total` within the bounds, and that length, m."""
+        order = ((total >= low) & (total <= high)).nonzero()[0]
+        order = order[total[order].argsort(kind="stable")]
+        begin, end = 0, FIRST
+        while begin < len(order):
+            rows: list[list[float]] = self._table.take(order[begin:end], 0).tolist()
+            for number, row in enumerate(rows):
+                if _is_tangent(row, x, y) and self._is_clear(x, y, row[0], row[1]):
+                    corner = int(order[begin + number])
+                    return corner, float(total[corner])
+            begin, end = end, 4 * end
         return None, math.inf
 
     def _joined(self, here: Array, goal: Array) -> bool:
@@ -274,7 +320,9 @@ class ShortestPaths:
         known = len(self._graph.links.first)
         if field is None or field.known < known:
             if field is None and len(self._fields) == KEPT:
-                del self._fields[next(iter(self._fields))]
+                oldest = next(iter(self._fields))
+                del self._fields[oldest]
+                self._latest.pop(oldest, None)
             field = self._fields[key] = self._computed(self._beside(goal) if field is None else field.near)
         return field
 
@@ -297,28 +345,25 @@ class ShortestPaths:
         return _Field(near, len(links.first), distance[0, :-1], following[0, :-1])
 
 
+def _is_tangent(corner: list[float], x: float, y: float) -> bool:
+    """Return `Corners.bend` for the direction from one corner, given by its three vectors, to (x, y), m."""
+    east, north = x - corner[0], y - corner[1]
+    before, after = corner[2] * north - corner[3] * east, corner[4] * north - corner[5] * east
+    slack = ROUND_OFF * (abs(east) + abs(north))
+    return (before >= -slack and after >= -slack) or (before <= slack and after <= slack)
+
+
 def _near_by(projected: Array, place: Array) -> bool:
     """Return whether a point is close enough to its projection for a path to start or end there."""
     return math.dist(projected, place[:2]) <= GRAZED
 
 
-def _free_space(walls: shapely.Geometry, fence: shapely.Polygon, clearance: float) -> shapely.Geometry:
-    """Return the free space of the robot's centre."""
-    return fence.buffer(-clearance, quad_segs=ROUND).difference(walls.buffer(clearance, quad_segs=ROUND))
-
-
 def planner_for(polygons: Collection[Array], fence: Array, clearance: float) -> ShortestPaths:
     """Return the planner for the given walls, shared by all robots of a process that have the same map.
 
-    `polygons` and `fence` are corners of shape (m, 2), m, and `clearance` is in m. The concavities of the geofence are
-    added as walls, since a straight path could leave it there.
+    `polygons` and `fence` are as in `walls_of`, and `clearance` is in m.
     """
-    inside = shapely.Polygon(fence)
-    hull = inside.convex_hull
-    walls = [shapely.Polygon(polygon) for polygon in polygons]
-    if not hull.equals(inside):
-        walls.append(hull.difference(inside))
-    return _shared(shapely.to_wkb(shapely.union_all(walls)), fence.tobytes(), clearance)
+    return _shared(walls_of(polygons, fence), fence.tobytes(), clearance)
 
 
 def planner_with_walls(planner: ShortestPaths, polygons: Collection[Array]) -> ShortestPaths:
@@ -333,5 +378,5 @@ def _past(planner: ShortestPaths, walls: bytes) -> ShortestPaths:
 
 
 @lru_cache(maxsize=MAPS)
-def _shared(walls: bytes, fence: bytes, clearance: float) -> ShortestPaths:
-    return ShortestPaths(shapely.from_wkb(walls), np.frombuffer(fence).reshape(-1, 2), clearance)
+def _shared(walls: shapely.Geometry, fence: bytes, clearance: float) -> ShortestPaths:
+    return ShortestPaths(walls, np.frombuffer(fence).reshape(-1, 2), clearance)

@@ -7,8 +7,9 @@ directions in which a shortest path can be tangent to the corner.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 import shapely
@@ -16,8 +17,9 @@ from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
 
-TOGETHER = 512  # corners per batch, which bounds the memory
-_ROUND_OFF = 1e-9  # relative tolerance
+TOGETHER = 2048  # corners per batch, which bounds the memory
+ROUND_OFF: Final = 1e-9  # relative tolerance
+_HOLES = 100  # of a face that is triangulated at once, which takes quadratic time
 _SLACK = 1e-9  # m, tolerance of the point-in-triangle test
 Places = NDArray[np.intp]
 
@@ -36,31 +38,52 @@ class Corners(NamedTuple):
 
     def bend(self, which: Places | slice, towards: Array) -> NDArray[np.bool_]:
         """Return whether the directions `towards`, (k, 2) m, are tangent at the selected corners."""
-        before, after, slack = self.before[which], self.after[which], _ROUND_OFF * np.abs(towards).sum(axis=-1)
-        right = (cross(after, towards) >= -slack) & (cross(before, towards) >= -slack)
-        left = (cross(after, towards) <= slack) & (cross(before, towards) <= slack)
-        return np.asarray(right | left)
+        before, after = cross(self.before[which], towards), cross(self.after[which], towards)
+        slack = ROUND_OFF * (np.abs(towards[..., 0]) + np.abs(towards[..., 1]))
+        return np.asarray((np.minimum(before, after) >= -slack) | (np.maximum(before, after) <= slack))
 
 
 def corners_of(free: shapely.Geometry) -> Corners:
     """Return the reflex corners of a free space."""
-    rings = [
-        shapely.get_coordinates(ring)[:-1]
-        for part in shapely.get_parts(shapely.orient_polygons(free))
-        for ring in (part.exterior, *part.interiors)
-    ]
-    at = np.concatenate([np.zeros((0, 2)), *rings])
-    before = np.concatenate([np.zeros((0, 2)), *[np.roll(ring, 1, axis=0) - ring for ring in rings]])
-    after = np.concatenate([np.zeros((0, 2)), *[np.roll(ring, -1, axis=0) - ring for ring in rings]])
+    rings = shapely.get_rings(shapely.get_parts(shapely.orient_polygons(free)))
+    points, ring = shapely.get_coordinates(rings, return_index=True)
+    sides = np.flatnonzero(ring[:-1] == ring[1:])  # a ring ends with its first point
+    at, ring = points[sides], ring[sides]
+    first = np.searchsorted(ring, ring) == np.arange(len(ring))
+    previous = np.where(first, np.searchsorted(ring, ring, side="right"), np.arange(len(ring))) - 1
+    before, after = at[previous] - at, points[sides + 1] - at
     out = cross(before, after) > 1e-12  # the boundary turns right
     return Corners(at[out], before[out], after[out])
+
+
+def _faces(free: shapely.Geometry) -> NDArray[np.object_]:
+    """Cut a free space into polygons with few holes, along those edges of its Delaunay graph that cross a lattice."""
+    parts = shapely.get_parts(free)
+    holes = int(shapely.get_num_interior_rings(parts).sum())
+    if holes <= 5 * _HOLES:
+        return np.asarray(parts)
+    ends = shapely.get_coordinates(shapely.delaunay_triangles(free, only_edges=True)).reshape(-1, 2, 2)
+    shares = np.linspace(0.0, 1.0, math.ceil(math.sqrt(holes / _HOLES)) + 1)[1:-1]
+    crossing = np.zeros(len(ends), dtype=bool)
+    for along in (ends[..., 0], ends[..., 1]):
+        band = np.searchsorted(np.quantile(along, shares), along)
+        crossing |= band[:, 0] != band[:, 1]
+    cuts = shapely.linestrings(ends[crossing])
+    shapely.prepare(free)
+    cuts = cuts[shapely.contains_properly(free, shapely.line_interpolate_point(cuts, 0.5, normalized=True))]
+    points, ring = shapely.get_coordinates(shapely.get_rings(parts), return_index=True)
+    sides = shapely.linestrings(np.stack((points[:-1], points[1:]), axis=1)[ring[:-1] == ring[1:]])
+    cut, side = shapely.STRtree(sides).query(cuts, predicate="intersects")
+    cuts = np.delete(cuts, cut[~shapely.touches(cuts[cut], sides[side])])
+    faces = shapely.get_parts(shapely.polygonize(np.concatenate((sides, cuts))))
+    return np.asarray(faces[shapely.intersects(free, shapely.point_on_surface(faces))])
 
 
 class _Triangles:
     """A half-edge mesh: edge 3 t + i leads from corner i of triangle t to the next corner, counter-clockwise."""
 
     def __init__(self, free: shapely.Geometry, corners: Array) -> None:
-        parts = shapely.get_parts(shapely.constrained_delaunay_triangles(free))
+        parts = shapely.get_parts(shapely.constrained_delaunay_triangles(_faces(free)))
         triangles = shapely.get_coordinates(parts).reshape(-1, 4, 2)[:, :3]
         clockwise = cross(triangles[:, 1] - triangles[:, 0], triangles[:, 2] - triangles[:, 0]) < 0.0
         triangles[clockwise] = triangles[clockwise, ::-1]

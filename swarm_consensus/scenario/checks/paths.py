@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shapely
 
-from swarm_consensus.motion.planning.overflight import free_parts
+from swarm_consensus.motion.planning.free_space import free_parts
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario

@@ -7,7 +7,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from swarm_consensus.motion.planning.overflight import Overflight, free_parts, part_of
+from swarm_consensus.motion.planning.free_space import free_parts
+from swarm_consensus.motion.planning.overflight import Overflight, part_of
 from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.find import load

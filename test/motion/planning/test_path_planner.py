@@ -17,8 +17,9 @@ from scipy.sparse import csr_array
 from scipy.sparse.csgraph import dijkstra
 from shapely import LineString, box
 
-from swarm_consensus.motion.planning import visibility_graph
-from swarm_consensus.motion.planning.path_planner import ROUND, ShortestPaths, planner_for
+from swarm_consensus.motion.planning import visibility, visibility_graph
+from swarm_consensus.motion.planning.free_space import ROUND, free_space, walls_of
+from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for
 
 FENCE = np.array([[-5.0, -5.0], [5.0, -5.0], [5.0, 5.0], [-5.0, 5.0]])
 U = shapely.union_all([box(1, -2, 1.5, 2), box(-1, 1.5, 1.5, 2), box(-1, -2, 1.5, -1.5)])  # open to the west
@@ -224,3 +225,61 @@ def test_few_corners_are_expanded_in_a_sparse_map() -> None:
         blocked += len(ways.way(start, goal)) > 2
     assert blocked > 0
     assert ways._graph.looked.sum() < 100
+
+
+def maze(side: int) -> tuple[shapely.Geometry, np.ndarray]:
+    """Return a lattice of rooms, 2 m wide, with a random half of the walls between them, and its geofence."""
+    rng = np.random.default_rng(0)
+    cells = 2.0 * np.indices((side, side)).reshape(2, -1).T
+    sizes = np.where(rng.random((len(cells), 1)) < 0.5, [2.1, 0.1], [0.1, 2.1])
+    walls = shapely.union_all(shapely.box(*cells.T, *(cells + sizes).T))
+    return walls, shapely.get_coordinates(box(-1.0, -1.0, 2.0 * side + 1.0, 2.0 * side + 1.0))[:-1]
+
+
+@pytest.mark.parametrize("whole", FEW)
+def test_path_does_not_depend_on_earlier_queries(whole: int) -> None:
+    walls, fence = maze(8)
+    with patch.object(visibility_graph, "WHOLE", whole):
+        used = ShortestPaths(walls, fence, 0.3)
+    fresh, rng, goal = ShortestPaths(walls, fence, 0.3), np.random.default_rng(1), np.array([15.0, 15.0])
+    here = np.array([1.0, 1.0])
+    for _ in range(300):  # a random walk, also through walls
+        here = np.clip(here + rng.normal(0.0, 0.4, 2), 0.0, 16.0)
+        fresh._latest.clear()
+        np.testing.assert_array_equal(used.way(here, goal), fresh.way(here, goal))
+
+
+def test_long_path_in_a_cluttered_map_takes_few_batches() -> None:
+    walls, fence = maze(24)
+    with patch.object(visibility_graph, "WHOLE", 0):
+        ways = ShortestPaths(walls, fence, 0.3)
+    with patch.object(ways._graph, "expand_corners", wraps=ways._graph.expand_corners) as expand:
+        path = ways.way(np.array([7.0, 41.0]), np.array([41.0, 7.0]))
+    assert expand.call_count <= 5 < len(path) / 3  # one batch per bend would be too slow
+    assert shapely.distance(LineString(path), walls) > 0.98 * 0.3
+
+
+@pytest.mark.parametrize("jitter", [0.0, 0.4])
+def test_map_with_many_holes_has_the_same_graph_when_triangulated_in_pieces(jitter: float) -> None:
+    spots = 2.0 * np.indices((7, 7)).reshape(2, -1).T + np.random.default_rng(0).uniform(-jitter, jitter, (49, 2))
+    posts = shapely.union_all(shapely.box(*spots.T, *(spots + 0.5).T)).union(box(1.1, -1.0, 1.3, 9.0))
+    free = free_space(posts, box(-2, -2, 15, 15), 0.2)
+    whole = visibility_graph.VisibilityGraph(free)
+    with patch.object(visibility, "_HOLES", 4):
+        assert len(visibility._faces(free)) > 9
+        pieces = visibility_graph.VisibilityGraph(free)
+    np.testing.assert_array_equal(pieces.links, whole.links)
+
+
+def test_checks_and_planner_share_the_free_space() -> None:
+    wall = np.array([[1.0, -2.0], [1.5, -2.0], [1.5, 2.0], [1.0, 2.0]])
+    checked = free_space(walls_of([wall], FENCE), shapely.Polygon(FENCE), 0.1 + 0.2 + 0.017)
+    assert planner_for([wall.copy()], FENCE, 0.317).free is checked
+
+
+def test_point_sees_itself_unless_near_a_wall() -> None:
+    ways, free, near = ShortestPaths(U, FENCE, 0.3), np.array([0.0, 0.0]), np.array([0.9, 0.0])
+    assert ways.sees(free, free)
+    assert not ways.sees(near, near)
+    assert ways.sees(np.array([0.72, -1.0]), np.array([0.72, 1.0]))  # GRAZE of the clearance is 0.27 m
+    assert not ways.sees(np.array([0.74, -1.0]), np.array([0.74, 1.0]))
