@@ -93,7 +93,7 @@ def test_empty_text_is_reported(text: str) -> None:
         (
             "vehicle: rover",
             "vehicle: rovr",
-            "robots[1].vehicle is 'rovr', must be copter_450, crazyflie, multirotor, outdoor_rover, ",
+            "robots[1].vehicle is 'rovr', must be copter_450, crazyflie, jackal, multirotor, outdoor_rover, ",
         ),
         ("  loss: 0.1", "  walls: through", "radio.walls is 'through', must be block or pass (line 6)"),
         # numbers out of bounds or not finite

@@ -13,6 +13,7 @@ from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.obstacle_index import ObstacleIndex
 from swarm_consensus.scenario.partly import sure
 from swarm_consensus.scenario.roster import led_by, shapes_of
+from swarm_consensus.scenario.world import top_of
 
 
 def shape_problems(scenario: Scenario) -> Iterator[str]:
@@ -119,7 +120,7 @@ def _goal_problems(
     if not shapely.contains_xy(fence(), goal[0], goal[1]):
         yield f"{path} is {goal}, outside the geofence; move it inside bounds_m"
     for index, obstacle in obstacles.near(goal[0], goal[1], 0.0):
-        above = len(goal) == 3 and goal[2] > obstacle.height_m
+        above = len(goal) == 3 and goal[2] > top_of(obstacle)
         if not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
     low, high = scenario.altitude_m
