@@ -30,6 +30,7 @@ from swarm_consensus.scenario.roster import goal_named, led_by, names_of, shapes
 _TURN = np.linspace(0.0, 2.0 * math.pi, 720, endpoint=False)
 _NORMALS = np.stack((np.cos(_TURN), np.sin(_TURN)), axis=1)
 _HEXAGONAL = 2.0 / math.sqrt(3.0)  # highest density of points at unit distance
+_ARRIVED = 0.3  # m, the tolerance of a world that states none
 _UNLINKED = "move them closer together, increase radio.range_m, or set control.redundancy to 0"
 
 
@@ -60,6 +61,16 @@ def arrival_problems(scenario: Scenario) -> Iterator[str]:
     if complete and scenario.control.redundancy:
         for problem in _link_problems(scenario, [*base, *ends]):
             yield f"{bound}, but {problem}; {_UNLINKED}"
+
+
+def link_warnings(scenario: Scenario) -> Iterator[str]:
+    """Warn of goals that maintained links keep the robots from, where `arrival_problems` does not refuse them."""
+    mission = scenario.mission
+    if scenario.expect.arrived_within_m is None and scenario.control.redundancy and not mission.repeat:
+        ends, complete = _ends(scenario, _ARRIVED)
+        if complete and mission.behaviour == "go_to":
+            for problem in _link_problems(scenario, [*_base_end(scenario), *ends]):
+                yield f"mission: not all goals are reachable: {problem}; {_UNLINKED}"
 
 
 def slot_problems(scenario: Scenario) -> Iterator[str]:
