@@ -137,6 +137,11 @@ def test_injected_fault_that_stops_everybody_may_be_intended(parts: dict[str, An
     assert "so no robot can ever move" in warnings(**row(-1, 0, 1, **parts))[0]
 
 
+def test_simulation_without_an_arm_order() -> None:
+    assert warnings(armed=False) == []
+    assert "no arm order" in progress_warnings(scenario(armed=False), "x.yaml", simulated=True)[0]
+
+
 @pytest.mark.slow
 def test_shipped_worlds_give_no_warning() -> None:
-    assert [warning for path in worlds() for warning in progress_warnings(load(path), path.stem)] == []
+    assert [warning for path in worlds() for warning in progress_warnings(load(path), path.stem, True)] == []

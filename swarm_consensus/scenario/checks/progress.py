@@ -19,8 +19,10 @@ from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.roster import goal_named, names_of
 
 
-def progress_warnings(scenario: Scenario, source: str) -> list[str]:
+def progress_warnings(scenario: Scenario, source: str, simulated: bool = False) -> list[str]:
     """Return warnings of robots that cannot start and of points that they cannot reach, each with the file's name.
+
+    A world that waits for an ``arm`` order is right on hardware, so it gets a warning only if it is `simulated`.
 
     Raises
     ------
@@ -30,6 +32,8 @@ def progress_warnings(scenario: Scenario, source: str) -> list[str]:
     stopped = [*standstills(scenario)]
     if stopped and stopped[0].certain and not _may_be_intended(scenario, stopped[0]):
         raise InputError([f"{source}: {stopped[0].sentence}"])
+    if simulated and not scenario.armed and not any(command.order == "arm" for command in scenario.commands):
+        stopped.append(Standstill("armed is false and commands has no arm order: no robot moves until you arm it"))
     found = chain([each.sentence for each in stopped], link_warnings(scenario), target_warnings(scenario))
     warnings = [*islice(found, PROBLEMS + 1)]
     if len(warnings) > PROBLEMS:
