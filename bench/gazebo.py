@@ -22,10 +22,11 @@ from typing import Any
 
 import numpy as np
 import shapely
+from joblib import Parallel, delayed
 
 import swarm_consensus
 from swarm_consensus.arrays import Array
-from swarm_consensus.cli.parser import seeds
+from swarm_consensus.cli.parser import seeds, whole
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import Odometry, Status
@@ -38,14 +39,9 @@ from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Simulation
 from swarm_consensus.simulation.physics.world import Contact, Truth
 
-CHASSIS = {
-    "turtlebot4": Chassis((0.171, 0.33), 3.9, 0.03575, 0.233, limits=(0.306, 0.9, 1.9, 7.725)),
+CHASSIS = {  # by vehicle preset: a TurtleBot 4 and a Jackal
+    "turtlebot": Chassis((0.171, 0.33), 3.9, 0.03575, 0.233, limits=(0.306, 0.9, 1.9, 7.725)),
     "jackal": Chassis((0.508, 0.43, 0.185), 16.5, 0.098, 0.37559, 0.262, 1.5, limits=(2.0, 2.0, 4.0, 4.0)),
-}
-VEHICLES: dict[str, dict[str, Any]] = {  # what the world file tells the robots
-    "turtlebot4": {"kind": "rover", "like": "turtlebot"},
-    "jackal": {"kind": "rover", "radius_m": 0.333, "speed_m_s": 1.0, "lag_s": 0.07, "braking_m_s2": 2.86}
-    | {"silence_s": 0.45, "tracking_m": 0.32, "lookahead_m": 0.34, "yaw_rate_rad_s": 2.99},
 }
 WALL_M = 0.15  # thickness; the wall's west face is at x = 0
 ARRIVED_M = 0.3  # from its own goal, beyond the localiser's largest expected error
@@ -61,16 +57,16 @@ class Case:
     door: float  # m, width
     error: float  # m, root mean square of the localiser's error
     jump: float  # m
-    bound: float  # m, the vehicle's localisation_m
+    bound: float  # m, the vehicle's localisation_m: twice the root mean square
     behaviour: str = "go_to"
     duration: float = 60.0  # s, time limit
 
 
 CASES = {
-    "turtlebot4": Case("turtlebot4", 1, 0.8, 0.03, 0.0, 0.065),
-    "jackal": Case("jackal", 1, 1.1, 0.03, 0.0, 0.065),
-    "go_to": Case("turtlebot4", 4, 1.4, 0.1, 0.3, 0.3, duration=150.0),
-    "rendezvous": Case("turtlebot4", 4, 1.4, 0.1, 0.3, 0.3, "rendezvous", 150.0),
+    "turtlebot": Case("turtlebot", 1, 0.8, 0.03, 0.0, 0.06),
+    "jackal": Case("jackal", 1, 1.1, 0.03, 0.0, 0.06),
+    "go_to": Case("turtlebot", 4, 1.4, 0.1, 0.3, 0.2, duration=150.0),
+    "rendezvous": Case("turtlebot", 4, 1.4, 0.1, 0.3, 0.2, "rendezvous", 150.0),
 }
 
 
@@ -87,7 +83,7 @@ def world_of(case: Case, rng: np.random.Generator) -> Scenario:
         "bounds_m": [[-7, -5], [7, 5]],
         "radio": {"range_m": 30},
         "obstacles": [{"polygon_m": [[0, y], [WALL_M, y], [WALL_M, z], [0, z]]} for y, z in ((-5, -half), (half, 5))],
-        "vehicles": {"base": VEHICLES[case.vehicle] | {"localisation_m": [case.bound, 0]}},
+        "vehicles": {"base": {"kind": "rover", "like": case.vehicle, "localisation_m": [case.bound, 0]}},
         "robots": [
             {"name": name, "vehicle": "base", "position_m": start, "heading_rad": round(rng.uniform(-3.14, 3.14), 2)}
             for name, start in zip(names, starts, strict=True)
@@ -198,6 +194,11 @@ class Outcome:
     contacts: list[Contact] = field(default_factory=list)
     ends: list[str] = field(default_factory=list)  # each robot's last position and status
 
+    def __str__(self) -> str:
+        end = "; ".join(self.ends) if self.arrived is None else f"arrived after {self.arrived:.1f} s"
+        hits = "".join(f"; {each.first} hit {each.second} at {each.time:.1f} s" for each in self.contacts)
+        return f"clearance {self.clearance:.3f} m, largest error {self.error:.2f} m, {self.jumps} jumps; {end}{hits}"
+
 
 def hull(chassis: Chassis, x: float, y: float, yaw: float) -> shapely.Geometry:
     """Return the outline of a chassis at a pose."""
@@ -261,6 +262,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--case", action="append", choices=CASES, help="(all)")
     parser.add_argument("--seeds", type=seeds, default=range(10), metavar="A..B", help="(0..9)")
+    parser.add_argument("--jobs", type=whole(1), default=1, metavar="N", help="parallel runs (1)")
     parser.add_argument("--door", type=float, metavar="M", help="another width of the door")
     parser.add_argument("--traces", type=Path, metavar="DIR", help="existing folder for each run's states, as JSON")
     given, missed = parser.parse_args(), False
@@ -271,17 +273,13 @@ def main() -> int:
         return 0
     for name in given.case or CASES:
         case, passed = replace(CASES[name], door=given.door or CASES[name].door), 0
-        for seed in given.seeds:
-            try:
-                run = drive(case, seed, given.traces and given.traces / f"{name}-{seed}.jsonl")
-            except SwarmError as error:
-                print(f"{name}: {error}")
-                break
-            passed += run.arrived is not None and not run.contacts
-            end = "; ".join(run.ends) if run.arrived is None else f"arrived after {run.arrived:.1f} s"
-            hits = "".join(f"; {each.first} hit {each.second} at {each.time:.1f} s" for each in run.contacts)
-            measured = f"clearance {run.clearance:.3f} m, largest error {run.error:.2f} m, {run.jumps} jumps"
-            print(f"{name}, seed {seed}: {measured}; {end}{hits}", flush=True)
+        calls = (delayed(drive)(case, s, given.traces and given.traces / f"{name}-{s}.jsonl") for s in given.seeds)
+        try:
+            for seed, run in zip(given.seeds, Parallel(given.jobs, return_as="generator")(calls), strict=True):
+                passed += run.arrived is not None and not run.contacts
+                print(f"{name}, seed {seed}: {run}", flush=True)
+        except SwarmError as error:
+            print(f"{name}: {error}")
         print(f"{name}, door {case.door:.2f} m: {passed} of {len(given.seeds)} arrived without contact", flush=True)
         missed |= passed < len(given.seeds)
     return int(missed)
