@@ -18,7 +18,7 @@ import argparse
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import baselines
@@ -143,6 +143,7 @@ def random_vehicle(rng: np.random.Generator, fastest: float, wind: float, rate: 
         braking_m_s2=braking,
         silence_s=silence,
         tracking_m=honest(drawn, wind, rate),
+        creep_tracking_m=None if flies else honest(replace(drawn, speed=drawn.creep_speed), wind, rate),
         lookahead_m=ahead,
         yaw_rate_rad_s=turning,
         height_m=drawn.height,

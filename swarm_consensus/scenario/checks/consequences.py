@@ -25,6 +25,8 @@ def consequences(scenario: Scenario) -> Iterator[str]:
             f"{name}: minimum separation is {apart:.2f} m between centres at rest; two that approach head-on "
             f"at {speed:g} m/s need {head_on:.1f} m to stop in time"
         )
+        if model.on_axle and model.lookahead:
+            yield f"{name}: lookahead_m: 0 saves {2.0 * model.lookahead:.2f} m of that, once all robots are updated"
         yield (
             f"{name}: clearance from walls and the geofence is {clear:.2f} m, so a passage must be "
             f"{2.0 * clear:.2f} m wide"

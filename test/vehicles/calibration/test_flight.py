@@ -18,7 +18,7 @@ from swarm_consensus.vehicles.calibration.area import minimum_test_area
 from swarm_consensus.vehicles.calibration.fit import CAUTION
 from swarm_consensus.vehicles.calibration.flight import Ended, Flight
 from swarm_consensus.vehicles.calibration.pilot import STOPPING_S
-from swarm_consensus.vehicles.calibration.track import Reading
+from swarm_consensus.vehicles.calibration.track import Reading, StampClock
 from swarm_consensus.vehicles.mavlink.parameters import LATENCY, SHORTEST
 
 COPTER = Traits()  # as ArduCopter with its default parameters
@@ -62,6 +62,7 @@ def test_data_are_never_more_optimistic_than_the_body(drawn: tuple[Traits, float
         slack = 0.02 + 20.0 * traits.noise + (share * speed) ** 2 / 16.0 * (data.braking == 8.0)  # capped braking
         assert data.stopping(share * speed) <= 1.1 * CAUTION * (way + longest / 12.0) + slack
     assert traits.silence <= data.silence <= max(traits.silence + 0.15 + 40.0 * traits.noise / speed, 0.3)
+    assert (0.0 < data.creep_tracking <= data.tracking) == (traits.kind == "rover")
     assert traits.kind == "rover" or data.silence >= LATENCY + SHORTEST - 1e-9  # what the MAVLink driver accepts
 
 
@@ -91,6 +92,18 @@ def test_the_vehicle_stays_in_the_test_area_and_returns_to_its_start() -> None:
     assert np.ptp(height) < 0.2
     assert math.dist(places[-1], places[0]) < 1.0
     assert 90.0 < body.time < 150.0  # two minutes
+
+
+@pytest.mark.parametrize(
+    ("ages", "dates"),
+    [
+        ([0.0, -0.05, 0.1], [0.0, 0.05, -0.1]),  # simulated odometry may arrive before its tick of the clock
+        ([0.2, 0.3, 0.2], [0.0, -0.1, 0.0]),  # a clock that is behind must not make stops look shorter
+    ],
+)
+def test_odometry_is_dated_by_its_stamps(ages: list[float], dates: list[float]) -> None:
+    clock = StampClock()
+    assert [clock.measured_at(0.0, age) for age in ages] == pytest.approx(dates)
 
 
 class Spoilt(Body):
