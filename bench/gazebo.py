@@ -234,7 +234,7 @@ def drive(case: Case, seed: int, trace: Path | None = None) -> Outcome:
                 outputs.append(output)
                 assert output.status is not None
                 outcome.error = max(outcome.error, abs(at - complex(*true[:2])))
-                outcome.ends.append(f"{robots[i].name} at ({true[0]:.2f}, {true[1]:.2f}): {output.status.mode}")
+                outcome.ends.append(f"{robots[i].name} at ({true[0]:.2f}, {true[1]:.2f}): {output.status.text}")
                 if trace is not None:
                     command = [output.command.linear[0], output.command.yaw_rate]
                     vectors = {"true": true, "estimate": [at.real, at.imag, yaw], "command": command}
@@ -253,7 +253,7 @@ def drive(case: Case, seed: int, trace: Path | None = None) -> Outcome:
 def _line(time: float, robot: str, vectors: dict[str, Any], status: Status) -> str:
     vectors |= {"setpoint": status.reference[:2], "desired": status.desired[:2], "velocity": status.velocity[:2]}
     numbers = {name: np.round(vector, 3).tolist() for name, vector in vectors.items()}
-    told = {"mode": status.mode, "active": status.active, "errand": status.errand, "strays": round(status.strays, 3)}
+    told = {"mode": status.text, "active": status.active, "errand": status.errand, "strays": round(status.strays, 3)}
     return json.dumps({"time": round(time, 2), "robot": robot, **numbers, **told}) + "\n"
 
 
