@@ -58,6 +58,7 @@ nav:
       - tutorials/your-behaviour.md
       - tutorials/your-robot.md
       - tutorials/radio.md
+      - tutorials/gazebo.md
   - How-to:
       - fleet.md
       - how-to/docks.md
@@ -84,6 +85,7 @@ nav:
       - flight-tests.md
   - Reference:
       - worlds.md
+      - maps.md
       - vehicles.md
       - ros.md
       - command-line.md

@@ -20,6 +20,7 @@ def add_preflight(subcommands: Any) -> None:
     )
     parser.add_argument("world", metavar="WORLD", help="world file that the robots run, or a world's name")
     parser.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
+    parser.add_argument("--sim-time", action="store_true", help="the robots use /clock: wait in simulated time")
     parser.set_defaults(command=_preflight)
 
 
@@ -41,7 +42,7 @@ def _preflight(args: argparse.Namespace) -> int:
     check_ros("swarm preflight")
     from swarm_consensus.ros.station.preflight import listen  # noqa: PLC0415 - ROS is optional
 
-    reports, modes = listen(configs[0].names, args.wait)
+    reports, modes = listen(configs[0].names, args.wait, args.sim_time)
     domain = os.environ.get("ROS_DOMAIN_ID") or "0"
     silent = (
         f"no reply within {args.wait:g} s: start its node in ROS_DOMAIN_ID {domain}; if the node has exited, its"

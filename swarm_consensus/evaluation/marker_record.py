@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
+from functools import cached_property
 from typing import TypeAlias
 
 from swarm_consensus.arrays import Array
@@ -19,13 +20,18 @@ class MarkerRecord:
     """The map, each robot's body in its own frame, and the maintained links at each tick."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        self.ground = list(ground_of(scenario))
+        self._scenario = scenario
         self.bodies = {
             f"{robot.name}/base_link": body(robot.name, robot.model.radius, flies=robot.model.dims == 3)
             for robot in robots
         }
         self._maintained: set[tuple[int, int]] = set()
         self._changes: deque[LinkChange] = deque()
+
+    @cached_property
+    def ground(self) -> list[DrawnShape]:
+        """The map's shapes, built when the recording is written so that a large map does not delay the start."""
+        return ground_of(self._scenario)
 
     def follow(self, changes: Sequence[LinkChange]) -> None:
         """Set the link changes of the whole run, in time order, before its first tick is written."""

@@ -301,7 +301,7 @@ class Monitor:
         within[..., 2] |= self._take_off.rising(path[..., 2])
         for robot in self._may_land:
             within[:, robot, 2] = path[:, robot, 2] <= self._high[robot, 2]
-        if self._is_box and within.all():
+        if self._is_box and within.all() and self._closed.is_empty:
             return
         out = self.alive & ~within.all(axis=-1)
         if not self._is_box:

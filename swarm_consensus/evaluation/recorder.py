@@ -136,7 +136,7 @@ class Recorder:
             if record.charge is not None:
                 yield f"/{name}/battery", bag.battery(now, name, float(record.charge[i]))
             if status is not None:
-                statuses.append(bag.diagnostic(name, int(status.mode != "moving"), status.mode, _values(status)))
+                statuses.append(bag.diagnostic(name, int(status.is_stopped), status.text, _values(status)))
                 yield f"/{name}/status", bag.diagnostics(now, statuses[-1:])
         if statuses:
             yield "/diagnostics", bag.diagnostics(now, statuses)

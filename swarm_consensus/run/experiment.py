@@ -31,6 +31,7 @@ from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options
 from swarm_consensus.run.progress import ProgressLine
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import dump
@@ -79,12 +80,12 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
     options
         The arguments of ``swarm run``.
     tell
-        Called with one line of text if the world was rescaled for another vehicle.
+        Called with a line of text for each warning, and if the world was rescaled for another vehicle.
 
     Raises
     ------
     InputError
-        If the file or an override is invalid.
+        If the file or an override is invalid, or no robot can ever move.
     """
     if options.seed < 0:
         raise InputError([f"--seed is {options.seed}, must be at least 0"])
@@ -97,6 +98,9 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
         scenario = with_duration(scenario, options.duration)
     if refit is not None and tell is not None:
         tell(f"{scenario.name}, {refit.words(scenario.duration_s)}")
+    for warning in progress_warnings(scenario, str(options.world), simulated=True):
+        if tell is not None:
+            tell(f"warning: {warning}")
     return scenario
 
 

@@ -23,7 +23,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.path_planner import GRAZED, ShortestPaths
 from swarm_consensus.motion.safety.obstacles import Prism
-from swarm_consensus.motion.safety.tangents import pieces_of
+from swarm_consensus.motion.safety.tangents import Pieces, pieces_of
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -46,9 +46,8 @@ class HomotopyAlignment:
         self._through = through
         self.held_back: set[int] = set()  # robots whose link has held this one back since the last network update
         self._guidance = guidance
-        pieces = pieces_of(walls)
-        self._inside = pieces.corners.mean(axis=1)  # (w, 2) m, an interior point of each convex wall piece
-        self._heights = pieces.heights
+        self._walls = walls
+        self._pieces: Pieces | None = None  # of the walls, found on first use
         self._network: Network | None = None
         self._followed: int | None = None
 
@@ -87,8 +86,10 @@ class HomotopyAlignment:
         loop = np.concatenate((self._guidance.way(position, goal), leading[::-1], chain[::-1, :2]))
         # a link with both ends above a wall passes over it, which frees the chain
         altitude = np.concatenate((position[2:], chain[:, 2]))
-        high = self._heights > np.minimum(altitude[1:], altitude[:-1]).max()
-        return bool(windings(loop, self._inside[high]).any())
+        if self._pieces is None:
+            self._pieces = pieces_of(self._walls)
+        high = self._pieces.heights > np.minimum(altitude[1:], altitude[:-1]).max()
+        return bool(windings(loop, self._pieces.corners[high].mean(axis=1)).any())  # a point inside each piece
 
 
 def chain_of(network: Network, own: int, guidance: ShortestPaths, goal: Array) -> list[int]:
