@@ -265,6 +265,7 @@ def _worlds(_: argparse.Namespace) -> int:
 def _check(args: argparse.Namespace) -> int:
     from swarm_consensus.evaluation.weaker import weaker  # noqa: PLC0415
     from swarm_consensus.scenario.checks.consequences import consequences  # noqa: PLC0415
+    from swarm_consensus.scenario.checks.progress import progress_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.checks.takeoff import takeoff_warnings  # noqa: PLC0415
     from swarm_consensus.scenario.reading.find import find_world, load  # noqa: PLC0415
 
@@ -278,6 +279,7 @@ def _check(args: argparse.Namespace) -> int:
 
                 refit = with_vehicle(scenario, args.vehicle, name)
                 scenario, words = refit.scenario, f"{name}: {refit.words(refit.scenario.duration_s)}\n"
+            sys.stderr.writelines(f"swarm: warning: {warning}\n" for warning in progress_warnings(scenario, name))
             sys.stdout.write(f"{name}: ok, '{scenario.name}'\n{words}")
             sys.stdout.writelines(f"{name}: {line}\n" for line in consequences(scenario))
             sys.stdout.writelines(f"{name}: note: {note}\n" for note in weaker(scenario))

@@ -16,7 +16,9 @@ from swarm_consensus.scenario.reading.form import problems, spell
 from swarm_consensus.scenario.vehicles import Origin
 
 _NUMBER = r"[-+]?\d+(?:[.,]\d+)?"
-POINT_LIST = re.compile(rf"\s*(?:#[^\n]*\n\s*)*{_NUMBER}[ \t,;]+{_NUMBER}\s")  # matches the start of .fen and .poly
+POINT_LIST = re.compile(
+    rf"\s*(?:#[^\r\n]*[\r\n]\s*)*{_NUMBER}[ \t,;]+{_NUMBER}\s"
+)  # matches the start of .fen and .poly
 # MAV_CMD_NAV_FENCE_*; their first parameter is the polygon's number of vertices, or the circle's radius.
 _VERTICES: dict[float, Role] = {5001: "inclusion", 5002: "exclusion"}
 _CIRCLES: dict[float, Role] = {5003: "inclusion", 5004: "exclusion"}
@@ -121,7 +123,7 @@ def read_waypoints(text: str, path: Path) -> Features:
 
 def _rows(text: str, path: Path, least: int) -> list[tuple[int, list[float]]]:
     """Return the line number and the numbers of each line that is not empty or a comment."""
-    at_most(text.count("\n"), CORNERS, "lines", path)
+    at_most(max(text.count("\n"), text.count("\r")), CORNERS, "lines", path)
     rows = []
     for line, row in enumerate(text.splitlines(), 1):
         words = row.partition("#")[0].replace(";", " ").split(maxsplit=_COLUMNS)

@@ -18,7 +18,7 @@ from PIL import Image, UnidentifiedImageError
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.maps.limits import CORNERS, PIXELS, at_most
+from swarm_consensus.maps.limits import CORNERS, PIXELS, SHAPES, at_most
 from swarm_consensus.scenario.basics import Number, Share
 from swarm_consensus.scenario.reading.form import problems, spell
 
@@ -31,6 +31,7 @@ _LETHAL = 100  # in raw mode, the value of an occupied cell; brighter pixels are
 _GREY = 205  # unknown in trinary mode, although Nav2's default free_thresh of 0.25 would classify it as free
 _STRIP = 200_000  # pixels classified at once, so that a large image needs little more memory than its pixels
 _TRUTH = {"true": True, "y": True, "yes": True, "on": True, "false": False, "n": False, "no": False, "off": False}
+_LISTED = 10  # problems of one file
 _SMALLER = "crop the image, or lower its resolution"
 
 
@@ -71,9 +72,11 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
         corners.append(_corners(marked[top : top + rows + 1]) + np.array([0, top]))
         count += len(corners[-1])
         at_most(count, CORNERS, "corners in the outlines of its image", path, f"remove speckles, {_SMALLER}")
+    points = np.concatenate(corners)
+    at_most(_least_holes(points, marked), SHAPES, "separate obstacles", path, f"remove speckles, {_SMALLER}")
     x, y, yaw = (*plan.origin, 0.0)[:3]
     axes = plan.resolution * np.array([[np.cos(yaw), np.sin(yaw)], [np.sin(yaw), -np.cos(yaw)]])
-    shapes = [shapely.box(0, 0, width, height), *_areas(np.concatenate(corners), marked)]
+    shapes = [shapely.box(0, 0, width, height), *_areas(points, marked)]
     frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + (x, y))
     notes = [f"{plan.image}: {pixels:,} pixels {note}" for note, pixels in doubtful.items() if pixels]
     return Cells(sorted(areas, key=lambda area: -area.area), frame, notes)
@@ -87,12 +90,14 @@ def _plan(content: dict[str, Any], path: Path) -> _Plan:
     if isinstance(negate, str):
         negate = int(negate) if negate in ("0", "1") else _TRUTH.get(negate.lower(), negate)
     known["negate"] = bool(negate) if isinstance(negate, int) else negate
-    found = [f"{path}: {problem}" for problem in problems(known, inspect.type_info(_Plan), "")]
-    if not found and len(known["origin"]) not in (2, 3):
-        found = [f"{path}: origin has {len(known['origin'])} numbers, must have 3: x, y and yaw"]
-    if found:
-        raise InputError(found)
-    return msgspec.convert(known, _Plan)
+    try:
+        plan = msgspec.convert(known, _Plan, strict=False)  # Nav2 reads numbers in quotes too
+    except msgspec.ValidationError as error:
+        found = list(problems(known, inspect.type_info(_Plan), "")) or [str(error)]
+        raise InputError(f"{path}: {problem}" for problem in found[:_LISTED]) from None
+    if len(plan.origin) not in (2, 3):
+        raise InputError([f"{path}: origin has {len(plan.origin)} numbers, must have 3: x, y and yaw"])
+    return plan
 
 
 def _image(plan: _Plan, path: Path) -> Image.Image:
@@ -181,6 +186,16 @@ def _corners(marked: Mask) -> NDArray[np.intp]:
     touches = np.flatnonzero(steps[1:] & steps[:-1] & (marked[1:, 1:] != marked[:-1, 1:]))
     rows, columns = np.divmod(np.concatenate([turns, touches, touches]), steps.shape[1])
     return np.column_stack([columns, rows])
+
+
+def _least_holes(corners: NDArray[np.intp], marked: Mask) -> int:
+    """Return a lower bound on the number of holes in the marked areas, without tracing them.
+
+    An outer outline has four more convex corners than concave ones, and the outline of a hole four fewer.
+    """
+    columns, rows = corners.T
+    around = np.sum([marked[rows + down, columns + right] for down in (0, 1) for right in (0, 1)], axis=0)
+    return (2 * int(np.count_nonzero(around == 3)) - len(corners)) // 4
 
 
 def _areas(corners: NDArray[np.intp], marked: Mask) -> list[shapely.Polygon]:

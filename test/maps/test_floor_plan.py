@@ -154,7 +154,7 @@ def _clear(pixels: np.ndarray) -> Image.Image:
         ("a.png", lambda p: Image.fromarray(p == FREE), {}),
         ("a.png", lambda p: _grey(p).convert("P"), {"mode": "TRINARY"}),
         ("a.bmp", lambda p: _grey(p).convert("RGB"), {"negate": "false"}),
-        ("a.png", lambda p: _grey(p).convert("RGBA"), {"negate": "'0'"}),
+        ("a.png", lambda p: _grey(p).convert("RGBA"), {"negate": "'0'", "resolution": "'0.05'"}),
         ("a.png", _clear, {}),
         ("a.png", _clear, {"mode": "Scale"}),
         ("a.png", lambda p: _grey(255 - p), {"negate": "true", "free_thresh": 0.196}),

@@ -48,6 +48,14 @@ def test_an_image_of_noise_is_refused(tmp_path: Path) -> None:
     assert "500,000 corners" in _refusal(tmp_path / "plan.yaml")
 
 
+def test_an_image_of_speckles_is_refused_before_it_is_traced(tmp_path: Path) -> None:
+    pixels = np.full((2 * 142 + 1, 2 * 142 + 1), 254, dtype=np.uint8)
+    pixels[1::2, 1::2] = 0  # 142² = 20,164
+    Image.fromarray(pixels).save(tmp_path / "plan.pgm")
+    (tmp_path / "plan.yaml").write_text(PLAN)
+    assert "20,000 separate obstacles, which is the limit; remove speckles, crop" in _refusal(tmp_path / "plan.yaml")
+
+
 @pytest.mark.parametrize(
     ("text", "words"),
     [
