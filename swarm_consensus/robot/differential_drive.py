@@ -15,8 +15,12 @@ from typing import Final
 from swarm_consensus.robot.vehicle import VehicleModel
 
 _STILL: Final = 0.01  # m/s, speed below which the direction of a velocity is not worth a turn
-_TOLERATED: Final = 0.4  # share of the creeping bound: at rest, a smaller lateral error is not worth a turn
-_PURSUIT: Final = 2.0  # least distance over which a lateral error is corrected, in creeping bounds
+_LEAST: Final = 0.001  # m/s, the same for a setpoint that has to wait for the turn
+_WAITS: Final = 0.5  # share of the bound by which such a setpoint is beside the vehicle
+# Share of the bound up to which a lateral error stays at rest. Localisers correct their estimate in turns, so a vehicle
+# that turned for every error would keep causing new ones.
+_TOLERATED: Final = 0.9
+_PURSUIT: Final = 2.0  # least distance over which a lateral error is corrected, in tracking error bounds
 _ASIDE: Final = 0.25  # lateral speed of the setpoint, as a share of the tracking error bound times the heading gain
 
 
@@ -25,7 +29,6 @@ class DifferentialDrive:
         self._gain: float = model.gain
         self._yaw_rate: float = model.yaw_rate
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
-        self._creep: float = model.creep_reach
 
     def admitted(self, gap: float, velocity: float, bound: float, period: float) -> float:
         """Return the share of the setpoint's velocity that the vehicle can turn after.
@@ -37,17 +40,20 @@ class DifferentialDrive:
         most = _ASIDE * bound * self._gain + closing / period
         return most / abs(velocity) if abs(velocity) > most else 1.0
 
-    def turn(self, gap: tuple[float, float], velocity: tuple[float, float], gain: float, ahead: float) -> float:
+    def turn(
+        self, gap: tuple[float, float], velocity: tuple[float, float], bound: float, gain: float, ahead: float
+    ) -> float:
         """Return the yaw rate, rad/s, for the filtered `velocity`, m/s, before it is slowed down.
 
-        `gap` leads from the stopping point to the setpoint, m, and `gain` is that of the position error, 1/s. `ahead`
-        is the time for which the vehicle may keep the command, s; its heading error does not grow meanwhile.
+        `gap` leads from the stopping point to the setpoint, m. `bound` is the tracking error bound, m, and `gain` that
+        of the position error, 1/s. `ahead` is the time for which the vehicle may keep the command, s; its heading error
+        does not grow meanwhile.
         """
         forward, left = velocity
         speed = math.sqrt(forward * forward + left * left)
-        if speed >= _STILL:
-            angle = math.atan2(left + gap[1] * min(gain, speed / (_PURSUIT * self._creep)), forward)
-        elif abs(gap[1]) > _TOLERATED * self._creep:  # face the setpoint with the nearer end
+        if speed >= _STILL or (abs(left) >= _LEAST and gap[1] * left > _WAITS * bound * abs(left)):
+            angle = math.atan2(left + gap[1] * min(gain, speed / (_PURSUIT * bound)), forward)
+        elif abs(gap[1]) > _TOLERATED * bound:  # face the setpoint with the nearer end
             angle = math.atan2(gap[1] if gap[0] >= 0.0 else -gap[1], abs(gap[0]))
         else:
             return 0.0

@@ -189,13 +189,20 @@ def follow(
     ahead
         T + q, the time for which the vehicle may keep this command, s.
     """
-    return _command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, speed, ahead)
+    return _command(Traits(model), heading, spatial(gap), spatial(velocity), 1.0, model.tracking, speed, ahead)
 
 
 def _command(
-    traits: Traits, heading: float, gap: Vector, velocity: Vector, share: float, speed: float, ahead: float
+    traits: Traits,
+    heading: float,
+    gap: Vector,
+    velocity: Vector,
+    share: float,
+    bound: float,
+    speed: float,
+    ahead: float,
 ) -> VelocityCommand:
-    """Return `follow` for a setpoint that moves at a `share` of the velocity."""
+    """Return `follow` for a setpoint that moves at a `share` of the velocity, under a tracking error `bound`, m."""
     gain = min(traits.gain, 1.0 / max(ahead, 1e-3))
     u, v, w = velocity
     ux, uy, uz = share * u + gain * gap[0], share * v + gain * gap[1], share * w + gain * gap[2]
@@ -207,7 +214,7 @@ def _command(
         return VelocityCommand(np.array((forward * scale, left * scale, uz * scale)), 0.0)
     if traits.drive is not None:
         error = cosine * gap[0] + sine * gap[1], cosine * gap[1] - sine * gap[0]
-        turn = traits.drive.turn(error, (cosine * u + sine * v, cosine * v - sine * u), gain, ahead)
+        turn = traits.drive.turn(error, (cosine * u + sine * v, cosine * v - sine * u), bound, gain, ahead)
         return VelocityCommand(np.array((min(max(forward, -most), most), 0.0, 0.0)), turn)
     turn = left / traits.lookahead
     scale = min(1.0, most / max(abs(forward), 1e-9), traits.yaw_rate / max(abs(turn), 1e-9))
@@ -238,4 +245,4 @@ def lead(
         share = min(share, traits.drive.admitted(cosine * y - sine * x, cosine * v - sine * u, bound, period))
     if margin is not None:
         share = min(share, margin.speed / max(math.sqrt(u * u + v * v + w * w), 1e-9))
-    return share, _command(traits, heading, (x, y, z), velocity, share, speed, period + traits.silence)
+    return share, _command(traits, heading, (x, y, z), velocity, share, bound, speed, period + traits.silence)

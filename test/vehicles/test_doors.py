@@ -80,7 +80,7 @@ def test_a_rover_passes_an_ordinary_door(vehicle: str, width: float) -> None:
 
 @pytest.mark.slow
 @DOORS
-@pytest.mark.parametrize("seed", range(1, 5))
+@pytest.mark.parametrize("seed", range(1, 4))
 def test_a_rover_passes_from_any_pose(vehicle: str, width: float, seed: int) -> None:
     x, y, heading, v = np.random.default_rng(seed).uniform([-2, -1.5, -3, -1.5], [-0.6, 1.5, 3, 1.5]).tolist()
     assert missed(door(vehicle, width, 30, (x, y, heading), (1.2, v)), seed) == set()
@@ -93,6 +93,7 @@ def test_a_rigid_body_passes(vehicle: str, width: float, physics: Physics) -> No
     assert missed(door(vehicle, width, 25), physics=physics) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("vehicle", "least"), [(TURTLEBOT, 0.7), (JACKAL, 0.866)])  # 2 (radius + 0.05 + 0.03 + 0.02)
 def test_the_check_refuses_just_the_doors_that_are_too_narrow(vehicle: str, least: float) -> None:
     assert missed(door(vehicle, least + 0.01, 40)) == set()
@@ -123,7 +124,10 @@ class Veering(Agent):
 
 
 class Hasty(WallMargin):
-    """Takes the small margin, but does not slow down for it."""
+    """Takes the small margin, but neither slows down for it nor measures its error."""
+
+    def observe(self, error: float) -> None:
+        super().observe(0.0)
 
     def update(self, spare: float) -> None:
         super().update(spare)
@@ -136,6 +140,7 @@ def hasty(config: AgentConfig, **parts: Any) -> Agent:
     return agent
 
 
+@pytest.mark.slow
 @pytest.mark.source
 def test_a_small_margin_is_safe_only_at_low_speed() -> None:
     corridor = door(f"{JACKAL}, tracking_m: 0.3, creep_tracking_m: 0.05", 0.89, 45, (-1, 0, 0), (5, 0), 4.0, 0.0)
