@@ -246,7 +246,8 @@ class ShortestPaths:
             return None, math.dist(here, goal)
         here = self._project(here)  # a point just outside the free space would be on the wrong side of corners
         x, y = here.tolist()
-        key, corner, least = goal.tobytes(), None, math.inf
+        corner: int | None = None
+        key, least = goal.tobytes(), math.inf
         latest = self._latest.get(key)
         if latest is not None and self._is_clear(x, y, latest[0], latest[1]):
             # by the triangle inequality, the path length has changed by at most the distance between the two starts
