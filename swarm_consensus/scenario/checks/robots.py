@@ -109,7 +109,7 @@ def _sensor_problems(path: str, entry: Robot, model: VehicleModel) -> Iterator[s
     if sensors.delay_s >= DEADMAN_S:
         yield f"{path}.sensors.delay_s is {sensors.delay_s:g}, must be below {DEADMAN_S:g}: older odometry is not used"
     covered = min(model.localisation) if model.dims == 3 else model.localisation[0]  # the drift is the same in all axes
-    error = max(LIKELY * sensors.drift_std_m - covered, 0.0) + 0.5 * sensors.jump_m + speed * sensors.delay_s
+    error = max(LIKELY * sensors.drift_std_m + 0.5 * sensors.jump_m - covered, 0.0) + speed * sensors.delay_s
     if error > SPARE * model.tracking:
         yield (
             f"{path}.sensors gives a position error of {error:.3g} m ({LIKELY:g} * drift_std_m + jump_m / 2 + "
