@@ -92,7 +92,7 @@ def _nodes(text: str) -> yaml.Node | None:
 
 
 def _composed(text: str, loader: Any) -> yaml.Node | None:
-    check_size(yaml.parse(text, loader))
+    check_size(iter(loader(text).get_event, None))
     node: yaml.Node | None = yaml.compose(text, loader)
     return node
 
