@@ -61,7 +61,7 @@ def test_every_world_accepts_large_vehicles(name: str) -> None:
         refit = with_vehicle(scenario, LARGE[kind])
         # separation of two copters: 1.72 m instead of 0.54; tracking error bound of an outdoor rover: 0.65 m instead of
         # 0.18; `sortie` already has copters
-        assert refit.size == (1.0 if name == "sortie" else 4.0)
+        assert refit.size == {"sortie": 1.0, "alone": 2.5}.get(name, 4.0)  # only walls crowd a single robot
         assert refit.scenario.duration_s >= scenario.duration_s
         assert check(refit.scenario) == []
 
@@ -155,7 +155,7 @@ def test_speed_of_rest_inverts_the_stopping_distance(vehicle: str) -> None:
 
 def test_times_grow_with_distance_over_speed() -> None:
     alone = load(find_world("alone"))  # 35 s, at 0.6 m/s
-    assert with_vehicle(alone, "outdoor_rover").scenario.duration_s == 35 * 2.5  # 4 times the distance at 1 m/s: 2.4
+    assert with_vehicle(alone, "outdoor_rover").scenario.duration_s == 35 * 1.5  # 2.5 times the distance at 1 m/s
     explore = load(find_world("explore"))  # 16 times the area, with an unchanged sensing width
     assert with_vehicle(explore, "outdoor_rover").scenario.duration_s == 60 * 9.75
 
