@@ -7,6 +7,7 @@ FILE_BYTES = 16_000_000
 OBSTACLES = 20_000
 CORNERS = 100_000  # of the obstacles and the geofence together
 VALUES = 500_000  # YAML keys, scalars, lists and mappings, with aliases expanded
+COLLECTIONS = 160_000  # lists and mappings as written, which take longest to read
 DEPTH = 100  # of nested lists and mappings
 PROBLEMS = 100  # reported for one file
 PROBLEM_LENGTH = 1000  # characters

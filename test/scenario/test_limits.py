@@ -55,6 +55,13 @@ def test_map_at_the_limit_is_read_and_one_beyond_is_refused(
 def test_largest_map_is_within_the_limit_of_values() -> None:
     # a corner is a list of two numbers; an obstacle is a mapping, a list, a height and two keys
     assert 3 * limits.CORNERS + 5 * limits.OBSTACLES < 0.9 * limits.VALUES
+    assert limits.CORNERS + 2 * limits.OBSTACLES < 0.9 * limits.COLLECTIONS
+
+
+def test_limit_of_lists_and_mappings(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(size, "COLLECTIONS", 8)  # as many as WORLD has
+    assert parse(WORLD, "x.yaml")
+    assert "limit of 8 lists and mappings" in problems("obstacles: []")[0]
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from typing import Any
 
 import yaml
 
-from swarm_consensus.scenario.limits import CORNERS, DEPTH, OBSTACLES, VALUES
+from swarm_consensus.scenario.limits import COLLECTIONS, CORNERS, DEPTH, OBSTACLES, VALUES
 
 _TEXT = 64  # characters that count as one value, since an alias repeats a long text at no cost in the file
 _CORNER_DEPTH = {"bounds_m": 3, "obstacles": 5}  # by top-level key; the file's own mapping has depth 1
@@ -23,7 +23,7 @@ class TooLargeError(yaml.MarkedYAMLError):
 
 def check_size(events: Iterable[Any]) -> None:
     """Raise `TooLargeError` at the first event that exceeds a limit."""
-    values = obstacles = corners = deepest = 0
+    values = collections = obstacles = corners = deepest = 0
     section = ""  # the top-level key being read
     anchors: dict[str, tuple[int, int]] = {}  # number of values and depth of each completed anchor
     opened: list[
@@ -40,7 +40,7 @@ def check_size(events: Iterable[Any]) -> None:
                 section = event.value
         elif kind is yaml.SequenceStartEvent or kind is yaml.MappingStartEvent:
             opened.append((event.anchor, values, deepest))
-            values, deepest = values + 1, len(opened)
+            values, collections, deepest = values + 1, collections + 1, len(opened)
             obstacles += deepest == 3 and section == "obstacles"
             corners += deepest == _CORNER_DEPTH.get(section)
         elif kind is yaml.SequenceEndEvent or kind is yaml.MappingEndEvent:
@@ -53,17 +53,25 @@ def check_size(events: Iterable[Any]) -> None:
                 raise TooLargeError("an alias is inside its own anchor, and so repeats for ever", event)
             size, depth = anchors.get(event.anchor, (1, 0))
             values, deepest = values + size, max(deepest, len(opened) + depth)
-        if values > VALUES or deepest > DEPTH or obstacles > OBSTACLES or corners > CORNERS:
-            raise TooLargeError(_excess(deepest, obstacles, corners), event)
+        if (
+            values > VALUES
+            or deepest > DEPTH
+            or obstacles > OBSTACLES
+            or corners > CORNERS
+            or collections > COLLECTIONS
+        ):
+            raise TooLargeError(_excess(deepest, obstacles, corners, collections), event)
 
 
-def _excess(depth: int, obstacles: int, corners: int) -> str:
+def _excess(depth: int, obstacles: int, corners: int, collections: int) -> str:
     if depth > DEPTH:
         return f"too deeply nested: the limit is {DEPTH} levels of lists and mappings"
     if obstacles > OBSTACLES:
         return f"obstacles exceeds the limit of {OBSTACLES:,} obstacles; {_SIMPLIFY}"
     if corners > CORNERS:
         return f"obstacles and bounds_m exceed the limit of {CORNERS:,} corners in all; {_SIMPLIFY}"
+    if collections > COLLECTIONS:
+        return f"the file exceeds the limit of {COLLECTIONS:,} lists and mappings; shorten it"
     return (
         f"the file exceeds the limit of {VALUES:,} values, with its aliases expanded; shorten it or use fewer aliases"
     )
