@@ -166,12 +166,12 @@ def test_each_class_has_a_name_of_its_own() -> None:
     assert [name for name, count in names.items() if count > 1] == []
 
 
-@pytest.mark.parametrize("world", ["rendezvous", "docks", "captured"])
+@pytest.mark.parametrize("world", ["swap", "docks", "captured"])
 def test_a_robot_loads_neither_a_simulator_nor_an_evaluator(world: str) -> None:
     packages = {name.split(".")[1] for name in loaded(world) if "." in name}
     assert "robot" in packages
     assert not packages & {"simulation", "evaluation", "cli"}
-    assert ("systems" in packages) == (world != "rendezvous")
+    assert ("systems" in packages) == (world != "swap")
 
 
 def importable_without(module: str, packages: list[str]) -> str:

@@ -171,6 +171,12 @@ CASES = {
     "rendezvous_through_a_door": ROOMS
     + _robots("turtlebot", a=(-2, -1), b=(-2, 1), c=(-3.5, -1.5), d=(-3.5, 1.5))
     + "mission: {behaviour: rendezvous, goal_m: [4, 0]}\nexpect: {contacts: 0, arrived_within_m: 2.5}\nduration_s: 70",
+    "rendezvous_of_large_and_small_robots": "bounds_m: [[-7, -5], [7, 5]]\n"
+    + _walls((0, -5, 0.15, -1.1), (0, 1.1, 0.15, 5))
+    + "vehicles: {large: {kind: rover, like: outdoor_rover, radius_m: 0.333, tracking_m: 0.32, lookahead_m: 0.34}}\n"
+    + _robots("large", c=(-4.5, -1.5), d=(-4.5, 1.5))
+    + _robots("turtlebot", a=(-2, -1), b=(-2, 1)).removeprefix("robots:\n")
+    + "mission: {behaviour: rendezvous, goal_m: [4, 0]}\nexpect: {contacts: 0, arrived_within_m: 2.5}\nduration_s: 70",
     "turtlebots_swap_rooms": ROOMS
     + _robots("turtlebot", a=(-2, -1), b=(-2, 1), c=(2, -1), d=(2, 1))
     + "mission: {behaviour: go_to, goals_m: {a: [3, 1], b: [3, -1], c: [-3, 1], d: [-3, -1]}}\n"

@@ -18,13 +18,14 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.network.frame import Message, Note
 from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
-from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, Plan, decode, encode
+from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
 from swarm_consensus.systems.right_of_way.trip import MOVED, THERE, Trip
@@ -56,9 +57,11 @@ class RightOfWay(SystemComponent):
         self._preferred: PreferredVelocity | None = None  # the behaviour's, since the last decision
         self._steered = 0.0  # s, when there last was one
         self._progress = (0.0, math.inf, math.inf)  # when and where the robot last made progress
+        self._tried = 0.0  # s, since when it has had its present priority
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
         self._level: float | None = None  # m, altitude at which a multirotor passes others
         self._keeps_course = False
+        self._limits: set[Limit] = set()  # the constraints that were active since the last decision
         self._tick = 0
         self._message: tuple[Raw, ...] = ()
         self._repeats = False
@@ -69,9 +72,11 @@ class RightOfWay(SystemComponent):
 
     def observe(self, context: TickContext) -> None:
         self._tick = context.tick
+        for limit in context.active:
+            self._limits.add(limit)
         if (context.tick + self._index) % self._every == 0:
             plan = self._decide(context)
-            self._preferred = None
+            self._preferred, self._limits = None, set()
             self._message = () if plan is None else note(TOPIC, encode(plan, self._rate))
             self._repeats = plan is not None and FIXED < plan.rank < PARKED
 
@@ -102,7 +107,7 @@ class RightOfWay(SystemComponent):
             waits_for=planner.blocker if waits and planner.blocker != NOBODY else None,
         )
 
-    def _decide(self, context: TickContext) -> Plan | None:
+    def _decide(self, context: TickContext) -> MotionPlan | None:
         """Choose the course until the next decision, and return the plan to announce, if any."""
         now, preferred = context.tick / self._rate, self._preferred
         x, y, _ = context.here.numbers
@@ -114,7 +119,7 @@ class RightOfWay(SystemComponent):
             self._progress = now, x, y
             if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
                 self._steered = now
-            return Plan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
+            return MotionPlan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
         self._steered = now
         situation = self._robot.situation(context)
         stalled = self._stalled(now, x, y, preferred)
@@ -126,7 +131,7 @@ class RightOfWay(SystemComponent):
             return None
         target = own if own is not None else self._inferred_target(situation, preferred)
         plan = self._travel(context, situation, target, own is not None, stalled, plans)
-        near = [limit.robot for limit in context.active if limit.kind == "near"]
+        near = [limit.robot for limit in self._limits if limit.kind == "near"]
         self._keeps_course = plan is not None and stalled < STALLED and all(robot in plans for robot in near)
         if plan is None or plan.rank == PARKED:
             self._blocked_at = None
@@ -145,9 +150,9 @@ class RightOfWay(SystemComponent):
         target: Array,
         own: bool,
         stalled: float,
-        plans: dict[int, Plan],
-    ) -> Plan | None:
-        """Plan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
+        plans: dict[int, MotionPlan],
+    ) -> MotionPlan | None:
+        """MotionPlan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
         planner, now, speed = self._planner, context.tick / self._rate, max(situation.speed, _SLOW)
         x, y, z = context.here.numbers
         u, v = planner.paths.nearest_free_point(target).tolist()
@@ -158,16 +163,15 @@ class RightOfWay(SystemComponent):
             self._trip = None
             return None
         direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation)
-        if trip is None or (is_new and own):
+        if trip is None or (is_new and (own or (trip.done and math.hypot(u - x, v - y) > AHEAD))):
             planner.clear()
             trip = self._trip = Trip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
-            self._progress, stalled = (now, x, y), 0.0
+            self._tried = now
         trip.target, trip.passes = (u, v), not (own or trip.done) and math.hypot(u - x, v - y) > MOVED
         trip.update(now, x, y, math.inf if docks else stay or 0.0)
-        if stalled > STUCK:
-            ranks = [plan.trajectory[-1][0] for plan in plans.values()]
-            trip.defer(max([direct[-1][0], *ranks]) + EVERY)
-            self._progress = now - STALLED, x, y
+        if min(stalled, now - self._tried) > STUCK:
+            trip.defer(max([direct[-1][0], *[plan.trajectory[-1][0] for plan in plans.values()]]) + EVERY)
+            self._tried = now
         altitude = float(target[2]) if len(target) == 3 else z
         others = self._others(context, plans, altitude, stalled)
         plan = planner.plan(trip, direct, speed, others, displaces=stay is not None or docks)
@@ -175,10 +179,10 @@ class RightOfWay(SystemComponent):
             self._level = self._free_level(context, altitude, planner.blocker, plans)
         if self._level is not None:
             planner.clear()
-            return Plan(trip.rank, direct[:2], False, trip.target)
+            return MotionPlan(trip.rank, direct[:2], False, trip.target)
         return plan
 
-    def _plans(self, tick: int) -> dict[int, Plan]:
+    def _plans(self, tick: int) -> dict[int, MotionPlan]:
         """Return the valid plans of other robots, by robot index."""
         found = {}
         for robot, (heard, payload) in self._heard.items():
@@ -187,7 +191,9 @@ class RightOfWay(SystemComponent):
                 found[robot] = plan
         return found
 
-    def _others(self, context: TickContext, plans: dict[int, Plan], altitude: float, stalled: float) -> list[Other]:
+    def _others(
+        self, context: TickContext, plans: dict[int, MotionPlan], altitude: float, stalled: float
+    ) -> list[Other]:
         """Return the robots and the closed areas that a robot at an altitude, m, can run into."""
         neighbours, here = context.neighbours, context.neighbours.here
         places, found = neighbours.places, []
@@ -202,13 +208,16 @@ class RightOfWay(SystemComponent):
                 continue
             plan, (u, v, _) = plans.get(robot), neighbours.velocity(robot)
             blocks = stalled > STALLED and math.hypot(x - here.x, y - here.y) < 2.0 * apart
-            obstructs = blocks or (plan is None and math.hypot(u, v) < _SLOW)
-            found.append(Other(robot, x, y, apart, self._margins[robot], plan, obstructs))
+            stands = math.hypot(u, v) < _SLOW
+            found.append(Other(robot, x, y, apart, self._margins[robot], plan, blocks or (stands and plan is None)))
+            found[-1].stands = stands
         for disc in self._robot.components.closed():
             found.append(Other.fixed(NOBODY, float(disc.middle[0]), float(disc.middle[1]), disc.radius))
         return found
 
-    def _free_level(self, context: TickContext, altitude: float, blocker: int, plans: dict[int, Plan]) -> float | None:
+    def _free_level(
+        self, context: TickContext, altitude: float, blocker: int, plans: dict[int, MotionPlan]
+    ) -> float | None:
         """Return an altitude, m, at which to pass a robot that does not yield; None if there is none."""
         if blocker not in plans or plans[blocker].rank == PARKED:
             return None
@@ -245,11 +254,11 @@ class RightOfWay(SystemComponent):
         return goal if travels else None
 
     def _is_involved(
-        self, context: TickContext, stalled: float, preferred: PreferredVelocity, plans: dict[int, Plan]
+        self, context: TickContext, stalled: float, preferred: PreferredVelocity, plans: dict[int, MotionPlan]
     ) -> bool:
         """Return whether a robot without a target of its own is blocked by robots, or may be in another's path."""
         x, y, _ = context.here.numbers
-        kinds = {limit.kind for limit in context.active}
+        kinds = {limit.kind for limit in self._limits}
         linked = "link" in kinds or "sight" in kinds  # yield requests resolve that
         if stalled > STALLED and "near" in kinds and not linked:
             self._blocked_at = x, y
@@ -286,7 +295,7 @@ class RightOfWay(SystemComponent):
 
     def _edge_of_crowd(self, situation: Situation, goal: Array) -> Array:
         """Return where the trip to a goal of the whole swarm ends, so that robots that gather there stay put."""
-        here, radius = situation.position, situation.widest * (1.0 + math.sqrt(0.5 * situation.count))
+        here, radius = situation.position, situation.widest * (0.5 + math.sqrt(0.5 * situation.count))
         if not self._planner.paths.sees(here, goal):
             return goal
         distance = math.dist(here[:2], goal[:2])

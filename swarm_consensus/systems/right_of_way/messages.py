@@ -24,7 +24,7 @@ _Centimetres = Annotated[int, Meta(ge=-_FARTHEST, le=_FARTHEST)]
 _Ticks = Annotated[int, Meta(ge=0, le=2**41)]
 
 
-class Plan(NamedTuple):
+class MotionPlan(NamedTuple):
     rank: int  # priority: the lower rank goes first, and among equals the lower robot index
     trajectory: Trajectory
     stays: bool  # the robot remains at the end of the trajectory; otherwise it continues beyond it
@@ -44,7 +44,7 @@ class _Encoded(msgspec.Struct, array_like=True):
 _decoder = msgspec.msgpack.Decoder(_Encoded)
 
 
-def encode(plan: Plan, rate: int) -> bytes:
+def encode(plan: MotionPlan, rate: int) -> bytes:
     """Encode a plan; `rate` is in ticks per second."""
     whole = simplified(plan.trajectory, _TOLERANCE)
     points = [(0, 0, 0), *[(round(rate * t), round(100.0 * x), round(100.0 * y)) for t, x, y in whole[:WAYPOINTS]]]
@@ -55,7 +55,7 @@ def encode(plan: Plan, rate: int) -> bytes:
 
 
 @lru_cache(maxsize=512)  # the robots of one process receive the same messages
-def decode(payload: bytes, rate: int) -> Plan | None:
+def decode(payload: bytes, rate: int) -> MotionPlan | None:
     """Decode a plan; return None if it is malformed."""
     try:
         read = _decoder.decode(payload)
@@ -65,4 +65,4 @@ def decode(payload: bytes, rate: int) -> Plan | None:
         return None
     points = zip(*map(accumulate, zip(*read.steps, strict=True)), strict=True)
     trajectory = [(tick / rate, x / 100.0, y / 100.0) for tick, x, y in points]
-    return Plan(read.rank, trajectory, read.stays, (read.target[0] / 100.0, read.target[1] / 100.0), read.escapes)
+    return MotionPlan(read.rank, trajectory, read.stays, (read.target[0] / 100.0, read.target[1] / 100.0), read.escapes)

@@ -16,9 +16,9 @@ from typing import Final
 import numpy as np
 
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, Plan
+from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
-from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap, roadmap_of
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, roadmap_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, delayed, position_at, resumed, timed
 from swarm_consensus.systems.right_of_way.trip import THERE, Trip
@@ -41,15 +41,16 @@ class Other:
     """Another robot at (x, y), from which this one must keep `apart`, m, and `margin` more while it moves."""
 
     def __init__(
-        self, robot: int, x: float, y: float, apart: float, margin: float, plan: Plan | None, obstructs: bool
+        self, robot: int, x: float, y: float, apart: float, margin: float, plan: MotionPlan | None, obstructs: bool
     ) -> None:
         self.robot, self.x, self.y, self.apart, self.margin, self.plan = robot, x, y, apart, margin, plan
         self.obstructs = obstructs  # it is worth avoiding where it is now, even if it has to yield
+        self.stands = False
 
     @staticmethod
     def fixed(robot: int, x: float, y: float, apart: float) -> Other:
         """Return something that does not move: a lost robot or a closed area."""
-        return Other(robot, x, y, apart, 0.0, Plan(FIXED, [(0.0, x, y)], True, (x, y)), True)
+        return Other(robot, x, y, apart, 0.0, MotionPlan(FIXED, [(0.0, x, y)], True, (x, y)), True)
 
 
 class _Escape:
@@ -83,7 +84,7 @@ class PrioritisedPlanner:
             return timed([[x, y], [target[0], target[1]]], now, speed, math.inf)
         return timed(self.paths.way(np.array((x, y)), np.array(target)).tolist(), now, speed, math.inf)
 
-    def plan(self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], displaces: bool) -> Plan:
+    def plan(self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], displaces: bool) -> MotionPlan:
         """Choose `course`, and return the plan to announce.
 
         `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
@@ -95,7 +96,7 @@ class PrioritisedPlanner:
             direct = timed([[u, v] for _, u, v in direct], now, speed, HORIZON - (HORIZON - left) % _STAGE)
         end = direct[-1][1], direct[-1][2]
         if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):
-            return Plan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
+            return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
         self._escape = None
         shared = None if displaces and not trip.done else trip.target
         reserved = self._reserve(direct[0], trip.rank, others, shared)
@@ -104,7 +105,7 @@ class PrioritisedPlanner:
         self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
         if self.blocker == NOBODY and (disc is None or _is_at(direct[0], trip.target)):
             self.clear()
-            return Plan(trip.rank, direct, stays, trip.target)
+            return MotionPlan(trip.rank, direct, stays, trip.target)
         if self.blocker == NOBODY and disc is not None:
             self.blocker = disc.robot
         if trip.rank == PARKED and (reserved.crossing or self._found is None or self._found.complete):
@@ -117,7 +118,7 @@ class PrioritisedPlanner:
         self._found, self.course = found, None if found is None else found.trajectory
         if found is not None and found.complete:
             self._pinned = math.inf
-            return Plan(trip.rank, found.trajectory, stays, trip.target)
+            return MotionPlan(trip.rank, found.trajectory, stays, trip.target)
         pushers = [other for other in others if other.robot in reserved.crossing]
         if pushers and self._must_escape(found, reserved, end, pushers):
             paths = {other.robot: other.plan.trajectory for other in pushers if other.plan is not None}
@@ -125,15 +126,15 @@ class PrioritisedPlanner:
             escape = _Escape(rank, now + _ESCAPE, paths)
             if self._go_on_escaping(escape, trip, direct, speed, others):
                 self._escape, self._found = escape, None
-                return Plan(rank, self.course or [direct[0]], True, trip.target, True)
+                return MotionPlan(rank, self.course or [direct[0]], True, trip.target, True)
         if found is None or not (found.exhaustive or pushers or disc is None):
             # Far detours are left to the behaviour, whose planner knows lost robots too.
             self.course = [direct[0]] if pushers and found is None else None
-            return Plan(trip.rank, self.course or direct, stays or bool(pushers), trip.target)
+            return MotionPlan(trip.rank, self.course or direct, stays or bool(pushers), trip.target)
         closed = not pushers and disc is not None and disc.toll == math.inf and not reserved.is_taken(end[0], end[1])
         if closed and _is_at(direct[0], found.trajectory[-1][1:]):
             trip.rest()
-        return Plan(trip.rank, found.trajectory, True, trip.target)
+        return MotionPlan(trip.rank, found.trajectory, True, trip.target)
 
     @property
     def _roadmap(self) -> Roadmap:
@@ -142,7 +143,7 @@ class PrioritisedPlanner:
     def _field_to(self, end: tuple[float, float], x: float, y: float) -> DistanceField:
         field = self._field
         if field is None or math.hypot(field.goal.x - end[0], field.goal.y - end[1]) > 0.05:
-            field = self._field = DistanceField(self._roadmap, end[0], end[1], Node(x, y))
+            field = self._field = DistanceField(self._roadmap, end[0], end[1], Vertex(x, y))
         return field
 
     def _reserve(
@@ -156,7 +157,7 @@ class PrioritisedPlanner:
                 on_target = shared is not None and math.hypot(x - shared[0], y - shared[1]) < other.apart - THERE
                 reserved.add_disc(robot, x, y, radius, math.inf if plan.rank == FIXED or on_target else _TOLL)
             elif plan is not None and (plan.rank < rank or (plan.rank == rank and robot < self._index)):
-                reserved.add_trajectory(robot, plan.trajectory, plan.stays, other.apart + other.margin)
+                reserved.add_trajectory(robot, plan.trajectory, plan.stays, other.apart + other.margin, other.stands)
             elif other.obstructs:
                 reserved.add_disc(robot, x, y, radius, _TOLL)
         return reserved

@@ -6,7 +6,7 @@ import math
 from typing import Final
 
 from swarm_consensus.systems.right_of_way.roadmap import Roadmap
-from swarm_consensus.systems.right_of_way.trajectory import Trajectory
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at
 
 NOBODY: Final = -1
 HEAD_START: Final = 1.5  # s that a robot gets to leave the path of another, which cannot pass through it anyway
@@ -71,14 +71,21 @@ class Reservations:
         """Reserve a disc for good. A robot that is inside it may keep its present distance."""
         self._discs.append(Disc(robot, x, y, min(radius, math.hypot(x - self.x, y - self.y) - _SLACK), toll))
 
-    def add_trajectory(self, robot: int, trajectory: Trajectory, stays: bool, radius: float) -> None:
-        """Reserve `radius` around a trajectory; if the robot `stays`, around its end for good."""
+    def add_trajectory(
+        self, robot: int, trajectory: Trajectory, stays: bool, radius: float, stands: bool = False
+    ) -> None:
+        """Reserve `radius` around a trajectory; if the robot `stays`, around its end for good.
+
+        A robot that is already nearer than that is only kept at its present distance for a while, unless it `stands`
+        although it wants to come closer: then this robot is what blocks it.
+        """
         sweeps = _sweeps(robot, trajectory, stays, radius, self.now)
         if not sweeps:
             return
         first = sweeps[0]
         near = min(radius, math.hypot(first.x - self.x, first.y - self.y) - _SLACK)
-        if near < radius:
+        x, y = position_at(trajectory, self.now + HEAD_START / 3.0)
+        if near < radius and not (stands and math.hypot(x - self.x, y - self.y) < near + _SLACK - 1e-3):
             sweeps = _narrowed(sweeps, near, self.now + _CROWDED)
         arrives = math.inf
         for sweep in sweeps:

@@ -1,6 +1,6 @@
 """A graph of the free space, built tile by tile where a search needs it.
 
-A square lattice cuts the free space into cells, and each connected part of a cell is a node. Nodes up to a knight's
+A square lattice cuts the free space into cells, and each connected part of a cell is a vertex. Vertices up to a knight's
 move apart are joined if they see each other. Parts that touch are joined in any case, so the graph finds a door of any
 width, however the lattice falls.
 """
@@ -26,14 +26,14 @@ _SPAN: Final = 2**26  # cells along one axis
 _MOVES: Final = [(i, j) for i in range(-2, 3) for j in range(-2, 3) if math.gcd(i, j) == 1]
 
 
-class Node:
+class Vertex:
     """A position in the free space, m. `part` is its share of a cell; None for a position off the lattice."""
 
     def __init__(self, x: float, y: float, part: object = None) -> None:
         self.x, self.y, self.part = x, y, part
-        self.neighbours: list[Node] | None = None  # found on first use
+        self.neighbours: list[Vertex] | None = None  # found on first use
 
-    def distance(self, other: Node) -> float:
+    def distance(self, other: Vertex) -> float:
         x, y = other.x - self.x, other.y - self.y
         return math.sqrt(x * x + y * y)
 
@@ -44,31 +44,31 @@ class Roadmap:
     def __init__(self, free: shapely.Geometry, cell: float) -> None:
         self._free, self._cell = free, cell
         self.longest = math.hypot(3.0, 2.0) * cell  # m, of any edge
-        self._cells: dict[int, list[Node]] = {}
+        self._cells: dict[int, list[Vertex]] = {}
         self._walls: dict[int, EdgeGrid] = {}  # by tile
 
-    def neighbours(self, node: Node) -> list[Node]:
-        """Return the nodes that are joined to a node."""
-        found = node.neighbours
+    def neighbours(self, vertex: Vertex) -> list[Vertex]:
+        """Return the vertices that are joined to a vertex."""
+        found = vertex.neighbours
         if found is None:
-            found = node.neighbours = []
-            column, row = self._index(node.x), self._index(node.y)
+            found = vertex.neighbours = []
+            column, row = self._index(vertex.x), self._index(vertex.y)
             walls = self._tile(column, row)
             for i, j in _MOVES:
-                for other in self._nodes(column + i, row + j):
-                    seen = not walls.cuts(node.x, node.y, other.x, other.y)
-                    if seen or (i * j == 0 and bool(shapely.dwithin(node.part, other.part, _TOUCH))):
+                for other in self._vertices(column + i, row + j):
+                    seen = not walls.cuts(vertex.x, vertex.y, other.x, other.y)
+                    if seen or (i * j == 0 and bool(shapely.dwithin(vertex.part, other.part, _TOUCH))):
                         found.append(other)
         return found
 
-    def attach(self, x: float, y: float) -> Node:
-        """Return a node at a free position, with edges to the nearby nodes of the lattice but none from them."""
-        node, column, row = Node(x, y), self._index(x), self._index(y)
+    def attach(self, x: float, y: float) -> Vertex:
+        """Return a vertex at a free position, with edges to the nearby vertices of the lattice but none from them."""
+        vertex, column, row = Vertex(x, y), self._index(x), self._index(y)
         walls = self._tile(column, row)
-        near = [other for i in (-1, 0, 1) for j in (-1, 0, 1) for other in self._nodes(column + i, row + j)]
+        near = [other for i in (-1, 0, 1) for j in (-1, 0, 1) for other in self._vertices(column + i, row + j)]
         seen = [other for other in near if not walls.cuts(x, y, other.x, other.y)]
-        node.neighbours = seen or sorted(near, key=node.distance)[:1]
-        return node
+        vertex.neighbours = seen or sorted(near, key=vertex.distance)[:1]
+        return vertex
 
     def is_free(self, x: float, y: float) -> bool:
         """Return whether a position is in the free space."""
@@ -87,12 +87,12 @@ class Roadmap:
     def _index(self, coordinate: float) -> int:
         return math.floor(coordinate / self._cell)
 
-    def _nodes(self, column: int, row: int) -> list[Node]:
+    def _vertices(self, column: int, row: int) -> list[Vertex]:
         self._tile(column, row)
         return self._cells.get(column * _SPAN + row) or []
 
     def _tile(self, column: int, row: int) -> EdgeGrid:
-        """Return the walls around the tile of a cell, and create the tile's nodes on first use."""
+        """Return the walls around the tile of a cell, and create the tile's vertices on first use."""
         key = column // _TILE * _SPAN + row // _TILE
         walls = self._walls.get(key)
         if walls is None:
@@ -115,9 +115,9 @@ class Roadmap:
         parts, columns, rows = parts[solid], columns[met][cells[solid]], rows[met][cells[solid]]
         centres = cell * (np.column_stack((columns, rows)) + 0.5)
         places = shapely.get_coordinates(shapely.shortest_line(parts, shapely.points(centres)))[::2]
-        places += _TOUCH * (centres - places)  # off the cell's border, so that a node's position gives its cell
+        places += _TOUCH * (centres - places)  # off the cell's border, so that a vertex's position gives its cell
         for part, i, j, (x, y) in zip(parts, columns.tolist(), rows.tolist(), places.tolist(), strict=True):
-            self._cells.setdefault(i * _SPAN + j, []).append(Node(x, y, part))
+            self._cells.setdefault(i * _SPAN + j, []).append(Vertex(x, y, part))
         return EdgeGrid(shapely.difference(around, shapely.buffer(free, _GRAZE, quad_segs=1)))
 
 
@@ -131,38 +131,38 @@ class DistanceField:
     """Path lengths to one goal, m, computed as far as they are asked for.
 
     This is Reverse Resumable A* (D. Silver, "Cooperative pathfinding", 2005): a search from the goal towards the
-    position `towards`, which resumes whenever a query is about a node that it has not reached.
+    position `towards`, which resumes whenever a query is about a vertex that it has not reached.
     """
 
-    def __init__(self, roadmap: Roadmap, x: float, y: float, towards: Node) -> None:
+    def __init__(self, roadmap: Roadmap, x: float, y: float, towards: Vertex) -> None:
         self._roadmap, self._towards = roadmap, towards
         self.goal = roadmap.attach(x, y)
-        self._known: dict[Node, float] = {self.goal: 0.0}
-        self._closed: dict[Node, float] = {}
-        self._next: dict[Node, Node] = {}
-        self._open: list[tuple[float, int, Node]] = [(0.0, 0, self.goal)]
+        self._known: dict[Vertex, float] = {self.goal: 0.0}
+        self._closed: dict[Vertex, float] = {}
+        self._next: dict[Vertex, Vertex] = {}
+        self._open: list[tuple[float, int, Vertex]] = [(0.0, 0, self.goal)]
         self._pushed = 0
 
-    def distance(self, node: Node) -> float:
-        """Return the length of the shortest path from a node of the lattice to the goal; infinite if there is none."""
-        found = self._closed.get(node)
+    def distance(self, vertex: Vertex) -> float:
+        """Return the length of the shortest path from a vertex of the lattice to the goal; infinite if there is none."""
+        found = self._closed.get(vertex)
         while found is None and self._open:
             nearest = heappop(self._open)[2]
             if nearest not in self._closed:
                 self._expand(nearest)
-                found = self._closed.get(node)
+                found = self._closed.get(vertex)
         return math.inf if found is None else found
 
-    def following(self, node: Node) -> Node | None:
-        """Return the next node on that path; None at the goal, or if there is no path."""
-        self.distance(node)
-        return self._next.get(node)
+    def following(self, vertex: Vertex) -> Vertex | None:
+        """Return the next vertex on that path; None at the goal, or if there is no path."""
+        self.distance(vertex)
+        return self._next.get(vertex)
 
-    def _expand(self, node: Node) -> None:
-        length = self._closed[node] = self._known[node]
-        for other in self._roadmap.neighbours(node):
-            through = length + node.distance(other)
+    def _expand(self, vertex: Vertex) -> None:
+        length = self._closed[vertex] = self._known[vertex]
+        for other in self._roadmap.neighbours(vertex):
+            through = length + vertex.distance(other)
             if through < self._known.get(other, math.inf):
-                self._known[other], self._next[other] = through, node
+                self._known[other], self._next[other] = through, vertex
                 self._pushed += 1
                 heappush(self._open, (through + other.distance(self._towards), self._pushed, other))

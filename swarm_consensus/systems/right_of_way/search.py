@@ -1,7 +1,7 @@
 """Searches on the roadmap: the fastest trajectory among reservations, and the nearest place to get out of the way.
 
 The first is Safe Interval Path Planning (M. Phillips and M. Likhachev, "SIPP: Safe interval path planning for dynamic
-environments", 2011): A* over pairs of a node and an interval of time in which that node is free.
+environments", 2011): A* over pairs of a vertex and an interval of time in which that vertex is free.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ from heapq import heappop, heappush
 from typing import Final
 
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
-from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, hastened
 
 EXPANSIONS: Final = 4000  # per search; this bounds the time that one tick takes
-BUFFER: Final = 0.2  # s between two robots' uses of a node, beyond their separation
+BUFFER: Final = 0.2  # s between two robots' uses of a vertex, beyond their separation
 _GREED: Final = 1.05  # weight of the heuristic: trajectories may take this much longer, and searches are much shorter
 _SHORT: Final = 3.0  # cost of ending short of the goal, as a multiple of the time that the rest would take
 _SKIPPED: Final = 8  # edges that one shortcut may replace
@@ -24,21 +24,21 @@ _PATIENCE: Final = 90.0  # s that reaching the goal is worth
 
 
 class _State:
-    """A node during one of its safe intervals, with the cheapest known way to get there."""
+    """A vertex during one of its safe intervals, with the cheapest known way to get there."""
 
-    def __init__(self, node: Node, begin: float, end: float) -> None:
-        self.node, self.begin, self.end = node, begin, end
+    def __init__(self, vertex: Vertex, begin: float, end: float) -> None:
+        self.vertex, self.begin, self.end = vertex, begin, end
         self.cost = math.inf  # s: the time since the start, plus tolls
         self.arrival = self.departure = begin  # s; the departure is from the parent
         self.parent: _State | None = None
         self.closed = False
 
     def trajectory(self) -> Trajectory:
-        found, state = [(self.arrival, self.node.x, self.node.y)], self
+        found, state = [(self.arrival, self.vertex.x, self.vertex.y)], self
         while (parent := state.parent) is not None:
             if state.departure > parent.arrival:
-                found.append((state.departure, parent.node.x, parent.node.y))
-            found.append((parent.arrival, parent.node.x, parent.node.y))
+                found.append((state.departure, parent.vertex.x, parent.vertex.y))
+            found.append((parent.arrival, parent.vertex.x, parent.vertex.y))
             state = parent
         return found[::-1]
 
@@ -62,7 +62,7 @@ class Search:
 
     def __init__(self, roadmap: Roadmap, field: DistanceField, reserved: Reservations, speed: float) -> None:
         self._roadmap, self._field, self._reserved, self._speed = roadmap, field, reserved, speed
-        self._states: dict[Node, list[_State]] = {}
+        self._states: dict[Vertex, list[_State]] = {}
         self._open: list[tuple[float, int, _State]] = []
         self._pushed = 0
         self._start = roadmap.attach(reserved.x, reserved.y)
@@ -82,11 +82,11 @@ class Search:
             state = self._next(bound)
             if state is None:
                 return None if best is None else Found(best.trajectory(), bound, False)
-            node = state.node
-            if node is goal and (state.end == math.inf or not stays):
+            vertex = state.vertex
+            if vertex is goal and (state.end == math.inf or not stays):
                 return Found(self._smoothed(state.trajectory(), stays), state.cost, True)
             if state.end == math.inf:
-                cost = state.cost + _SHORT * self._left(node) / self._speed + (0.0 if taken else _PATIENCE)
+                cost = state.cost + _SHORT * self._left(vertex) / self._speed + (0.0 if taken else _PATIENCE)
                 if cost < bound:
                     best, bound = state, cost
             self._expand(state, _GREED)
@@ -99,8 +99,10 @@ class Search:
             state = self._next(math.inf)
             if state is None:
                 break
-            node = state.node
-            if paths.occupant(node.x, node.y, paths.now, math.inf, 0.0) == NOBODY and not self._is_behind(node, ends):
+            vertex = state.vertex
+            if paths.occupant(vertex.x, vertex.y, paths.now, math.inf, 0.0) == NOBODY and not self._is_behind(
+                vertex, ends
+            ):
                 return state.trajectory()
             self._expand(state, 0.0)
         return None
@@ -126,31 +128,31 @@ class Search:
         faster = hastened(found, self._speed)
         return faster if reserved.first_conflict(faster, stays, _CUT) == NOBODY else found
 
-    def _is_behind(self, node: Node, discs: list[Disc]) -> bool:
-        following = self._first_step(node) if discs else None
+    def _is_behind(self, vertex: Vertex, discs: list[Disc]) -> bool:
+        following = self._first_step(vertex) if discs else None
         while following is not None:
             for disc in discs:
-                if disc.meets(node.x, node.y, following.x, following.y):
+                if disc.meets(vertex.x, vertex.y, following.x, following.y):
                     return True
-            node, following = following, self._field.following(following)
+            vertex, following = following, self._field.following(following)
         return False
 
-    def _first_step(self, node: Node) -> Node | None:
-        if node is not self._start:
-            return self._field.following(node)
+    def _first_step(self, vertex: Vertex) -> Vertex | None:
+        if vertex is not self._start:
+            return self._field.following(vertex)
         best, least = None, math.inf
-        for other in self._roadmap.neighbours(node):
-            length = node.distance(other) + self._field.distance(other)
+        for other in self._roadmap.neighbours(vertex):
+            length = vertex.distance(other) + self._field.distance(other)
             if length < least:
                 best, least = other, length
         return best
 
-    def _left(self, node: Node) -> float:
-        """Return the length of the shortest path from a node to the goal, m."""
-        if node is not self._start:
-            return self._field.distance(node)
-        step = self._first_step(node)
-        return math.inf if step is None else node.distance(step) + self._field.distance(step)
+    def _left(self, vertex: Vertex) -> float:
+        """Return the length of the shortest path from a vertex to the goal, m."""
+        if vertex is not self._start:
+            return self._field.distance(vertex)
+        step = self._first_step(vertex)
+        return math.inf if step is None else vertex.distance(step) + self._field.distance(step)
 
     def _begin(self, until: float) -> None:
         state = _State(self._start, self._reserved.now, until)
@@ -167,30 +169,30 @@ class Search:
                 return state
         return None
 
-    def _states_of(self, node: Node) -> list[_State]:
-        found = self._states.get(node)
+    def _states_of(self, vertex: Vertex) -> list[_State]:
+        found = self._states.get(vertex)
         if found is None:
-            safe = self._reserved.safe_intervals(node.x, node.y, BUFFER)
-            found = self._states[node] = [_State(node, begin, end) for begin, end in safe]
+            safe = self._reserved.safe_intervals(vertex.x, vertex.y, BUFFER)
+            found = self._states[vertex] = [_State(vertex, begin, end) for begin, end in safe]
         return found
 
     def _expand(self, state: _State, greed: float) -> None:
-        node, goal = state.node, self._field.goal
-        others = self._roadmap.neighbours(node)
-        if node in self._roadmap.neighbours(goal):
+        vertex, goal = state.vertex, self._field.goal
+        others = self._roadmap.neighbours(vertex)
+        if vertex in self._roadmap.neighbours(goal):
             others = [*others, goal]
-        discs = self._reserved.discs_near(node.x, node.y, self._roadmap.longest)
+        discs = self._reserved.discs_near(vertex.x, vertex.y, self._roadmap.longest)
         for other in others:
-            length, toll = node.distance(other), 0.0
+            length, toll = vertex.distance(other), 0.0
             for disc in discs:
-                if disc.meets(node.x, node.y, other.x, other.y):
+                if disc.meets(vertex.x, vertex.y, other.x, other.y):
                     toll += disc.toll * (length + 1e-3)
             if toll < math.inf:
                 self._move(state, other, length / self._speed, toll, greed)
 
-    def _move(self, state: _State, node: Node, duration: float, toll: float, greed: float) -> None:
+    def _move(self, state: _State, vertex: Vertex, duration: float, toll: float, greed: float) -> None:
         """Try one edge. Both of its ends must be free when the robot is half way, so nobody can come towards it."""
-        for there in self._states_of(node):
+        for there in self._states_of(vertex):
             departure = max(state.arrival, there.begin - 0.5 * duration)
             if departure + 0.5 * duration > state.end:
                 break
@@ -199,5 +201,5 @@ class Search:
             if arrival <= there.end and cost < there.cost - 1e-9 and not there.closed:
                 there.cost, there.arrival, there.departure, there.parent = cost, arrival, departure, state
                 self._pushed += 1
-                left = greed * self._field.distance(node) / self._speed if greed else 0.0
+                left = greed * self._field.distance(vertex) / self._speed if greed else 0.0
                 heappush(self._open, (cost + left, self._pushed, there))

@@ -7,16 +7,16 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from swarm_consensus.systems.right_of_way.messages import PARKED, WAYPOINTS, Plan, decode, encode
+from swarm_consensus.systems.right_of_way.messages import PARKED, WAYPOINTS, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.trip import Trip
 
 RATE = 20
 NOW = 1.8e9  # s; real robots count ticks from 1970
 
 
-def _zigzag(count: int) -> Plan:
+def _zigzag(count: int) -> MotionPlan:
     trajectory = [(NOW + 2.0 * step, 100.0 + step, -50.0 + step % 2) for step in range(count)]
-    return Plan(Trip(99, RATE, (0.0, 0.0), NOW).rank, trajectory, True, (130.0, -50.0))
+    return MotionPlan(Trip(99, RATE, (0.0, 0.0), NOW).rank, trajectory, True, (130.0, -50.0))
 
 
 def test_plan_survives_the_wire() -> None:
@@ -35,7 +35,7 @@ def test_long_plan_is_cut_short_and_does_not_claim_to_end_there() -> None:
 
 @given(st.binary(max_size=80))
 def test_arbitrary_bytes_decode_to_a_plan_or_none(payload: bytes) -> None:
-    assert isinstance(decode(payload, RATE), Plan | None)
+    assert isinstance(decode(payload, RATE), MotionPlan | None)
 
 
 def test_plan_that_would_take_long_to_process_is_refused() -> None:

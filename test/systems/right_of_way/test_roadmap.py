@@ -11,16 +11,16 @@ from hypothesis import strategies as st
 from shapely.affinity import rotate
 
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
-from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 
 CLEARANCE, CELL = 0.38, 0.435  # m, those of a rover
 FENCE = np.array([[-4.0, -4.0], [4.0, -4.0], [4.0, 4.0], [-4.0, 4.0]])
 
 
 def _length(roadmap: Roadmap, start: tuple[float, float], goal: tuple[float, float]) -> float:
-    node = roadmap.attach(*start)
-    field = DistanceField(roadmap, *goal, node)
-    return min(node.distance(other) + field.distance(other) for other in roadmap.neighbours(node))
+    vertex = roadmap.attach(*start)
+    field = DistanceField(roadmap, *goal, vertex)
+    return min(vertex.distance(other) + field.distance(other) for other in roadmap.neighbours(vertex))
 
 
 def _through_a_door(spare: float, middle: float, turned: float) -> tuple[float, float]:
@@ -55,10 +55,10 @@ def test_only_the_part_of_a_site_that_a_search_visits_is_built() -> None:
 
 def test_following_leads_to_the_goal() -> None:
     roadmap = Roadmap(shapely.box(0.0, 0.0, 5.0, 5.0), CELL)
-    field = DistanceField(roadmap, 4.0, 4.0, Node(1.0, 1.0))
-    node = first = roadmap.neighbours(roadmap.attach(1.0, 1.0))[0]
+    field = DistanceField(roadmap, 4.0, 4.0, Vertex(1.0, 1.0))
+    vertex = first = roadmap.neighbours(roadmap.attach(1.0, 1.0))[0]
     length = 0.0
-    while (following := field.following(node)) is not None:
-        node, length = following, length + node.distance(following)
-    assert node is field.goal
+    while (following := field.following(vertex)) is not None:
+        vertex, length = following, length + vertex.distance(following)
+    assert vertex is field.goal
     assert math.isclose(length, field.distance(first))

@@ -11,7 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Reservations
-from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Node, Roadmap
+from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex
 from swarm_consensus.systems.right_of_way.search import Found, Search
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at, resumed, simplified, timed
 
@@ -28,7 +28,7 @@ def _search(roadmap: Roadmap, start: tuple, goal: tuple, others: list[Trajectory
     reserved = Reservations(0.0, *start)
     for robot, trajectory in enumerate(others):
         reserved.add_trajectory(robot, trajectory, stays, RESERVED)
-    return Search(roadmap, DistanceField(roadmap, *goal, Node(*start)), reserved, SPEED).fastest(True)
+    return Search(roadmap, DistanceField(roadmap, *goal, Vertex(*start)), reserved, SPEED).fastest(True)
 
 
 def _nearest(one: Trajectory, other: Trajectory) -> float:
