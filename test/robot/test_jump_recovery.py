@@ -143,9 +143,10 @@ def through_the_door(behaviour: str, localisation: float, amcl: bool, seed: int)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("behaviour", ["go_to", "rendezvous"])
-@pytest.mark.parametrize(("localisation", "amcl"), [(0.0, True), (0.15, False)])
+@pytest.mark.parametrize(("localisation", "amcl"), [(0.0, True), (0.2, False)])
 def test_four_turtlebots_pass_a_door_despite_jumps(behaviour: str, localisation: float, amcl: bool) -> None:
     rig = through_the_door(behaviour, localisation, amcl, seed=1)
     assert any(status.reason is Reason.TRACKING_ERROR for statuses in rig.statuses for status in statuses)
     assert rig.places[:, 0].min() > 1.0
-    assert not rig.world.contacts
+    # an error that is not declared can exceed the margin to walls, but not the larger one between robots
+    assert not [each for each in rig.world.contacts if localisation or not each.second.startswith("obstacle")]

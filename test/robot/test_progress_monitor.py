@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import io
 from typing import Any
 
 import numpy as np
 import pytest
+from rich.console import Console
 from robot.recovery_rig import RATE, Rig, world
 
+from swarm_consensus.evaluation.monitor import Monitor
 from swarm_consensus.motion.behaviour import PreferredVelocity
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.progress_monitor import BLOCKED_S, ProgressMonitor
 from swarm_consensus.robot.states import Reason
+from swarm_consensus.run.progress import ProgressLine
 
 EAST = PreferredVelocity(np.array([0.5, 0.0, 0.0]), arrived=False)
 WALL = Limit("obstacle", name="obstacle 1")
@@ -30,7 +34,11 @@ def test_robots_that_share_a_door_report_waiting_and_then_arrived() -> None:
 def test_robot_that_a_link_holds_back_names_it() -> None:
     rig = Rig(world("rover", {(0, 0): (7, 1), (1, 0): (8, 0)}, radio=3.0))
     rig.agents[0].halt()
+    simulation, printed = rig.simulation, io.StringIO()
+    monitor = Monitor(simulation.scenario, simulation.robots, substeps=rig.world.substeps)
+    simulation.observers += [monitor, ProgressLine(monitor, Console(file=printed))]
     rig.run(12.0)
+    assert printed.getvalue().endswith("alive 2   blocked 1\n")  # the line at 10 s
     assert rig.statuses[-1][1].reason is Reason.BLOCKED
     assert rig.statuses[-1][1].text == "blocked by link r0"
 
