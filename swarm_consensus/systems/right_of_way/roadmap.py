@@ -1,8 +1,8 @@
 """A graph of the free space, built tile by tile where a search needs it.
 
-A square lattice cuts the free space into cells, and each connected part of a cell is a vertex. Vertices up to a knight's
-move apart are joined if they see each other. Parts that touch are joined in any case, so the graph finds a door of any
-width, however the lattice falls.
+A square lattice cuts the free space into cells, and each connected part of a cell is a vertex. Vertices up to a
+knight's move apart are joined if they see each other. Parts that touch are joined in any case, so the graph finds a
+door of any width, however the lattice falls.
 """
 
 from __future__ import annotations
@@ -144,7 +144,7 @@ class DistanceField:
         self._pushed = 0
 
     def distance(self, vertex: Vertex) -> float:
-        """Return the length of the shortest path from a vertex of the lattice to the goal; infinite if there is none."""
+        """Return the length of the shortest path from a lattice vertex to the goal; infinite if there is none."""
         found = self._closed.get(vertex)
         while found is None and self._open:
             nearest = heappop(self._open)[2]
