@@ -11,8 +11,6 @@ from shapely import Polygon
 from shapely.geometry.polygon import orient
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.safety.obstacles import convex_pieces
-from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import airframe_of, hull_of
 from swarm_consensus.simulation.physics.rotation import upright
@@ -81,25 +79,18 @@ def keep_apart(client: int, first: int, second: int) -> None:
     pybullet.setCollisionFilterPair(first, second, -1, -1, 0, physicsClientId=client)
 
 
-def add_obstacle(client: int, obstacle: Obstacle) -> list[int]:
-    """Add a prism, one body for each convex piece of its polygon."""
-    bodies = []
-    for piece in convex_pieces(Polygon(obstacle.polygon_m)):
-        corners = np.array(orient(piece).exterior.coords)[:-1]
-        middle = corners.mean(axis=0)
-        vertices = [[float(x), float(y), z] for z in (0.0, obstacle.height_m) for x, y in corners - middle]
-        shape = pybullet.createCollisionShape(pybullet.GEOM_MESH, vertices=vertices, physicsClientId=client)
-        seen = pybullet.createVisualShape(
-            pybullet.GEOM_MESH,
-            **_mesh(prism(corners - middle, 0.0, obstacle.height_m)),
-            rgbaColor=[*STONE, 1],
-            physicsClientId=client,
-        )
-        body = _add(client, shape, seen, [*middle, 0.0])
-        # a margin would inflate the hull
-        pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)
-        bodies.append(body)
-    return bodies
+def add_wall(client: int, piece: Polygon, height: float) -> int:
+    """Add a convex prism of a height, m."""
+    corners = np.array(orient(piece).exterior.coords)[:-1]
+    middle = corners.mean(axis=0)
+    vertices = [[float(x), float(y), z] for z in (0.0, height) for x, y in corners - middle]
+    shape = pybullet.createCollisionShape(pybullet.GEOM_MESH, vertices=vertices, physicsClientId=client)
+    seen = pybullet.createVisualShape(
+        pybullet.GEOM_MESH, **_mesh(prism(corners - middle, 0.0, height)), rgbaColor=[*STONE, 1], physicsClientId=client
+    )
+    body = _add(client, shape, seen, [*middle, 0.0])
+    pybullet.changeDynamics(body, -1, collisionMargin=0.0, physicsClientId=client)  # a margin would inflate the hull
+    return body
 
 
 def _mesh(faces: Sequence[Array]) -> dict[str, list[Any]]:

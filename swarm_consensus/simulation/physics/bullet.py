@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 from numpy.typing import NDArray
+from shapely import Polygon
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
@@ -17,6 +18,7 @@ from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
 from swarm_consensus.simulation.physics.driving import Tyres
 from swarm_consensus.simulation.physics.multirotor import Wrench
+from swarm_consensus.simulation.physics.nearby_walls import NearbyWalls
 from swarm_consensus.simulation.physics.rigid import PHYSICS_HZ, RigidWorld
 from swarm_consensus.simulation.physics.scenery import PITCH, VIEW, camera
 
@@ -81,9 +83,9 @@ class BulletEngine:
         grounds = bodies.add_ground(self.client)
         self._number = dict.fromkeys(grounds, len(robots))
         bodies.show_fence(self.client, fence_corners(scenario.bounds_m))
-        for index, obstacle in enumerate(scenario.obstacles):
-            for body in [] if obstacle.keep_out else bodies.add_obstacle(self.client, obstacle):
-                self._number[body] = len(robots) + 1 + index
+        self._obstacles = scenario.obstacles
+        self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots])
+        self._add_walls(self._walls.rest() if gui else self._walls.reached([robot.rests.tolist() for robot in robots]))
         self._number.update({body: row for row, body in enumerate(self.bodies)})
         self.states = [[*place, *orientation, *_REST] for place, orientation in self._poses()]
         self._tyres = Tyres(robots, 1.0 / PHYSICS_HZ)
@@ -106,6 +108,7 @@ class BulletEngine:
 
     def advance(self) -> None:
         """Advance one physics step."""
+        self._add_walls(self._walls.reached(self.states))
         self.push(self._tyres.rows, self._tyres.wrenches(self.states))
         pybullet.stepSimulation(self.client)
         self.states = from_poses(self.states, self._poses(), 1.0 / PHYSICS_HZ)
@@ -125,6 +128,7 @@ class BulletEngine:
 
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
         """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
+        self._add_walls(self._walls.rest())
         _, middle, away = camera(self._bounds, width, height)
         view = pybullet.computeViewMatrixFromYawPitchRoll(middle.tolist(), away, 0, -math.degrees(PITCH), 0, 2)
         lens = pybullet.computeProjectionMatrixFOV(math.degrees(VIEW), width / height, 0.1, 6.0 * away)
@@ -143,6 +147,11 @@ class BulletEngine:
         """Disconnect from the engine."""
         if pybullet.isConnected(self.client):
             pybullet.disconnect(self.client)
+
+    def _add_walls(self, pieces: Sequence[tuple[int, Polygon]]) -> None:
+        for index, piece in pieces:
+            body = bodies.add_wall(self.client, piece, self._obstacles[index].height_m)
+            self._number[body] = len(self.bodies) + 1 + index
 
     def _poses(self) -> list[tuple[tuple[float, ...], tuple[float, ...]]]:
         """Return the poses of all robots. This is slow: it takes one engine call per robot."""
