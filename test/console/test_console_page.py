@@ -163,9 +163,9 @@ def test_warnings_follow_state_and_reason_and_fall_back_to_the_text() -> None:
         (LifeState.READY, Reason.GNSS, "no fix", "warn"),
         (LifeState.IN_SWARM, Reason.GIVING_WAY, "moving", "warn"),
         (LifeState.IN_SWARM, Reason.NONE, "moving", "good"),
-        (LifeState.IN_SWARM, Reason.ARRIVED, "arrived", "good"),
-        (LifeState.IN_SWARM, Reason.WAITING, "waiting for b", "good"),
-        (LifeState.IN_SWARM, Reason.BLOCKED, "blocked by b", "warn"),
+        (LifeState.IN_SWARM, Reason.ARRIVED, "moving", "good"),
+        (LifeState.IN_SWARM, Reason.WAITING, "moving", "good"),
+        (LifeState.IN_SWARM, Reason.BLOCKED, "moving", "warn"),
         (LifeState.IN_SWARM, Reason.NONE, "halted by bob", "warn"),  # a robot of version 0.2
     ]
     row = "[...document.querySelectorAll('#robots tr')].find((row) => row.cells[0].textContent === 'one')"
