@@ -16,7 +16,7 @@ from importlib import import_module
 from queue import SimpleQueue
 
 from swarm_consensus.run.gazebo.messages import TWIST, read_contacts, read_odometry, write_twist
-from swarm_consensus.run.gazebo.transport import Transport
+from swarm_consensus.run.gazebo.transport import GazeboNode
 
 PATIENCE_S = 60.0  # for a message from Gazebo's publishing thread
 
@@ -36,7 +36,7 @@ def serve(sdf: str, steps: int, names: list[str]) -> None:
     sim = import_module("gz.sim8")
     config = sim.ServerConfig()
     config.set_sdf_file(sdf)
-    server, transport = sim.Server(config), Transport()
+    server, transport = sim.Server(config), GazeboNode()
     drives = [transport.advertise(f"/{name}/cmd_vel", TWIST) for name in names]
     queues: list[list[SimpleQueue[bytes]]] = [[SimpleQueue(), SimpleQueue()] for _ in names]
     touched: list[set[str]] = [set() for _ in names]

@@ -29,7 +29,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.run.gazebo.messages import TWIST, read_clock, read_odometry, write_twist
-from swarm_consensus.run.gazebo.transport import Transport
+from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 
@@ -39,7 +39,7 @@ NAME = "gazebo_bridge"
 class GazeboBridge(Node):
     """Forwards the clock, and the odometry and commands of the named robots."""
 
-    def __init__(self, gazebo: Transport, robots: Sequence[str]) -> None:
+    def __init__(self, gazebo: GazeboNode, robots: Sequence[str]) -> None:
         super().__init__(NAME, start_parameter_services=False)
         clock = self.create_publisher(Clock, "/clock", 1)
         gazebo.subscribe("/clock", lambda data: clock.publish(Clock(clock=_stamp(read_clock(data)))))
@@ -78,7 +78,7 @@ def run(arguments: list[str]) -> None:
             raise SwarmError("parameter scenario is missing")
         robots = [robot.name for robot in place(load(given["scenario"]), np.random.default_rng(0))]
         try:
-            gazebo = Transport()
+            gazebo = GazeboNode()
         except OSError as error:
             raise SwarmError(str(error)) from error
         with closing(EventLoop()) as loop, closing(gazebo):

@@ -17,7 +17,7 @@ _STILL = 1e-4  # m/s or rad/s; a slower command is sent as zero
 
 
 @dataclass(frozen=True, slots=True)
-class Odometry:
+class GazeboOdometry:
     """The content of a gz.msgs.Odometry."""
 
     stamp: int  # ns of simulated time
@@ -34,11 +34,11 @@ def read_clock(data: bytes) -> int:
     return _time(_part(data, 4))
 
 
-def read_odometry(data: bytes) -> Odometry:
+def read_odometry(data: bytes) -> GazeboOdometry:
     """Decode a gz.msgs.Odometry."""
     header, pose, twist = (_part(data, number) for number in (1, 2, 3))
     names = {_part(pair, 1): _part(pair, 2).decode() for pair in _parts(header, 2)}
-    return Odometry(
+    return GazeboOdometry(
         _time(_part(header, 1)),
         names.get(b"frame_id", ""),
         names.get(b"child_frame_id", ""),

@@ -42,7 +42,7 @@ def environment() -> dict[str, str]:
 
 
 def client_environment() -> dict[str, str]:
-    """Return the variables for a process of another Python installation that uses `Transport`.
+    """Return the variables for a process of another Python installation that uses `GazeboNode`.
 
     A conda build needs its own C++ runtime, but numpy and rclpy would load the system's older one first.
     """
@@ -50,7 +50,7 @@ def client_environment() -> dict[str, str]:
     return {"LD_PRELOAD": f"{runtime} {os.environ.get('LD_PRELOAD', '')}".strip()} if environment() else {}
 
 
-class Transport:
+class GazeboNode:
     """A node of Gazebo Transport. Raises `OSError` if the library does not load; see `client_environment`."""
 
     def __init__(self) -> None:
