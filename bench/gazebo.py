@@ -48,7 +48,7 @@ ARRIVED_M = 0.3  # from its own goal, beyond the localiser's largest expected er
 GATHERED_M = 2.0  # from a shared goal, which is 3.5 m behind the wall
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Case:
     """Robots west of a wall with one door, and their goals east of it."""
 
@@ -183,7 +183,7 @@ class Localiser:
         return self._fix[0] + (rolled - last[0]) * np.exp(1j * rotation), turned + rotation
 
 
-@dataclass(slots=True)
+@dataclass  # without slots, which joblib cannot send between processes for a class of a script
 class Outcome:
     """The result of one run."""
 
