@@ -5,6 +5,8 @@ Robots without a goal follow those that have one (`gradient_propagation`).
 
 from __future__ import annotations
 
+import math
+
 from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
@@ -29,7 +31,8 @@ class GoTo:
         self._gradient.update(situation)
         if situation.goal is None:
             return self._gradient.follow(situation)
-        return replace(go_to(situation, situation.goal), note=self._gradient.note())
+        preferred, note = go_to(situation, situation.goal), self._gradient.note()
+        return preferred if note is None else replace(preferred, note=note)
 
 
 def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
@@ -39,11 +42,10 @@ def go_to(situation: Situation, goal: Array) -> PreferredVelocity:
     and robots that have arrived move aside. No reply is needed: if the beacon is lost, the right-hand rule keeps
     searching for another route.
     """
-    offset = goal - situation.position
-    distance2 = float(offset @ offset)
+    distance = math.dist(goal.tolist(), situation.position.tolist())
     pull = attraction(situation.position, situation.towards(goal), goal, GAIN, situation.speed)
-    if distance2 > HOME**2:
+    if distance > HOME:
         return PreferredVelocity(velocity=pull, arrived=False, pushing=True)
     if situation.pushing.any():
         pull = saturate(pull + making_way(situation), situation.speed)
-    return PreferredVelocity(velocity=pull, arrived=distance2 <= NEAR**2)
+    return PreferredVelocity(velocity=pull, arrived=distance <= NEAR)

@@ -296,10 +296,9 @@ class RightOfWay(SystemComponent):
     def _edge_of_crowd(self, situation: Situation, goal: Array) -> Array:
         """Return where the trip to a goal of the whole swarm ends, so that robots that gather there stay put."""
         here, radius = situation.position, situation.widest * (0.5 + math.sqrt(0.5 * situation.count))
-        if not self._planner.paths.sees(here, goal):
-            return goal
-        distance = math.dist(here[:2], goal[:2])
-        return here if distance < radius else np.asarray(goal + (here - goal) * (radius / distance))
+        corner, edge = self._planner.paths.way(here, goal)[-2], goal.copy()  # the last corner, or the robot
+        edge[:2] += (corner - goal[:2]) * min(radius / max(math.dist(corner, goal[:2]), THERE), 1.0)
+        return edge
 
 
 def _is_idle(preferred: PreferredVelocity) -> bool:
