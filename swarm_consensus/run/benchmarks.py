@@ -43,4 +43,4 @@ def _purpose(path: Path) -> str:
 
 def _is_benchmark(path: Path) -> bool:
     """Return whether a file is a benchmark. Shared helper modules have no main()."""
-    return "\ndef main() -> None:" in path.read_text(encoding="utf-8")
+    return "\ndef main(" in path.read_text(encoding="utf-8")
