@@ -89,11 +89,11 @@ class PrioritisedPlanner:
 
         `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
         """
-        now, _x, _y = direct[0]
+        now = direct[0][0]
         left = (direct[-1][0] - now) * speed
         stays = left <= HORIZON and not trip.passes
         if left > HORIZON:
-            direct = timed([[u, v] for _, u, v in direct], now, speed, HORIZON - (HORIZON - left) % _STAGE)
+            direct = _first(direct, HORIZON - (HORIZON - left) % _STAGE, speed)
         end = direct[-1][1], direct[-1][2]
         if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):
             return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
@@ -105,6 +105,8 @@ class PrioritisedPlanner:
         self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
         if self.blocker == NOBODY and (disc is None or _is_at(direct[0], trip.target)):
             self.clear()
+            if not _is_at(direct[0], trip.target):
+                trip.leave(now)
             return MotionPlan(trip.rank, direct, stays, trip.target)
         if self.blocker == NOBODY and disc is not None:
             self.blocker = disc.robot
@@ -247,7 +249,8 @@ class PrioritisedPlanner:
             bodies.add_disc(other.robot, other.x, other.y, other.apart + _BESIDE, toll)
             if plan is not None and other.robot in escape.paths:
                 paths.add_path(other.robot, escape.paths[other.robot], True, radius)
-                paths.add_path(other.robot, self.direct(now, other.x, other.y, plan.target, speed), True, radius)
+                wanted = self.direct(now, other.x, other.y, plan.target, speed)
+                paths.add_path(other.robot, _first(wanted, HORIZON, speed), True, radius)
                 if math.dist(plan.target, trip.target) > radius:
                     ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
         field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
@@ -279,6 +282,11 @@ def _delay_of(others: list[Other], trajectory: Trajectory, stays: bool) -> float
         else:
             return math.inf
     return total
+
+
+def _first(direct: Trajectory, length: float, speed: float) -> Trajectory:
+    """Return the first `length` metres of a trajectory at full speed."""
+    return timed([[x, y] for _, x, y in direct], direct[0][0], speed, length)
 
 
 def _is_at(waypoint: tuple[float, float, float], place: tuple[float, float], within: float = THERE) -> bool:

@@ -146,7 +146,7 @@ class DistanceField:
     def distance(self, vertex: Vertex) -> float:
         """Return the length of the shortest path from a lattice vertex to the goal; infinite if there is none."""
         found = self._closed.get(vertex)
-        while found is None and self._open:
+        while found is None and self._open and len(self._closed) < _MOST:
             nearest = heappop(self._open)[2]
             if nearest not in self._closed:
                 self._expand(nearest)

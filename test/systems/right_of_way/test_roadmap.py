@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 import numpy as np
+import pytest
 import shapely
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -51,6 +52,13 @@ def test_only_the_part_of_a_site_that_a_search_visits_is_built() -> None:
     """A site of 100 by 100 km has 5e10 cells."""
     roadmap = Roadmap(shapely.box(-5e4, -5e4, 5e4, 5e4), CELL)
     assert 10.0 <= _length(roadmap, (0.0, 0.0), (10.0, 0.0)) <= 10.0 + CELL
+
+
+@pytest.mark.source
+def test_vertex_without_a_path_does_not_flood_a_large_site(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("swarm_consensus.systems.right_of_way.roadmap._MOST", 500)
+    roadmap = Roadmap(shapely.box(0.0, -5e4, 5e4, 5e4) | shapely.box(-3.0, 0.0, -2.0, 1.0), CELL)
+    assert _length(roadmap, (-2.5, 0.5), (10.0, 0.0)) == math.inf
 
 
 def test_following_leads_to_the_goal() -> None:
