@@ -56,7 +56,7 @@ class _Axis:
         return self._time >= self._patience and self._moved / self._asked < 2.0 * _FOLLOWS
 
 
-class _Leg:
+class _Commanded:
     """The displacement that was commanded since the vehicle was at (x, y), m."""
 
     def __init__(self, x: float, y: float) -> None:
@@ -91,8 +91,8 @@ class StallMonitor:
         self._pull: float = max(_PULL, 1.5 * vehicle.tracking)
         self._pose: VehiclePose | None = None  # of the last tick
         self._speed = self._turn = 0.0  # the last command, m/s and rad/s
-        self._leg = _Leg(0.0, 0.0)
-        self._pulled: _Leg | None = None  # since the last correction
+        self._leg = _Commanded(0.0, 0.0)
+        self._pulled: _Commanded | None = None  # since the last correction
         self._place = (0.0, 0.0)  # m, where it stalled
         self._clear = 0.0  # m from there at which it has certainly moved
         self._waits = 0  # ticks until the next attempt
@@ -115,7 +115,7 @@ class StallMonitor:
             return
         x, y, _ = pose.position
         if before is None:
-            self._leg, self._pulled = _Leg(x, y), None
+            self._leg, self._pulled = _Commanded(x, y), None
             return
         cosine, sine = math.cos(pose.heading), math.sin(pose.heading)
         step = (x - before.position[0]) * cosine + (y - before.position[1]) * sine
@@ -126,7 +126,7 @@ class StallMonitor:
         size = math.hypot(x - before.position[0], y - before.position[1])
         is_pulled = step * asked < 0.0 and abs(step) > max(self._pull, _STRAIGHT * size)
         if not is_pulled and size > self._pull + abs(asked):  # a jump in another direction
-            self._leg, self._pulled = _Leg(x, y), None
+            self._leg, self._pulled = _Commanded(x, y), None
         slips = self._slips(x, y, asked * cosine, asked * sine, is_pulled)
         if stalls or sticks or slips:
             self.blocked, self._waits, self._place = True, self._pause, (x, y)
@@ -141,9 +141,9 @@ class StallMonitor:
         if pulled is not None:
             pulled.add(u, v)
         if is_pulled:
-            self._leg, self._pulled = _Leg(x, y), _Leg(x, y)
+            self._leg, self._pulled = _Commanded(x, y), _Commanded(x, y)
             return pulled is not None and pulled.is_longer(self._pull) and pulled.falls_short(x, y, 2.0 * _FOLLOWS)
         if not leg.is_longer(self._length):
             return False
-        self._leg, self._pulled = _Leg(x, y), None
+        self._leg, self._pulled = _Commanded(x, y), None
         return leg.falls_short(x, y, _FOLLOWS)
