@@ -23,6 +23,7 @@ from rclpy.parameter import Parameter
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.robot.state import STOP, VelocityCommand
 from swarm_consensus.ros.conversions import command_to_ros, odometry_from_ros
+from swarm_consensus.ros.drivers.deadman import NAME as DEADMAN
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.processes import single_instance
@@ -124,7 +125,7 @@ class Calibrator(Node):
         elif not self.begun and now - self._born > self._wait:
             self.fault = self._missing(topic)
             self._end()
-        elif not self.fault and self.count_publishers(topic) > 1:
+        elif not self.fault and sum(it.node_name != DEADMAN for it in self.get_publishers_info_by_topic(topic)) > 1:
             self.fault = f"something else commands {self._plan.robot} on {topic}: stop its robot_node or joystick first"
             if self.begun:
                 self._flight.abort(self.fault)  # sends stop commands until the vehicle is at rest
