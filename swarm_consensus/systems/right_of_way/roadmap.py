@@ -23,6 +23,7 @@ _RIM: Final = 4  # cells around a tile that its edges can cross
 _GRAZE: Final = 0.03  # m by which an edge may cut into the clearance: the safety filter slides the robot along walls
 _TOUCH: Final = 1e-6  # m
 _SPAN: Final = 2**26  # cells along one axis
+_MOST: Final = 20_000  # vertices of a distance field, so that a vertex without a path cannot flood a large site
 _MOVES: Final = [(i, j) for i in range(-2, 3) for j in range(-2, 3) if math.gcd(i, j) == 1]
 
 

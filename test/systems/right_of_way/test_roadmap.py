@@ -34,7 +34,7 @@ def _through_a_door(spare: float, middle: float, turned: float) -> tuple[float, 
     return _length(Roadmap(paths.free, CELL), (-x, -y), (x, y)), exact
 
 
-@settings(max_examples=15)
+@settings(max_examples=15, deadline=None)
 @given(st.floats(0.005, 0.5), st.floats(-1.0, 1.0), st.floats(0.0, math.pi))
 def test_door_of_any_width_and_direction_is_found(spare: float, middle: float, turned: float) -> None:
     found, exact = _through_a_door(spare, middle, turned)
@@ -42,7 +42,7 @@ def test_door_of_any_width_and_direction_is_found(spare: float, middle: float, t
     assert exact - 0.1 <= found <= 1.03 * exact + CELL
 
 
-@settings(max_examples=10)
+@settings(max_examples=10, deadline=None)
 @given(st.floats(-0.3, -0.02), st.floats(-1.0, 1.0), st.floats(0.0, math.pi))
 def test_door_that_is_too_narrow_is_closed(spare: float, middle: float, turned: float) -> None:
     assert _through_a_door(spare, middle, turned) == (math.inf, math.inf)

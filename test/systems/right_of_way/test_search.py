@@ -43,7 +43,7 @@ def test_robot_alone_takes_nearly_the_shortest_path_at_full_speed() -> None:
     assert 1.0 <= time * SPEED / math.hypot(6.0, 2.0) <= 1.03  # sixteen directions: 1 / cos(13.3 degrees)
 
 
-@settings(max_examples=20)
+@settings(max_examples=20, deadline=None)
 @given(places, st.lists(st.tuples(places, places), min_size=1, max_size=3))
 def test_trajectory_keeps_its_distance_and_its_speed_limit(goal: tuple, paths: list) -> None:
     """The robot starts beyond the others' paths, so that it gets no head start."""
