@@ -299,7 +299,7 @@ class PreferredVelocity(msgspec.Struct, frozen=True):
     keeps_course : bool
         If True, the robot does not sidestep when other robots block it. Use this where there is no space to.
     waits_for : int or None
-        Index of the robot that this one waits for or makes way for. Only right of way sets it.
+        Index of the robot that this one waits for or makes way for; the status names it.
     """
 
     velocity: Array

@@ -13,6 +13,7 @@ The robot then stops for a while, and retries at a low speed until it has left t
 from __future__ import annotations
 
 import math
+from collections import deque
 from typing import Final
 
 from swarm_consensus.arrays import spatial
@@ -30,6 +31,7 @@ _LEAST_SPEED: Final = 0.05  # m/s; slower commands may be within a base's dead b
 _LEAST_TURN: Final = 0.3  # rad/s, likewise
 _LEG: Final = 0.6  # m, more than a localiser lets wheel odometry run between corrections
 _PULL: Final = 0.12  # m, smallest backward step of the pose that counts as a correction
+_AWAY: Final = 0.25  # m within the time of patience
 _STRAIGHT: Final = 0.8  # cosine of the largest angle between that step and the backward direction
 
 
@@ -90,6 +92,7 @@ class StallMonitor:
         self._length: float = _LEG + 2.0 * vehicle.stopping(speed) + vehicle.uncertainty
         self._pull: float = max(_PULL, 1.5 * vehicle.tracking)
         self._pose: VehiclePose | None = None  # of the last tick
+        self._trace: deque[tuple[float, float]] = deque(maxlen=round(patience * config.rate))  # recent positions, m
         self._speed = self._turn = 0.0  # the last command, m/s and rad/s
         self._leg = _Commanded(0.0, 0.0)
         self._pulled: _Commanded | None = None  # since the last correction
@@ -114,6 +117,7 @@ class StallMonitor:
         if pose is None:
             return
         x, y, _ = pose.position
+        self._trace.append((x, y))
         if before is None:
             self._leg, self._pulled = _Commanded(x, y), None
             return
@@ -124,6 +128,8 @@ class StallMonitor:
         sticks = self._yaw.stalls(self._turn, spatial(pose.odometry.angular_velocity)[2], turned)
         asked = self._speed * self._period
         size = math.hypot(x - before.position[0], y - before.position[1])
+        if stalls or sticks:  # a vehicle that has left the place is not stalled, however it got away
+            stalls = sticks = math.hypot(x - self._trace[0][0], y - self._trace[0][1]) < _AWAY
         is_pulled = step * asked < 0.0 and abs(step) > max(self._pull, _STRAIGHT * size)
         if not is_pulled and size > self._pull + abs(asked):  # a jump in another direction
             self._leg, self._pulled = _Commanded(x, y), None

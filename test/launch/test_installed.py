@@ -10,7 +10,6 @@ import re
 import subprocess
 import sys
 from collections.abc import Callable
-from importlib import import_module
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -57,7 +56,7 @@ def test_imports_of_launch_files_exist() -> None:
     taken = {(node.module, each.name) for node in imports for each in node.names if node.module}
     ours = {(module, name) for module, name in taken if module.startswith("swarm_consensus.")}
     assert len(ours) > 5
-    assert [each for each in ours if not hasattr(import_module(each[0]), each[1])] == []
+    assert [each for each in ours if not hasattr(__import__(each[0], fromlist=[each[1]]), each[1])] == []
 
 
 def test_executable_uses_the_python_of_its_installation(prefix: Path) -> None:

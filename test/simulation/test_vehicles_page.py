@@ -23,10 +23,10 @@ def rows(part: str) -> list[list[str]]:
     return [[cell.strip(" `") for cell in line.strip("|").split("|")] for line in lines[start:end] if "---" not in line]
 
 
-def written(value: str | float | tuple[float, ...]) -> str:
+def written(value: str | float | tuple[float, ...] | None) -> str:
     if isinstance(value, tuple):
         return f"[{', '.join(map(written, value))}]"
-    return value if isinstance(value, str) else "none" if math.isinf(value) else f"{value:g}"
+    return value if isinstance(value, str) else "none" if value is None or math.isinf(value) else f"{value:g}"
 
 
 def test_the_table_has_the_numbers_of_all_presets() -> None:

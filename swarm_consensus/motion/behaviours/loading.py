@@ -79,6 +79,7 @@ def checked(preferred: Any, situation: Situation, source: str) -> PreferredVeloc
         guided=_flag(preferred.guided, "guided", source),
         note=_note(preferred.note, source),
         keeps_course=_flag(preferred.keeps_course, "keeps_course", source),
+        waits_for=_robot(preferred.waits_for, source),
     )
 
 
@@ -122,6 +123,14 @@ def _left(value: Any, source: str) -> float | None:
     if not abs(left) <= MOST_LEFT:
         raise _invalid(source, "left", value, f"None or a distance of at most {MOST_LEFT:g} m")
     return left
+
+
+def _robot(value: Any, source: str) -> int | None:
+    if value is None:
+        return None
+    if not isinstance(value, int | np.integer) or value < 0:
+        raise _invalid(source, "waits_for", value, "None or a robot index")
+    return int(value)
 
 
 def _note(value: Any, source: str) -> bytes | None:

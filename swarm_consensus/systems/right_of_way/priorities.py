@@ -28,6 +28,7 @@ HORIZON: Final = 60.0  # m, the longest trajectory
 _STAGE: Final = 15.0  # m by which the end of a long trip's trajectory advances at a time
 _BESIDE: Final = 0.08  # m, planned beyond the minimum separation from a robot that does not move
 _TOLL: Final = 12.0  # s per metre through a robot that would have to make way
+_SOON: Final = 2.5  # m from its target, within which a robot is about to rest there
 _KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned again
 _WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
 _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
@@ -64,6 +65,7 @@ class PrioritisedPlanner:
 
     def __init__(self, index: int, apart: float, paths: ShortestPaths) -> None:
         self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
+        self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
         self._found: Found | None = None
         self._elastic = False  # it squeezes past an oncoming robot
@@ -89,7 +91,7 @@ class PrioritisedPlanner:
 
         `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
         """
-        now = direct[0][0]
+        now, self._target = direct[0][0], trip.target
         left = (direct[-1][0] - now) * speed
         stays = left <= HORIZON and not trip.passes
         if left > HORIZON:
@@ -162,6 +164,14 @@ class PrioritisedPlanner:
                 reserved.add_trajectory(robot, plan.trajectory, plan.stays, other.apart + other.margin, other.stands)
             elif other.obstructs:
                 reserved.add_disc(robot, x, y, radius, _TOLL)
+            elif (
+                plan is not None
+                and math.dist(plan.target, (x, y)) < _SOON
+                and math.dist(plan.target, self._target) > radius
+            ):
+                reserved.add_disc(
+                    robot, plan.target[0], plan.target[1], radius, _TOLL
+                )  # so that it need not wait there
         return reserved
 
     def _kept(self, reserved: Reservations, speed: float, stays: bool) -> Found | None:

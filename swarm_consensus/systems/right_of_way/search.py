@@ -81,7 +81,7 @@ class Search:
         for _ in range(EXPANSIONS):
             state = self._next(bound)
             if state is None:
-                return None if best is None else Found(best.trajectory(), bound, False)
+                return None if best is None else Found(self._smoothed(best.trajectory(), True), bound, False)
             vertex = state.vertex
             if vertex is goal and (state.end == math.inf or not stays):
                 return Found(self._smoothed(state.trajectory(), stays), state.cost, True)
@@ -90,7 +90,7 @@ class Search:
                 if cost < bound:
                     best, bound = state, cost
             self._expand(state, _GREED)
-        return None if best is None else Found(best.trajectory(), bound, False, exhaustive=False)
+        return None if best is None else Found(self._smoothed(best.trajectory(), True), bound, False, exhaustive=False)
 
     def refuge(self, paths: Reservations, ends: list[Disc]) -> Trajectory | None:
         """Return the cheapest trajectory to a place off all `paths` from which the goal is not behind one of `ends`."""
@@ -109,6 +109,8 @@ class Search:
 
     def _smoothed(self, trajectory: Trajectory, stays: bool) -> Trajectory:
         """Cut the corners that only the lattice causes, and arrive earlier if that is free of conflicts."""
+        if len(trajectory) < 3:
+            return trajectory
         found, first, reserved = [trajectory[0]], 0, self._reserved
         for last in range(2, len(trajectory)):
             (_, x, y), (_, u, v) = found[-1], trajectory[last]

@@ -167,17 +167,19 @@ def test_every_field_is_converted_to_its_declared_type() -> None:
         "guided": np.False_,
         "note": bytearray(msgspec.msgpack.encode([1, 2])),
         "keeps_course": np.array(True),
+        "waits_for": np.int64(2),
     }
     assert tuple(given) == PreferredVelocity.__struct_fields__  # a new field needs a conversion, too
     velocity, *others = msgspec.structs.astuple(checked(PreferredVelocity(**given), PLANAR, "it"))
     assert (velocity.dtype, velocity.tolist()) == (np.float64, [1.0, 0.0])
-    assert others == [True, True, 2.0, False, b"\x92\x01\x02", True]
-    assert [type(each) for each in others] == [bool, bool, float, bool, bytes, bool]
+    assert others == [True, True, 2.0, False, b"\x92\x01\x02", True, 2]
+    assert [type(each) for each in others] == [bool, bool, float, bool, bytes, bool, int]
 
 
 @pytest.mark.parametrize(
     ("field", "value"),
     [
+        ("waits_for", "rover_2"),
         ("velocity", "north"),
         ("velocity", [1.0, [2.0]]),
         ("velocity", np.array([1j, 0.0])),
