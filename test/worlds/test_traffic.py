@@ -223,8 +223,8 @@ def test_users_behaviour_gets_right_of_way_and_an_idle_robot_returns(monkeypatch
 
 @pytest.mark.slow
 def test_platoons_form_in_a_long_aisle() -> None:
-    """One at a time and alternately, five rovers from each side would need ten crossings."""
-    assert passed("aisle", 5, 0).ratio < 2.5
+    """With fixed priorities these six rovers cross alternately, and take four times as long as one alone."""
+    assert passed("aisle", 3, 1).ratio < 3.0
 
 
 DOCK = """

@@ -33,7 +33,6 @@ _KEPT: Final = 2.0  # s after which a trajectory without conflicts is planned ag
 _WORTH: Final = 4.0  # s that squeezing past an oncoming robot must save
 _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
 _GAIN: Final = 3.0  # s that this must save in all
-_DELAYS: Final = [0.0, 1.0, 2.0, 3.0, 5.0, 8.0, 12.0, 20.0, 30.0]  # s, the delays of other robots that are considered
 _ESCAPE: Final = 30.0  # s, the longest escape
 _PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
 
@@ -229,11 +228,35 @@ class PrioritisedPlanner:
             better = Search(self._roadmap, field, reserved, speed).fastest(stays, found.cost - _GAIN)
             if better is not None and better.complete:
                 behind = [other for other in others if other.plan is not None and rank <= other.plan.rank < trip.rank]
-                if _delay_of(behind, better.trajectory, stays) + _GAIN < found.cost - better.cost:
+                if self._is_worth(found.cost - better.cost - _GAIN, better.trajectory, stays, behind, others, speed):
                     trip.overtake(rank)
                     self._elastic = False
                     return better
         return found
+
+    def _is_worth(
+        self, saved: float, trajectory: Trajectory, stays: bool, behind: list[Other], others: list[Other], speed: float
+    ) -> bool:
+        """Return whether avoiding a trajectory would cost the robots `behind` less than `saved` seconds in all.
+
+        The estimate plans for each as if it had this robot's size and speed.
+        """
+        now = trajectory[0][0]
+        for other in behind:
+            plan, radius, mine = other.plan, other.apart + other.margin, Reservations(now, other.x, other.y)
+            mine.add_trajectory(self._index, trajectory, stays, radius)
+            if plan is None or mine.first_conflict(delayed(plan.trajectory, now, 0.0), plan.stays, MARGIN) == NOBODY:
+                continue
+            rest = [each for each in others if each is not other]
+            reserved = self._reserve((now, other.x, other.y), plan.rank, rest, None)
+            reserved.add_trajectory(self._index, trajectory, stays, radius)
+            end, x, y = plan.trajectory[-1]
+            field = DistanceField(self._roadmap, x, y, Vertex(other.x, other.y))
+            found = Search(self._roadmap, field, reserved, speed).fastest(plan.stays, end - now + saved)
+            if found is None or not found.complete:
+                return False
+            saved -= max(found.cost - (end - now), 0.0)
+        return True
 
     def _must_escape(
         self, found: Found | None, reserved: Reservations, end: tuple[float, float], pushers: list[Other]
@@ -277,21 +300,6 @@ class PrioritisedPlanner:
         """Return the velocity that reaches the course in `lead` seconds, m/s."""
         u, v = position_at(self.course, now + lead) if self.course else (x, y)
         return (u - x) / lead, (v - y) / lead
-
-
-def _delay_of(others: list[Other], trajectory: Trajectory, stays: bool) -> float:
-    """Return for how long other robots must wait to let a trajectory pass, summed over them, s."""
-    now, x, y = trajectory[0]
-    reserved, total = Reservations(now, x, y), 0.0
-    reserved.add_path(NOBODY - 1, trajectory, stays, max([0.0, *[other.apart for other in others]]))
-    for plan in [other.plan for other in others if other.plan is not None]:
-        for delay in _DELAYS:
-            if reserved.first_conflict(delayed(plan.trajectory, now, delay), plan.stays, MARGIN) == NOBODY:
-                total += delay + 1.0 if delay else 0.0
-                break
-        else:
-            return math.inf
-    return total
 
 
 def _first(direct: Trajectory, length: float, speed: float) -> Trajectory:
