@@ -56,7 +56,7 @@ def test_both_byzantine_robots_are_identified_with_proof_in_the_run_folder(tmp_p
     notes = " ".join(result.verdict.notes)
     assert "rover_1 signed conflicting votes" in notes
     assert "rover_4 signed conflicting votes" in notes
-    assert "rover_1 signed votes" in (result.folder / "report.html").read_text()
+    assert "rover_1 signed conflicting votes" in (result.folder / "report.html").read_text()
     rows = read_decisions(result.folder)
     assert all(row.sound for row in rows)
     assert {row.robot for row in rows} == {"rover_2", "rover_3", "rover_5", "rover_6", "rover_7"}

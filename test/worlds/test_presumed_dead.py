@@ -46,7 +46,7 @@ def split(seed: int) -> Scenario:
 
 def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
     """Return how far, in m, a lost robot ever left the region that moving robots assume; negative if it never did."""
-    look, where, out = Neighbours.look, dict[int, Array](), [-np.inf]
+    look, where, out = Neighbours.view_from, dict[int, Array](), [-np.inf]
 
     def watched(self: Neighbours, reference: Vector, tick: int, tail: Array | None = None) -> View:
         view = look(self, reference, tick, tail)
@@ -56,7 +56,7 @@ def farthest_out(scenario: Scenario, monkeypatch: pytest.MonkeyPatch) -> float:
             out.append(float(np.linalg.norm(where[robot] - known) - view.rho[robot]))
         return view
 
-    monkeypatch.setattr(Neighbours, "look", watched)
+    monkeypatch.setattr(Neighbours, "view_from", watched)
     judged_run(scenario, 0)
     return max(out)
 

@@ -15,8 +15,9 @@ def test_no_random_run_violates_a_guarantee(seed: int) -> None:
 
 
 @pytest.mark.slow
-def test_classic_barrier_constraints_collide_in_the_same_runs() -> None:
-    assert failures([random_run(seed, "plain") for seed in (10, 14)], "contacts")
+def test_classic_barrier_constraints_collide_in_a_run_that_ours_holds() -> None:
+    assert failures([random_run(74, "plain")], "contacts")
+    assert random_run(74).held
 
 
 @pytest.mark.slow

@@ -38,6 +38,7 @@ STUCK: Final = 8.0  # s without progress after which it gives up its priority
 ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its own announces its path, once blocked
 AHEAD: Final = 3.0  # m, how far the preferred velocity is extrapolated if the behaviour's target is unknown
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
+_SAME: Final = 0.02  # m, within which two targets are one
 _SLOW: Final = 0.05  # m/s, speed below which a robot is at rest
 
 
@@ -57,6 +58,7 @@ class RightOfWay(SystemComponent):
         self._preferred: PreferredVelocity | None = None  # the behaviour's, since the last decision
         self._steered = 0.0  # s, when there last was one
         self._progress = (0.0, math.inf, math.inf)  # when and where the robot last made progress
+        self._common = math.inf, math.inf  # m, a goal that turned out to be that of other robots too
         self._tried = 0.0  # s, since when it has had its present priority
         self._blocked_at: tuple[float, float] | None = None  # where a robot that is otherwise silent was blocked
         self._level: float | None = None  # m, altitude at which a multirotor passes others
@@ -124,7 +126,7 @@ class RightOfWay(SystemComponent):
         situation = self._robot.situation(context)
         stalled = self._stalled(now, x, y, preferred)
         plans = self._plans(context.tick)
-        own = self._own_target(situation)
+        own = self._own_target(situation, preferred, plans)
         if own is None and not self._is_involved(context, stalled, preferred, plans):
             self._planner.clear()
             self._trip = None
@@ -244,14 +246,23 @@ class RightOfWay(SystemComponent):
         aim = self._robot.components.aim()
         return aim is not None and math.dist(aim, situation.position[:2]) > 0.0
 
-    def _own_target(self, situation: Situation) -> Array | None:
-        """Return the target of a robot that travels on its own, (d,) m, or None."""
+    def _own_target(
+        self, situation: Situation, preferred: PreferredVelocity, plans: dict[int, MotionPlan]
+    ) -> Array | None:
+        """Return the target of a robot that travels on its own, (d,) m; None if it travels with or leads others."""
         aim = self._robot.components.aim()
         if aim is not None:
             return aim if self._docks(situation) else None
-        goal = situation.goal
-        travels = self._robot.active_orders.task.behaviour == "go_to" and not self._robot.geofence.outside
-        return goal if travels else None
+        goal, task = situation.goal, self._robot.active_orders.task
+        if goal is None or task.behaviour != "go_to" or self._robot.geofence.outside:
+            return None
+        if task.stay is None:
+            place = float(goal[0]), float(goal[1])
+            if preferred.note is not None or any(math.dist(plan.target, place) < _SAME for plan in plans.values()):
+                self._common = place
+            if math.dist(self._common, place) < MOVED:
+                return None
+        return goal
 
     def _is_involved(
         self, context: TickContext, stalled: float, preferred: PreferredVelocity, plans: dict[int, MotionPlan]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import re
 from pathlib import Path
 from typing import Any
@@ -139,7 +140,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.mark.slow
 def test_the_report_draws_each_quantity_and_says_who_lies(folder: Path) -> None:
     page = (folder / "report.html").read_text()
-    labels = re.findall(r'role="img" aria-label="([^"]+)"', page)
+    labels = [*map(html.unescape, re.findall(r'role="img" aria-label="([^"]+)"', page))]
     assert "Quantity load, algorithm average: each robot's estimate" in labels
     assert "Quantity load, algorithm average: spread of the honest values" in labels
     assert "agrees on load (average); c lies about load (constant)" in page

@@ -163,7 +163,7 @@ def test_more_than_twenty_robots_are_judged_by_what_is_proved() -> None:
     parts = {"robots": [group | {"spawn": spawn}], "radio": {"range_m": 14}}
     assert check(scenario(**parts, **both(MEETING, liars=3))) == []
     (problem,) = check(scenario(**parts, **both(MEETING, liars=20)))
-    assert "the start is proved to be" in problem
+    assert "the initial one is proved to be" in problem
 
 
 # --- sensors ----------------------------------------------------------------------------------------------------------
