@@ -12,7 +12,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import Drive, Run, execute, make_world, resolve, show
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 __all__ = ["Drive", "Run", "make_world", "resolve", "run", "show"]
 
@@ -53,7 +53,7 @@ def run(options: Options, console: Console | None = None, drive: Drive | None = 
     return execute(options, scenario, console, drive or partial(_drive, disks), disks)
 
 
-def _drive(disks: Disks, options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
+def _drive(disks: Disks, options: Options, simulation: Engine, folder: Path) -> tuple[str, ...]:
     if options.transport == "memory":
         run_in_memory(simulation, realtime=options.pace == "realtime", disks=disks)
         return ()

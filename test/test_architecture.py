@@ -28,8 +28,8 @@ LAYERS = [
     {"systems"},
     {"member"},
     {"run", "maps", "console", "fleet", "preflight"},
-    {"ros"},
-    {"runner"},
+    {"ros", "api"},
+    {"runner", "rl"},
     {"cli"},
 ]
 LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -28,8 +28,9 @@ from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.folder import create_folder, logging_to, reporting_full_disk
 from swarm_consensus.run.memory import infrequent_collection
-from swarm_consensus.run.options import Options
+from swarm_consensus.run.options import Options, WorldSource
 from swarm_consensus.run.progress import ProgressLine
+from swarm_consensus.run.world_values import SOURCE, parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
@@ -38,13 +39,13 @@ from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle
 from swarm_consensus.scenario.systems import systems_of
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World
 
 logger = logging.getLogger(__name__)
 
-Drive = Callable[[Options, Simulation, Path], tuple[str, ...]]
+Drive = Callable[[Options, Engine, Path], tuple[str, ...]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,18 +59,15 @@ class Run:
 
 def execute(options: Options, scenario: Scenario, console: Console, drive: Drive, disks: Disks) -> Run:
     """Place the robots, let `drive` run the simulation, evaluate it and write the run folder."""
-    place_rng, run_rng = np.random.default_rng(options.seed).spawn(2)
-    robots = place(scenario, place_rng)
-    world = make_world(options, scenario, robots)
+    simulation = make_engine(options, scenario)
     try:
         folder = create_folder(options.out, scenario.name, options.seed)
-        simulation = Simulation(scenario, robots, world, run_rng)
         with reporting_full_disk(folder):
-            (folder / "world.yaml").write_text(dump(as_placed(scenario, robots)), encoding="utf-8")
+            (folder / "world.yaml").write_text(dump(as_placed(scenario, simulation.robots)), encoding="utf-8")
             with logging_to(folder / "log.txt"):
                 return _run(options, simulation, folder, console, drive, disks)
     finally:
-        world.close()
+        simulation.world.close()
 
 
 def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scenario:
@@ -89,7 +87,7 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
     """
     if options.seed < 0:
         raise InputError([f"--seed is {options.seed}, must be at least 0"])
-    scenario = load(find_world(options.world))
+    scenario, source = _read(options.world)
     if options.robots is not None:
         scenario = with_robots(scenario, options.robots)
     refit = None if options.vehicle is None else with_vehicle(scenario, options.vehicle)
@@ -98,10 +96,22 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
         scenario = with_duration(scenario, options.duration)
     if refit is not None and tell is not None:
         tell(f"{scenario.name}, {refit.words(scenario.duration_s)}")
-    for warning in progress_warnings(scenario, str(options.world), simulated=True):
+    for warning in progress_warnings(scenario, source, simulated=True):
         if tell is not None:
             tell(f"warning: {warning}")
     return scenario
+
+
+def make_engine(options: Options, scenario: Scenario) -> Engine:
+    """Place the robots by ``options.seed``, and return the engine at its first tick. The caller closes its world."""
+    place_rng, run_rng = np.random.default_rng(options.seed).spawn(2)
+    robots = place(scenario, place_rng)
+    world = make_world(options, scenario, robots)
+    try:
+        return Engine(scenario, robots, world, run_rng)
+    except BaseException:
+        world.close()
+        raise
 
 
 def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, ...]) -> World:
@@ -145,7 +155,14 @@ def show(result: Run, console: Console) -> None:
     console.print(f"Run folder: {result.folder}", highlight=False, soft_wrap=True)
 
 
-def _run(options: Options, simulation: Simulation, folder: Path, console: Console, drive: Drive, disks: Disks) -> Run:
+def _read(world: WorldSource) -> tuple[Scenario, str]:
+    """Return the validated world, and what messages call it."""
+    if isinstance(world, Mapping | Scenario):
+        return parse_values(world), SOURCE
+    return load(find_world(world)), str(world)
+
+
+def _run(options: Options, simulation: Engine, folder: Path, console: Console, drive: Drive, disks: Disks) -> Run:
     scenario, world = simulation.scenario, simulation.world
     names = [robot.name for robot in simulation.robots]
     monitor = Monitor(scenario, simulation.robots, world.substeps)

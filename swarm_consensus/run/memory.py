@@ -6,18 +6,89 @@ import gc
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
+from functools import cached_property
+from typing import Any
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.state import TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
+
+
+class TickLoop:
+    """The agents of all robots and their engine, advanced one tick at a time.
+
+    Parameters
+    ----------
+    engine
+        An engine at its first tick.
+    make_agent, disks
+        As for `run_in_memory`.
+    equipment
+        Components that every robot gets after those of the world file, also when it restarts.
+
+    Attributes
+    ----------
+    agents : list of Agent
+        In roster order. A robot that restarts gets a new one.
+    """
+
+    def __init__(
+        self,
+        engine: Engine,
+        *,
+        make_agent: Callable[..., Agent] = Agent,
+        disks: Disks | None = None,
+        equipment: Sequence[Equipment] = (),
+    ) -> None:
+        self.engine = engine
+        self._make_agent, self._equipment = (disks or Disks()).making(make_agent), equipment
+        self._configs = agent_configs(engine.scenario, engine.robots)
+        self.agents = [self._boot(config) for config in self._configs]
+
+    def begin(self) -> tuple[TickInput | None, ...]:
+        """Start a tick: restart the robots that are switched on, and return each one's input; None without power."""
+        inputs = self.engine.begin()
+        for event in self.engine.events:
+            if event.on:
+                configs = self._configs if event.first else self._rejoin_configs
+                self.agents[event.robot] = self._boot(configs[event.robot])
+        return inputs
+
+    def finish(self, outputs: Sequence[TickOutput | None]) -> None:
+        """End the tick with what the agents returned for the inputs of `begin`."""
+        self.engine.finish(outputs)
+
+    def step(self, external: Sequence[Any] = ()) -> list[TickOutput | None]:
+        """Run a whole tick, with what the user's program sends to each robot, and return the robots' outputs."""
+        inputs = self.begin()
+        for each, given in zip(inputs, external, strict=bool(external)):
+            if each is not None:
+                each.external = given
+        outputs = [agent.tick(each) if each else None for agent, each in zip(self.agents, inputs, strict=True)]
+        self.finish(outputs)
+        return outputs
+
+    @cached_property
+    def _rejoin_configs(self) -> tuple[AgentConfig, ...]:
+        return agent_configs(self.engine.scenario, self.engine.robots, rejoin=True)
+
+    def _boot(self, config: AgentConfig) -> Agent:
+        if self._equipment:
+            config = replace(config, systems=(*config.systems, *self._equipment))
+        agent = self._make_agent(config)
+        agent.share_reading()
+        return agent
 
 
 def run_in_memory(
-    simulation: Simulation,
+    simulation: Engine,
     *,
     realtime: bool = False,
     make_agent: Callable[..., Agent] = Agent,
@@ -36,24 +107,11 @@ def run_in_memory(
     disks
         The robots' storage; None for storage that lasts only for this run.
     """
-    bare = (disks or Disks()).making(make_agent)
-
-    def make(config: AgentConfig) -> Agent:
-        agent = bare(config)
-        agent.share_reading()
-        return agent
-
-    configs = agent_configs(simulation.scenario, simulation.robots)
-    rejoin_configs = agent_configs(simulation.scenario, simulation.robots, rejoin=True)
-    agents = [make(config) for config in configs]
+    loop = TickLoop(simulation, make_agent=make_agent, disks=disks)
     start = time.monotonic()
-    with _interrupts() as noted, infrequent_collection():
+    with deferred_interrupts() as noted, infrequent_collection():
         while not simulation.done:
-            inputs = simulation.begin()
-            for event in simulation.events:
-                if event.on:
-                    agents[event.robot] = make((configs if event.first else rejoin_configs)[event.robot])
-            simulation.finish([agent.tick(s) if s else None for agent, s in zip(agents, inputs, strict=True)])
+            loop.step()
             if noted:
                 raise KeyboardInterrupt
             if realtime:
@@ -72,7 +130,7 @@ def infrequent_collection() -> Iterator[None]:
 
 
 @contextmanager
-def _interrupts() -> Iterator[list[int]]:
+def deferred_interrupts() -> Iterator[list[int]]:
     """Defer the first Ctrl-C to the end of the tick, so that no observer sees half a tick. A second one raises.
 
     This applies only with Python's default handler: a background job ignores SIGINT, and callers may have their own.

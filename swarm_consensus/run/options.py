@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Literal
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
+if TYPE_CHECKING:
+    from swarm_consensus.scenario import Scenario
+
+WorldSource: TypeAlias = "str | Path | Mapping[str, Any] | Scenario"
 Transport = Literal["dds", "memory"]
 Processes = Literal["one", "each"]
 Pace = Literal["fast", "realtime"]
@@ -17,7 +22,7 @@ Physics = Literal["pybullet", "mujoco", "kinematic"]
 class Options:
     """The arguments of ``swarm run``."""
 
-    world: str | Path  # a world file, or the name of a shipped world
+    world: WorldSource  # the name of a shipped world, a world file, or its content
     robots: int | None = None  # overrides the world's number of robots
     seed: int = 0
     transport: Transport = "memory"

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
-import numpy as np
 from joblib import Parallel, delayed
 
 from swarm_consensus.evaluation.monitor import Monitor
@@ -15,13 +14,11 @@ from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.cluster import on_cluster
-from swarm_consensus.run.experiment import make_world, resolve
+from swarm_consensus.run.experiment import make_engine, resolve
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options, Physics
 from swarm_consensus.run.tally import table, worst
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
 
 __all__ = ["judged_run", "judged_runs", "sweep", "table", "worst"]
 
@@ -106,11 +103,9 @@ def judged_run(
     make_agent
         Creates an agent from its configuration. Pass a baseline here.
     """
-    place_rng, run_rng = np.random.default_rng(seed).spawn(2)
-    robots = place(scenario, place_rng)
-    world = make_world(Options(world=scenario.name, physics=physics), scenario, robots)
+    simulation = make_engine(Options(world=scenario, seed=seed, physics=physics), scenario)
+    robots, world = simulation.robots, simulation.world
     try:
-        simulation = Simulation(scenario, robots, world, run_rng)
         monitor, recorder = Monitor(scenario, robots, world.substeps), Recorder([], scenario.control.rate_hz)
         simulation.observers += [monitor, recorder]
         run_in_memory(simulation, make_agent=make_agent)

@@ -58,7 +58,7 @@ class Observer(Protocol):
         ...
 
 
-class Simulation:
+class Engine:
     """Runs a scenario in a physics world, tick by tick.
 
     Parameters
@@ -242,6 +242,9 @@ class Simulation:
     def radio_counts(self) -> Mapping[str, int]:
         """Frame counts so far, by outcome."""
         return self._channel.counts
+
+
+Simulation = Engine  # the name in versions 0.1 and 0.2
 
 
 def _held(frame: bytes | None) -> frozenset[int] | None:

@@ -1,0 +1,1 @@
+"""Simulations that a Python program steps and steers."""
