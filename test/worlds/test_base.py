@@ -17,9 +17,9 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import STOP, TickInput, TickOutput
+from swarm_consensus.run.experiment import make_world
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
-from swarm_consensus.run.sweep import make_world
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Simulation
