@@ -66,6 +66,7 @@ COMPILED = (
     "robot/odometry_checks.py",
     "robot/components.py",
     "robot/navigation.py",
+    "robot/pass_through.py",
     "robot/progress_monitor.py",
     "robot/roll_call.py",
     "robot/stall_monitor.py",

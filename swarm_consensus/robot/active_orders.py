@@ -35,9 +35,11 @@ class ActiveOrders:
         self.arming_at: int | None = None  # tick of the `arm` or `disarm` in force; None: as the world file says
         self.descent: Descent = Descent.NONE  # by `land` or `home`
         self.rearmed = False  # an `arm` is newer than that order
+        self.is_directed = False  # an operator has ordered a goal or a behaviour
         # written by the life cycle, for systems:
         self.descends = False  # the robot descends or stays down, overriding its behaviour
         self.motors: Motors = "disarmed"
+        self.stop: Hold | None = None  # the halt, landing or disarming in force, whoever ordered it
         self._is_new = False
 
     def change(self, task: Task, area: Area | None) -> None:

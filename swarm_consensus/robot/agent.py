@@ -16,7 +16,7 @@ from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector, norm, spatial
-from swarm_consensus.motion.behaviour import PreferredVelocity
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
@@ -42,6 +42,7 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
+from swarm_consensus.robot.pass_through import PassThrough
 from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
@@ -81,6 +82,11 @@ class TickDecision:
         A user's behaviour or system failed.
     cause
         Why the robot does not follow its mission; None if it does.
+
+    Attributes
+    ----------
+    command
+        The user's filtered command; None if the tracking controller computes the command.
     """
 
     def __init__(
@@ -104,9 +110,11 @@ class TickDecision:
         self.regains = regains
         self.faulty = faulty
         self.cause = cause
+        self.command: VelocityCommand | None = None
 
 
 _STRAYED: Final = Limit("strayed")
+_STAYS: Final = Limit("near")  # the robot has announced a stop to the robots near it
 _STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")
 _REGAINS: Final = PreferredVelocity(_STILL, arrived=False, pushing=True)
 _Kind = TypeVar("_Kind", bound=SystemComponent)
@@ -159,6 +167,7 @@ class Agent:
         self._sortie = SortieControl(config, self._active_orders, self._geofence, planner, disk)
         self._relay = StateRelay()
         self._airspace = Airspace(config)
+        self._stall, self._progress = StallMonitor(config), ProgressMonitor(config)
         robot = RobotContext(
             config=config,
             active_orders=self._active_orders,
@@ -170,6 +179,7 @@ class Agent:
             storage=storage,
             secrets=secrets,
             components=self._components,
+            progress=self._progress,
         )
         self._components.make(config.systems, robot)
         self._inbox = Inbox(
@@ -185,7 +195,7 @@ class Agent:
         self._cut_off: Hold | None = None
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._body = Body(config)
-        self._stall, self._progress = StallMonitor(config), ProgressMonitor(config)
+        self._pass_through = PassThrough(config, self._body.traits) if self._components.take_commands else None
         self._charge: float | None = None
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
@@ -198,6 +208,9 @@ class Agent:
         self._began: Point | None = None  # its first setpoint, where the others assume it until they receive it
         self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of the setpoint in this tick
         self._active: tuple[Limit, ...] = ()  # the constraints that were active
+        self._pose: VehiclePose | None = None
+        self._context: TickContext | None = None  # None until the robot has had a position
+        self.decision: TickDecision | None = None  # of the last tick
         self.neighbours: Neighbours | None = None
         self.unready = ""  # why preflight checks keep it from moving; '' if they do not
 
@@ -264,9 +277,14 @@ class Agent:
             Command, frame and status. The frame carries the setpoint at the end of the period, which is already
             certain, so the state is exact until then.
         """
+        self.perceive(tick_input)
+        return self.act(report=report)
+
+    def perceive(self, tick_input: TickInput) -> None:
+        """Run the first half of `tick`: update the robot's knowledge of itself and of the others."""
         tick = self._now = tick_input.tick
         self._charge = tick_input.charge
-        pose = usable(tick_input.odometry)
+        pose = self._pose = usable(tick_input.odometry)
         odometry = self.sensed = None if pose is None else pose.odometry
         self._blind = f"{UNUSED}: {tick_input.fault}" if tick_input.fault else "odometry stale"
         neighbours = self._wake(tick, pose)
@@ -279,12 +297,12 @@ class Agent:
         sortie.vehicle.observe(tick_input, pose)
         if self._reference is None:
             sortie.boot(tick)
-            return TickOutput(STOP, b"", self._status(neighbours, _holding(self._unlocated())) if report else None)
+            return
         self._check_vehicle(pose, neighbours)
         here = self._reference
         self._geofence.look(here.numbers, self._body.tail)
         self._safety.observe(pose, here.numbers, self._body.tail)
-        context = TickContext(
+        context = self._context = TickContext(
             tick=tick,
             here=here,
             moves=self._velocity,
@@ -295,15 +313,28 @@ class Agent:
             active=self._active,
             charge=self._charge,
             readings=tick_input.readings,
+            external=tick_input.external,
         )
         self._roll_call.observe(neighbours, tick)
         if self._started:
             self._arbiter.observe(context)
             self._components.observe(context)
         self._update_life_cycle(context)
-        held = self._hold(odometry, neighbours, tick)
+
+    def situation(self) -> Situation | None:
+        """Return what a behaviour sees after `perceive`; None until the robot has had a position."""
+        return None if self._context is None else self._arbiter.situation(self._context)
+
+    def act(self, *, report: bool = True) -> TickOutput:
+        """Run the second half of `tick`: decide, move the setpoint and build the frame."""
+        context, neighbours, pose, tick = self._context, self.neighbours, self._pose, self._now
+        assert neighbours is not None
+        if context is None:
+            decision = self.decision = _holding(self._unlocated())
+            return TickOutput(STOP, b"", self._status(neighbours, decision) if report else None)
+        held = self._hold(context.odometry, neighbours, tick)
         if held is None:
-            decision = self._go(context)
+            decision = self._go(context, pose)
         elif held.regains and not self._deadlock.must_stay(tick):
             decision = self._regain(held, neighbours)
         else:
@@ -313,7 +344,8 @@ class Agent:
         command = self._move(pose, decision)
         if self._dims == 2:
             self._stall.command(command)
-        self._active = decision.active
+        self._active, self.decision = decision.active, decision
+        assert self._reference is not None
         if not self._reserves:
             self._reference = self._body.follow(self._reference)
         frame = self._beacon(tick, neighbours, decision)
@@ -452,13 +484,17 @@ class Agent:
             return self._arbiter.head_for(context, sortie.goal(context), sortie.is_vertical)
         return self._arbiter.preferred(context)
 
-    def _go(self, context: TickContext) -> TickDecision:
+    def _go(self, context: TickContext, pose: VehiclePose | None) -> TickDecision:
         """Move as the constraints allow; stop if a user's behaviour fails."""
         try:
             preferred = self._preferred_velocity(context)
         except PluginError as fault:
             return _failed(fault)
-        decision = self._steer(preferred, context.neighbours, context.tick)
+        override, decision = self._arbiter.override, None
+        if override is not None and override.command is not None and pose is not None:
+            decision = self._pass(override.command, preferred, context, pose)
+        if decision is None:
+            decision = self._steer(preferred, context.neighbours, context.tick)
         self._progress.update(preferred, context.here.numbers, decision.active)
         if preferred.arrived:
             self._stall.blocked = False
@@ -470,7 +506,32 @@ class Agent:
         elif decision.mode != "moving":
             decision.cause = Hold(Reason.BLOCKED, "held", blocker(decision.active, self.names))
         else:
-            decision.cause = self._sortie.cause
+            decision.cause = self._sortie.cause or (None if override is None else override.cause)
+        return decision
+
+    def _pass(
+        self, command: VelocityCommand, preferred: PreferredVelocity, context: TickContext, pose: VehiclePose
+    ) -> TickDecision | None:
+        """Pass a user's command through the safety filter; None if the tracking controller has to take over."""
+        through, body, tick = self._pass_through, self._body, context.tick
+        if through is None or body.strayed or self._reserves:
+            return None
+        constraints, stays = self._constraints(context.neighbours), self._deadlock.must_stay(tick)
+        stop: Limit | None = _STAYS if stays else constraints.blocked
+        if stop is not None and self._dims == 3:
+            return None
+        if stop is not None:  # a rover may still turn on the spot
+            constraints.add_stop(stop)
+        speed = GENTLE * self._speed if self._stall.blocked else self._speed
+        through.begin(tick, pose, context.here.numbers, body.rests, speed, self._safety.margin)
+        passed = through.filtered(command, constraints)
+        if passed is None:
+            return None
+        wanted, velocity = spatial(preferred.velocity), passed.velocity if stop is None else (0.0, 0.0, 0.0)
+        if not stays:
+            self._deadlock.after_fixed_course(tick, wanted, velocity, passed.active)
+        decision = TickDecision("moving", np.array(wanted), velocity, passed.active, note=preferred.note)
+        decision.command = passed.command
         return decision
 
     def _regain(self, held: TickDecision, neighbours: Neighbours) -> TickDecision:
@@ -526,6 +587,8 @@ class Agent:
         constraints = self._safety.limits(neighbours, self._components.closed())
         if self._way_out is None:
             self._components.add_constraints(constraints)
+        if self._pass_through is not None:
+            self._deadlock.excuse_if_apart(self._now, constraints)
         return constraints
 
     def _steer(self, preferred: PreferredVelocity, neighbours: Neighbours, tick: int) -> TickDecision:
@@ -593,7 +656,10 @@ class Agent:
         if body.off is not None and not regains:  # it lands or is to be disarmed: descend vertically
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
         speed = GENTLE * self._speed if self._stall.blocked else self._speed
-        share, command = lead(body.traits, here, rests, moves, pose.heading, speed, self._period, self._safety.margin)
+        share, command = 1.0, decision.command
+        if command is None:
+            margin = self._safety.margin
+            share, command = lead(body.traits, here, rests, moves, pose.heading, speed, self._period, margin)
         if regains and body.recovery.active:  # the vehicle does not follow, and a detour may lead away from it
             share = 1.0
         if _moves(moves):

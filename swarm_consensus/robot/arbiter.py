@@ -49,6 +49,7 @@ class BehaviourArbiter:
         self.reconfigure()
         self.calls = requests
         self._held_up = -config.rate  # last tick at which links blocked an override
+        self.override: Override | None = None  # the one that this tick's preferred velocity follows unchanged
 
     def reconfigure(self) -> None:
         """Reconfigure for the task and the geofence that are in force."""
@@ -63,11 +64,13 @@ class BehaviourArbiter:
         topic = topic_of(task.behaviour)
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
         self._behaviour, self._is_shipped = made(task.behaviour, self._briefing()), task.behaviour in SHIPPED
+        self._yields = bool(getattr(self._behaviour, "yields", True))
+        self._is_lazy = self._is_shipped or bool(getattr(self._behaviour, "lazy", False))
 
     def observe(self, context: TickContext) -> None:
         """Update the path planner, and clear this robot's yield request."""
         self._planner.update(context)
-        self.calls.words = None
+        self.calls.words = self.override = None
 
     def preferred(self, context: TickContext) -> PreferredVelocity:
         """Return the preferred velocity. Raises `PluginError` if a user's behaviour or system fails."""
@@ -86,7 +89,9 @@ class BehaviourArbiter:
             if override.hurries:
                 return preferred
         else:
-            preferred = self._give_way(context, situation, self._behaviour_velocity(situation))
+            preferred = self._behaviour_velocity(situation)
+            if self._yields:
+                preferred = self._give_way(context, situation, preferred)
         if self._task.agreed_speed is not None:
             preferred = replace(preferred, velocity=saturate(preferred.velocity, self._pace()))
         return preferred
@@ -95,8 +100,8 @@ class BehaviourArbiter:
         return asked(self._behaviour, self._shown(situation), self._is_shipped)
 
     def _shown(self, situation: Situation) -> Situation:
-        """Return the situation for the behaviour: lazy for shipped ones, complete for a user's."""
-        return situation if self._is_shipped else whole(situation)
+        """Return the situation for the behaviour: complete for a user's, unless it has the attribute ``lazy``."""
+        return situation if self._is_lazy else whole(situation)
 
     def head_for(self, context: TickContext, goal: Array, vertical: bool) -> PreferredVelocity:
         """Return the preferred velocity for a climb, a return or a landing; `goal` is (3,) m."""
@@ -131,7 +136,7 @@ class BehaviourArbiter:
         A waiting robot follows any request. A robot that is under way follows one only while links block it too.
         """
         preferred = override.preferred
-        if override.waits or not preferred.arrived:
+        if override.yields and (override.waits or not preferred.arrived):
             preferred = self._components.adjust(situation, preferred)
         if override.turn is not None:
             if not override.waits:
@@ -140,6 +145,8 @@ class BehaviourArbiter:
                     self._held_up = context.tick
             if override.waits or context.tick - self._held_up < KEPT * self._config.rate:
                 preferred = self._follow_request(context, situation, override.turn) or preferred
+        if preferred.velocity is override.preferred.velocity:
+            self.override = override
         meanwhile = getattr(self._behaviour, "meanwhile", None)
         return preferred if meanwhile is None else replace(preferred, note=meanwhile(self._shown(situation)))
 

@@ -20,6 +20,8 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import PacketHandler
 from swarm_consensus.robot.safety import Closed
+from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.states import Hold
 from swarm_consensus.robot.tick_context import TickContext
 
 __all__ = ["Closed", "Override", "Priority", "Switch", "SystemComponent", "VelocityConstraint"]
@@ -44,6 +46,10 @@ class Override(msgspec.Struct, frozen=True):
     turn: int | None = None  # rank in yield requests, lowest first; None: neither sends nor follows them
     waits: bool = False  # the robot has no target, and follows any yield request
     hurries: bool = False  # ignore a lower speed that the swarm agreed on
+    # The fields below are for shipped systems.
+    yields: bool = True  # right of way may change the velocity
+    command: VelocityCommand | None = None  # passes through the filter instead, unless right of way changes that
+    cause: Hold | None = None  # for the status
 
 
 # Not in a compiled module, which would refuse numpy arrays and numpy numbers.
@@ -65,6 +71,7 @@ class SystemComponent:
 
     priority = Priority.OFFERED  # of its messages
     binding = False  # its reason to hold takes precedence over a tracking error; shipped systems only
+    takes_commands = False  # a command may come at any time, so the robot announces stops only near other robots
 
     def complete(self) -> None:
         """Finish the set-up. All components of the robot exist now; the first tick has not run."""
@@ -102,6 +109,10 @@ class SystemComponent:
 
     def aim(self) -> Array | None:
         """Return the target of that override, (2,) m, or None."""
+        return None
+
+    def route(self) -> Array | None:
+        """Return the rest of the path of that override, (k, 2) m, or only its end; None if it follows none."""
         return None
 
     def closed(self) -> Sequence[Closed]:

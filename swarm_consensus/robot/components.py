@@ -94,6 +94,13 @@ class Components:
     def aim(self) -> Array | None:
         return _first([part.aim() for part in self._all])
 
+    def route(self) -> Array | None:
+        return _first([part.route() for part in self._all])
+
+    @property
+    def take_commands(self) -> bool:
+        return any(part.takes_commands for part in self._all)
+
     def closed(self) -> list[Closed]:
         return [disc for part in self._all for disc in part.closed()]
 

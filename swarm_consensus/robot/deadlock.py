@@ -20,6 +20,7 @@ from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.motion.behaviour import PreferredVelocity, Way
 from swarm_consensus.motion.deadlock.right_hand_rule import BLOCKED, RightHandRule
 from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
+from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.yield_requests import YieldRequests
@@ -46,6 +47,11 @@ class DeadlockResolver:
     def stay(self, tick: int) -> None:
         """Start announcing a stop, for a reason other than a deadlock."""
         self._time_slicing.stay(tick)
+
+    def excuse_if_apart(self, tick: int, constraints: Constraints) -> None:
+        """Keep an idle robot from announcing a stop, unless another robot is near enough to constrain it."""
+        if constraints.blocked is None and all(row.limit.robot is None for row in constraints.rows):
+            self._time_slicing.excuse(tick)
 
     def announcement(self, tick: int, velocity: Vector) -> int:
         """Return the beacon's field ``stays``, given the setpoint's velocity in m/s."""

@@ -33,7 +33,7 @@ class LazySituation:
         count: int,
         base: int | None,
     ) -> None:
-        self._context, self._planner, self._dims = context, planner, dims
+        self.context, self._planner, self._dims = context, planner, dims
         self.tick = context.tick
         self.position: Array = context.reference if dims == 3 else context.reference[:2]
         self.goal = goal
@@ -48,52 +48,52 @@ class LazySituation:
 
     @property
     def velocity(self) -> Array:
-        return self._context.velocity[: self._dims]
+        return self.context.velocity[: self._dims]
 
     @property
     def waypoint(self) -> Any:
         if not self._is_led:
             self._is_led = True
-            self._waypoint = self._planner.to_goal(self._context.neighbours, self.goal)
+            self._waypoint = self._planner.to_goal(self.context.neighbours, self.goal)
         return self._waypoint
 
     @property
     def others(self) -> NDArray[np.intp]:
-        return self._context.neighbours.living
+        return self.context.neighbours.living
 
     @property
     def offset(self) -> Array:
         if self._offset is None:
-            self._offset = self._context.neighbours.offsets(self._dims)
+            self._offset = self.context.neighbours.offsets(self._dims)
         return self._offset
 
     @property
     def distance(self) -> Array:
         if self._distance is None:
-            self._distance = self._context.neighbours.distances()
+            self._distance = self.context.neighbours.distances()
         return self._distance
 
     @property
     def separation(self) -> Array:
         if self._separation is None:
-            self._separation = self._context.neighbours.separations()
+            self._separation = self.context.neighbours.separations()
         return self._separation
 
     @property
     def other_velocity(self) -> Array:
-        return self._context.neighbours.velocities(self._dims)
+        return self.context.neighbours.velocities(self._dims)
 
     @property
     def linked(self) -> NDArray[np.bool_]:
-        return self._context.neighbours.linked()
+        return self.context.neighbours.linked()
 
     @property
     def pushing(self) -> NDArray[np.bool_]:
-        return self._context.neighbours.pushing()
+        return self.context.neighbours.pushing()
 
     @property
     def notes(self) -> tuple[tuple[int, Raw], ...]:
-        return self._context.notes
+        return self.context.notes
 
     @property
     def dead(self) -> Any:
@@ -101,15 +101,15 @@ class LazySituation:
 
     @property
     def beside(self) -> Any:
-        return self._planner.beside(self._context)
+        return self._planner.beside(self.context)
 
     @property
     def charge(self) -> float | None:
-        return self._context.charge
+        return self.context.charge
 
     @property
     def readings(self) -> tuple[float, ...]:
-        return self._context.readings
+        return self.context.readings
 
     @property
     def moving(self) -> NDArray[np.bool_]:
@@ -117,14 +117,14 @@ class LazySituation:
 
     @property
     def widest(self) -> float:
-        return self._context.neighbours.widest
+        return self.context.neighbours.widest
 
     def towards(self, goal: Array) -> Array:
         way = self.waypoint
-        return goal if way is None else self._planner.in_company(self._context, way(self.position, goal), goal)
+        return goal if way is None else self._planner.in_company(self.context, way(self.position, goal), goal)
 
     def repulsion(self, width: float, speed: float) -> Vector:
-        return self._context.neighbours.repulsion(width, speed, self._dims == 3)
+        return self.context.neighbours.repulsion(width, speed, self._dims == 3)
 
     def whole(self) -> Situation:
         return Situation(

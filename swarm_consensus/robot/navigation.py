@@ -87,6 +87,10 @@ class PathsAroundFailed:
         """Return the climb that clears the walls towards another robot, as `Overflight.rise` does."""
         return self._plain.rise(position, other)
 
+    def leads(self, position: Array, goal: Array) -> bool:
+        """Return whether a path exists, ignoring lost robots."""
+        return self._plain.leads(position, goal)
+
     def cut_off(self, position: Array, goal: Array) -> bool:
         """Return whether lost robots block every path between two free points, (d,) m."""
         past = self._past
@@ -169,6 +173,10 @@ class PathPlanner:
     def past_walls(self, position: Array, goal: Array) -> Array:
         """Return the next waypoint, ignoring lost robots."""
         return goal if self._paths is None else self._paths.past_walls(position, goal)
+
+    def leads(self, position: Array, goal: Array) -> bool:
+        """Return whether a path around or over the walls joins two free points, (d,) m."""
+        return self._paths is None or self._paths.leads(position, goal)
 
     def cut_off(self, position: Array, goal: Array) -> bool:
         """Return whether lost robots block every path between two points, (d,) m."""

@@ -45,6 +45,11 @@ class ProgressMonitor:
             if active:
                 self._limit = _foremost(active)
 
+    @property
+    def waits(self) -> bool:
+        """Whether the robot gives right of way."""
+        return self._waits_for is not None
+
     def report(self) -> tuple[Reason, str]:
         """Return the status keys ``reason`` and ``detail``."""
         if self._waits_for is not None and 0 <= self._waits_for < len(self._names):

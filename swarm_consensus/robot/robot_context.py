@@ -14,6 +14,7 @@ from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.navigation import PathPlanner
+from swarm_consensus.robot.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.tick_context import TickContext
 
 
@@ -31,3 +32,4 @@ class RobotContext:
     storage: Any  # of the replicated log; None: in memory
     secrets: Secrets | None
     components: Components  # those created so far; shipped systems come first
+    progress: ProgressMonitor

@@ -141,7 +141,9 @@ class SortieControl:
             or self._climbing > _CLIMB_S * self._rate
         )
         self._step(tick)
-        if self.life.descent is not Descent.NONE or self._landing is not None or self.insists:
+        lands = _RELEASED if self.life.descent is not Descent.NONE else None
+        active_orders.stop = self.halted or active_orders.disarmed or lands
+        if lands is not None or self._landing is not None or self.insists:
             self._land(context, cut_off is not None)
 
     def _step(self, tick: int) -> None:

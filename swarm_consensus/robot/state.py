@@ -127,6 +127,8 @@ class Status:
             return f"waiting for {self.detail}"
         if self.reason is Reason.BLOCKED:
             return f"blocked by {self.detail}" if self.detail else "blocked"
+        if self.reason is Reason.NO_INPUT:
+            return self.errand
         return "arrived" if self.reason is Reason.ARRIVED else self.mode
 
     @property
@@ -140,6 +142,26 @@ class Status:
         return ", ".join(self.active) if self.mode == "moving" else self.mode
 
 
+@dataclass(frozen=True, slots=True)
+class Goal:
+    """A goal for one robot, in the world frame."""
+
+    x: float  # m
+    y: float  # m
+    altitude: float | None = None  # m; None: the present one. Ground robots ignore it.
+    heading: float | None = None  # rad, counter-clockwise from east; None: any
+
+
+@dataclass(slots=True)
+class ExternalInput:
+    """What the user's program has sent since the last tick."""
+
+    command: VelocityCommand | None = None
+    path: Array | None = None  # (k, 2) m, world frame, that the commands follow; k = 0 withdraws the last one
+    goal: Goal | None = None  # replaces the last one
+    cancel: bool = False  # ends the trip to the last goal
+
+
 @dataclass(slots=True)  # not frozen: construction would take three times as long
 class TickInput:
     tick: int  # tick of the swarm's clock
@@ -150,6 +172,7 @@ class TickInput:
     away: str = ""  # why the vehicle does not follow commands: "takes off", "lands by itself", ...
     fault: str = ""  # why the received odometry is unusable
     vehicle: VehicleState | None = None  # None: there is no driver, or it reports `away` alone
+    external: ExternalInput | None = None  # ignored unless the world file enables external inputs
 
 
 class TickOutput(msgspec.Struct, frozen=True):

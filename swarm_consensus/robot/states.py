@@ -51,6 +51,7 @@ class Reason(str, Enum):
     GIVING_WAY = "giving_way"  # to a drone that lands, or to a robot whose position is uncertain
     ARRIVED = "arrived"  # the behaviour has reached its goal
     WAITING = "waiting"  # for a robot that has right of way
+    NO_INPUT = "no_input"  # from the user's program, which drives this robot
     BLOCKED = "blocked"  # the safety filter allows no motion or no progress, or the vehicle does not move
     SYSTEM = "system"  # a system asks for the stop
     FAULT = "fault"  # a behaviour or a system has raised an error

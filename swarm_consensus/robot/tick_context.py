@@ -10,7 +10,7 @@ from swarm_consensus.arrays import Array, Point, Vector
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
-from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.state import ExternalInput, Odometry
 
 
 @mypyc_attr(free_list_len=1)
@@ -33,6 +33,8 @@ class TickContext:
         State of charge, 0 to 1; None without a battery.
     readings
         Values of the systems' sensors.
+    external
+        What the user's program has sent since the last tick.
     """
 
     def __init__(
@@ -47,6 +49,7 @@ class TickContext:
         active: tuple[Limit, ...] = (),
         charge: float | None = None,
         readings: tuple[float, ...] = (),
+        external: ExternalInput | None = None,
     ) -> None:
         self.tick = tick
         self.here = here
@@ -58,6 +61,7 @@ class TickContext:
         self.active = active
         self.charge = charge
         self.readings = readings
+        self.external = external
 
     @property
     def reference(self) -> Array:

@@ -18,7 +18,7 @@ from swarm_consensus.scenario.basics import (
 )
 from swarm_consensus.scenario.expect import Expect
 from swarm_consensus.scenario.facts import Agreement, Battery, Claims, Dock, Job, Permits, Squads, When
-from swarm_consensus.scenario.mission import Mission, PeakSpec, Plugin, ShapeSpec
+from swarm_consensus.scenario.mission import External, Mission, PeakSpec, Plugin, ShapeSpec
 from swarm_consensus.scenario.numbers import Choice, Field, Interest, Lie, Quantity
 from swarm_consensus.scenario.sortie import Sortie, SortieFault
 from swarm_consensus.scenario.trust import Attacker, Bundle, CommandSpec, DecisionSpec, Operator, Security
@@ -49,6 +49,7 @@ __all__ = [
     "DecisionSpec",
     "Dock",
     "Expect",
+    "External",
     "Fault",
     "Field",
     "Gust",
@@ -101,6 +102,7 @@ class Scenario(Strict, frozen=True):
     vehicles: dict[str, Vehicle] = {}  # in addition to the presets
     armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()
+    external: External = External()
     faults: list[Fault] = []
     gusts: list[Gust] = []
     sortie: Sortie | None = None  # simulation only; None: multirotors start in the air, without an autopilot

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import numpy as np
 
@@ -14,7 +15,7 @@ from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.identities import trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, start_links
-from swarm_consensus.scenario.roster import goal_named, group_of, led_by
+from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by
 from swarm_consensus.scenario.systems import systems_of
 
 
@@ -56,7 +57,7 @@ def agent_configs(
             obstacles=obstacles,
             fence=fence,
             altitude=scenario.altitude_m,
-            task=task_of(scenario.mission, robot, robots),
+            task=_own_task(scenario, robot, robots),
             trust=trust,
             blocking=tuple(blocking(scenario)),
             battery=battery_of(scenario),
@@ -116,7 +117,12 @@ def knows_goal(mission: Mission, robot: PlacedRobot) -> bool:
         return False
     if mission.leader is not None:
         return robot.name == mission.leader
-    return not mission.informed or robot.name in mission.informed or group_of(robot.name) in mission.informed
+    return not mission.informed or is_listed(robot.name, mission.informed)
+
+
+def _own_task(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Task:
+    task = task_of(scenario.mission, robot, robots)
+    return replace(task, behaviour="external") if is_external(scenario, robot.name) else task
 
 
 def task_of(mission: Mission, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Task:

@@ -1,8 +1,10 @@
 """The mission section of a world file."""
 
-from typing import Any
+from typing import Annotated, Any
 
-from swarm_consensus.scenario.basics import NotNegative, Point, Positive, Strict
+from msgspec import Meta
+
+from swarm_consensus.scenario.basics import LARGEST, NotNegative, Point, Positive, Strict
 
 
 class PeakSpec(Strict, frozen=True):
@@ -26,6 +28,17 @@ class Plugin(Strict, frozen=True):
     use: str  # package.module:name, or the name of an entry point
     name: str = ""  # in statuses and the verdict; default: the class name in lower case
     options: dict[str, Any] = {}  # keyword arguments of its constructor
+
+
+class External(Strict, frozen=True):
+    """Velocity commands, plans and goals from the user's program on each robot."""
+
+    robots: list[str] = []  # robots or groups that run the behaviour `external` instead of the mission's
+    takeover: list[str] = []  # robots or groups that follow the mission while they get no input
+    timeout_s: Annotated[float, Meta(gt=0, le=5)] = 0.5  # age at which a command stops the robot
+    release_s: NotNegative = 3.0  # for which a robot stands after its last input, before it returns to its mission
+    blocked_s: Annotated[float, Meta(ge=5, le=LARGEST)] = 30.0  # without progress, after which a goal is aborted
+    unsigned_goals: bool = False  # accept goals although the world has operators
 
 
 class Mission(Strict, frozen=True):

@@ -33,6 +33,16 @@ def members(label: str, names: Sequence[str]) -> list[str]:
     return [name for name in names if label in (name, group_of(name))]
 
 
+def is_listed(name: str, labels: Sequence[str]) -> bool:
+    """Return whether a list names a robot or its group."""
+    return name in labels or group_of(name) in labels
+
+
+def is_external(scenario: Scenario, name: str) -> bool:
+    """Return whether a robot runs the behaviour ``external``."""
+    return scenario.mission.behaviour == "external" or is_listed(name, scenario.external.robots)
+
+
 def route_named(mission: Mission, name: str) -> list[Point]:
     """Return a robot's waypoints: its own or its group's. The base has none."""
     if name == mission.base:

@@ -34,6 +34,7 @@ SHIPPED = {
     "expect.fenced_within_s expect.disarmed_within_s",
     "decisions": "decisions expect.decided_alike expect.met_within_m",
     "files": "bundle expect.active_by_s",
+    "external": "mission.behaviour=external external",  # before charging: an input takes precedence over docking
     "charging": "docks claims battery mission.points_m expect.run_dry expect.over_places expect.stale_charges "
     "expect.permit_back_s expect.claim_back_s expect.tours_done expect.patrol_within_s",
     "estimates": "quantities lies mission.agreed_goal expect.agreed_within expect.apart_by expect.mean_within "
@@ -41,7 +42,7 @@ SHIPPED = {
     "choices": "choices mission.agreed_speed mission.agreed_goal expect.chosen_within expect.chosen_after_s "
     "expect.flown_within_m_s expect.overloaded expect.mapped_within",
     "routes": "mission.routes_m mission.stay_s mission.repeat expect.visited_at_least",
-    "right_of_way": "obstacles mission.routes_m",
+    "right_of_way": "obstacles mission.routes_m mission.behaviour=external external",
 }
 
 
@@ -132,7 +133,7 @@ def systems_of(scenario: Scenario) -> tuple[System, ...]:
 
 
 def link_problems(scenario: Scenario, links: NDArray[bool_]) -> Iterator[str]:
-    """StatusReport what the shipped systems require of the initial links, (n, n), beyond connectivity."""
+    """Report what the shipped systems require of the initial links, (n, n), beyond connectivity."""
     for system in shipped():
         if system.concerns(scenario):
             yield from _call(system.name, "resilience", "link_problems", scenario, links)

@@ -49,6 +49,10 @@ class TimeSlicing:
         """Announce a stop for another slot. A landed drone does this so that others can come close."""
         self.until = tick + self._turn
 
+    def excuse(self, tick: int) -> None:
+        """Announce no stop for another slot, since no robot is near enough to need one."""
+        self._free = tick
+
     def learn(self, tick: int, asked: Vector, velocity: Vector, active: Sequence[Limit]) -> None:
         """Decide whether the robot stops from the next tick on. Call this only in ticks in which it is not stopped.
 

@@ -113,6 +113,10 @@ class Constraints:
             x, y = -x / size, -y / size
             self._add_faces(x, y, 0.0, -y, x, 0.0, slope, math.sqrt(1.0 - slope * slope), limit)
             return
+        self.add_stop(limit)
+
+    def add_stop(self, limit: Any) -> None:
+        """Allow no horizontal motion."""
         for u, v in ((1.0, 0.0), (-1.0, 0.0), (0.0, 1.0), (0.0, -1.0)):
             self.rows.append(HalfSpace(u, v, 0.0, 0.0, limit, len(self.rows)))
 

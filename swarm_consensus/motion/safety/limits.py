@@ -21,6 +21,8 @@ Kind: TypeAlias = Literal[
     "dock",  # a dock that the robot may not enter at present
     "system",  # a constraint of a user's system
     "strayed",  # the tracking error exceeds the vehicle's stated bound
+    "speed",  # a user's command exceeds the speed limit or the yaw rate
+    "tracking",  # the vehicle does not follow a user's command closely enough
 ]
 
 

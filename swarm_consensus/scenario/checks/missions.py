@@ -22,6 +22,7 @@ from swarm_consensus.scenario.roster import robot_names
 READS = {  # fields that each behaviour reads; an unlisted behaviour accepts any
     "coverage": {"density", "sight_m"},
     "explore": {"sight_m"},
+    "external": {"goal_m", "goals_m"},  # for the verdict and for policies; the robots do not go there by themselves
     "flocking": {"cruise_m_s", "goal_m", "spacing_m"},
     "follow": {"goal_m", "leader"},
     "formation": {"goal_m", "leader", "repeat", "routes_m", "shapes", "slots_m", "stay_s"},

@@ -68,6 +68,7 @@ class OperatorsComponent(SystemComponent):
             fence = desk.fence
             area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
             active_orders.change(desk.task(config.task, altitude), area)
+            active_orders.is_directed = desk.directs
         desk.restrain(active_orders)
 
     def say(self, room: int) -> tuple[Raw, ...]:

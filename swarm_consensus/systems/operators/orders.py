@@ -425,6 +425,11 @@ class OrderDesk:
     def _called(self, author: bytes) -> str:
         return self.machine.roles.called(author)
 
+    @property
+    def directs(self) -> bool:
+        """Whether an order in force sets the goal or the behaviour."""
+        return "goal" in self._obeyed or "behaviour" in self._obeyed
+
     def task(self, task: Task, altitude: float) -> Task:
         """Apply the orders in force to a task; `altitude`, m, completes goals that have none."""
         orders = [standing for about, (standing, _) in self._obeyed.items() if about in _TASK]

@@ -1,0 +1,203 @@
+"""Passes a user's velocity command through the safety filter, unchanged unless a constraint is active.
+
+Usually the vehicle tracks the setpoint. Here the setpoint tracks the vehicle's stopping point, as far as the
+constraints allow. A command passes if two conditions hold (docs/guarantees.md):
+
+1. Every velocity that it gives the stopping point satisfies the constraints, for as long as the vehicle may keep it.
+2. The stopping point stays as close to the setpoint as under the tracking controller.
+
+Otherwise a rover slows down along its arc, and the tracking controller takes over a multirotor.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Vector, norm, spatial
+from swarm_consensus.motion.potential import shortened
+from swarm_consensus.motion.safety.constraints import Constraints
+from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.following import Traits, VehiclePose, lead
+from swarm_consensus.robot.state import VelocityCommand
+from swarm_consensus.robot.vehicle import LEASH
+from swarm_consensus.robot.wall_margin import WallMargin
+
+_LEASH: Final[float] = LEASH
+_NOISE: Final = 0.2  # share of the tracking error bound within which the setpoint ignores the stopping point's motion
+_SECTOR: Final = 0.35  # rad, largest angle between two headings at which an arc is checked
+_STOPPED: Final = 0.25  # share of its command below which a rover has stopped on its arc
+_PATIENCE_S: Final = 1.0  # s for which it stays on that arc before it turns, and before it tries the arc again
+_GLANCING: Final = 0.5  # cosine of the largest angle by which it turns to get past a constraint
+_CLEAR: Final = 0.1  # rad by which it turns farther, so that it leaves the constraint
+_TURN_GAIN: Final = 2.5  # 1/s
+_SPEED: Final = Limit("speed")
+_TRACKING: Final = Limit("tracking")
+
+
+class Passed:
+    """The vehicle's `command`, the setpoint's `velocity`, m/s, and the constraints that changed the user's command."""
+
+    def __init__(self, command: VelocityCommand, velocity: Vector, active: tuple[Limit, ...]) -> None:
+        self.command, self.velocity, self.active = command, velocity, active
+
+
+class PassThrough:
+    """One robot's filter for commands. In each tick, call `begin` and then `filtered`."""
+
+    def __init__(self, config: AgentConfig, traits: Traits) -> None:
+        self._traits = traits
+        self._period: float = config.period
+        self._ahead: float = config.period + traits.silence  # s for which the vehicle may keep a command
+        self._patience: int = round(_PATIENCE_S * config.rate)
+        self._stopped = 0  # rises in ticks in which a rover has stopped on its arc, and falls in the others
+        self._steers = False
+        self._tick = -1
+        self._constraints = Constraints(2, 0.0)
+        self._active: list[Limit] = []
+        self._heading = self._speed = self._bound = 0.0
+        self._lever = 0.0  # m, from a rover's axle forward to its stopping point
+        self._reference: Vector = (0.0, 0.0, 0.0)
+        self._rests: Vector = (0.0, 0.0, 0.0)
+
+    def begin(
+        self, tick: int, pose: VehiclePose, reference: Vector, rests: Vector, speed: float, margin: WallMargin | None
+    ) -> None:
+        """Set the setpoint `reference` and the stopping point `rests`, m, and the speed limit, m/s."""
+        traits = self._traits
+        if tick != self._tick + 1:
+            self._stopped, self._steers = 0, False
+        self._tick, self._heading, self._reference = tick, pose.heading, reference
+        self._rests = rests if traits.flies else (rests[0], rests[1], reference[2])
+        self._speed = speed if margin is None else min(speed, margin.speed)
+        self._bound = traits.tracking if margin is None else margin.bound
+        self._lever = traits.lookahead
+        if traits.drive is not None:  # velocity noise must not keep a rover from turning on the spot beside a wall
+            x, y = rests[0] - pose.position[0], rests[1] - pose.position[1]
+            ahead = x * math.cos(pose.heading) + y * math.sin(pose.heading)
+            self._lever = math.copysign(max(abs(ahead) - _NOISE * self._bound, 0.0), ahead)
+
+    def filtered(self, wanted: VelocityCommand, constraints: Constraints) -> Passed | None:
+        """Filter a finite command. Return None if the tracking controller has to follow its velocity instead."""
+        self._constraints, self._active = constraints, []
+        forward, left, up = spatial(wanted.linear)
+        turn: float = wanted.yaw_rate
+        return self._fly(forward, left, up, turn) if self._traits.flies else self._drive(forward, turn)
+
+    def _fly(self, forward: float, left: float, up: float, turn: float) -> Passed | None:
+        x, y, z = shortened(forward, left, up, self._speed)
+        rate = min(max(turn, -self._traits.yaw_rate), self._traits.yaw_rate)
+        if self._share(x, y, z, rate) < 1.0:
+            return None
+        if rate != turn or norm(forward, left, up) > self._speed:
+            self._note(_SPEED)
+        moves = _rotated(x, y, z, self._heading)
+        velocity, is_held = self._chase(moves)
+        # beside a constraint, the rest of the bound is needed against wind
+        if self._error(moves, velocity) > (2.0 * _NOISE if is_held else _LEASH) * self._bound:
+            return None
+        return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity, tuple(self._active))
+
+    def _drive(self, forward: float, turn: float) -> Passed:
+        excess = max(norm(forward, self._lever * turn) / self._speed, abs(turn) / self._traits.yaw_rate)
+        if excess > 1.0:
+            forward, turn = forward / excess, turn / excess
+            self._note(_SPEED)
+        share = self._arc_share(forward, turn)
+        self._stopped = min(self._stopped + 1, self._patience) if share < _STOPPED else max(self._stopped - 1, 0)
+        self._steers = self._stopped == self._patience or (self._steers and self._stopped > 0)
+        if self._steers and share < 1.0 - _STOPPED and forward != 0.0:
+            turn = self._evasive_turn(forward, turn)
+            turn *= self._arc_share(0.0, turn)
+            forward *= self._arc_share(forward, turn)
+            share = self._arc_share(forward, turn) / max(norm(forward, self._lever * turn) / self._speed, 1.0)
+        forward, turn = share * forward, share * turn
+        moves = _rotated(forward, self._lever * turn, 0.0, self._heading)
+        velocity, _ = self._chase(moves)
+        command = VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
+        if self._error(moves, velocity) > _LEASH * self._bound:
+            command = self._corrected(forward, turn, velocity)
+            self._note(_TRACKING)
+        return Passed(command, velocity, tuple(self._active))
+
+    def _evasive_turn(self, forward: float, turn: float) -> float:
+        """Return the yaw rate of a rover whose arc is blocked, rad/s: along a constraint that it meets at a slant."""
+        x, y, _ = _rotated(forward, 0.0, 0.0, self._heading)
+        free = self._constraints.nearest(x, y, 0.0)
+        if norm(free.x, free.y) < _GLANCING * abs(forward):
+            return turn
+        angle = math.atan2(x * free.y - y * free.x, x * free.x + y * free.y)
+        if not free.rows:  # only the turn leads into a constraint
+            return 0.0
+        rate = min(min(_TURN_GAIN, 1.0 / self._ahead) * (abs(angle) + _CLEAR), self._traits.yaw_rate)
+        return math.copysign(max(rate, turn if angle > 0.0 else -turn), angle)
+
+    def _corrected(self, forward: float, turn: float, velocity: Vector) -> VelocityCommand:
+        """Return the tracking controller's command, on the arc of (`forward`, `turn`) if that leads back."""
+        traits, period = self._traits, self._period
+        if traits.drive is None:
+            return lead(traits, self._reference, self._rests, velocity, self._heading, self._speed, period)[1]
+        x, y = self._reference[0] - self._rests[0], self._reference[1] - self._rests[1]
+        ahead, aside, _ = _rotated(x, y, 0.0, -self._heading)
+        gain = min(traits.gain, 1.0 / self._ahead)
+        speed = _rotated(velocity[0], velocity[1], 0.0, -self._heading)[0] + gain * ahead
+        speed = min(max(speed, -self._speed), self._speed)
+        rate = traits.drive.turn((ahead, aside), (0.0, 0.0), self._bound, gain, self._ahead)
+        if rate == 0.0:
+            rate = turn * min(max(speed / forward, 0.0), 1.0) if forward != 0.0 else turn
+        return VelocityCommand(np.array((speed, 0.0, 0.0)), rate)
+
+    def _arc_share(self, forward: float, turn: float) -> float:
+        return self._share(forward, self._lever * turn, 0.0, turn)
+
+    def _share(self, forward: float, left: float, up: float, turn: float) -> float:
+        """Return the largest share of a body-frame velocity that satisfies the constraints while the vehicle turns.
+
+        The velocities form a sector. It lies in the convex hull of zero and the samples, which are scaled up for that.
+        """
+        sweep = min(max(turn * self._ahead, -math.tau), math.tau)
+        steps = math.ceil(abs(sweep) / _SECTOR)
+        step = sweep / max(steps, 1)
+        scale = 1.0 / math.cos(0.5 * step)
+        share = 1.0
+        limit: Limit | None = None
+        for number in range(steps + 1):
+            x, y, z = _rotated(scale * forward, scale * left, up, self._heading + number * step)
+            allowed = self._constraints.along(share * x, share * y, share * z)
+            if allowed.rows:
+                share, limit = norm(allowed.x, allowed.y, allowed.z) / norm(x, y, z), allowed.rows[0].limit
+        if limit is not None:
+            self._note(limit)
+        return share
+
+    def _chase(self, moves: Vector) -> tuple[Vector, bool]:
+        """Return the setpoint's velocity, m/s, and whether a constraint holds it back.
+
+        The stopping point `moves` at this velocity, m/s. Like the tracking controller, the setpoint closes a small gap
+        slowly, and not at all at rest, so that noise stays out of it. It closes a larger gap at once.
+        """
+        (a, b, c), (p, q, r), (u, v, w), period = self._reference, self._rests, moves, self._period
+        kept = 1.0 if norm(u, v, w) == 0.0 else max(1.0 - self._traits.gain * period, 0.0)
+        x, y, z = shortened(kept * (a - p), kept * (b - q), kept * (c - r), _NOISE * self._bound)
+        u, v, w = u + (x - (a - p)) / period, v + (y - (b - q)) / period, w + (z - (c - r)) / period
+        u, v, w = shortened(u, v, w, self._speed)
+        result = self._constraints.nearest(u, v, w)
+        return (result.x, result.y, result.z), bool(result.rows) or not result.feasible
+
+    def _error(self, moves: Vector, velocity: Vector) -> float:
+        """Return the distance from the stopping point to the setpoint at the end of the period, m."""
+        (a, b, c), (p, q, r), period = self._reference, self._rests, self._period
+        x, y, z = velocity[0] - moves[0], velocity[1] - moves[1], velocity[2] - moves[2]
+        return norm(a - p + period * x, b - q + period * y, c - r + period * z)
+
+    def _note(self, limit: Limit) -> None:
+        if limit not in self._active:
+            self._active.append(limit)
+
+
+def _rotated(x: float, y: float, z: float, angle: float) -> Vector:
+    cosine, sine = math.cos(angle), math.sin(angle)
+    return cosine * x - sine * y, sine * x + cosine * y, z

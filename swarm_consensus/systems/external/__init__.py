@@ -1,0 +1,1 @@
+"""Velocity commands, plans and goals from the user's program on each robot."""

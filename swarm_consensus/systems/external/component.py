@@ -1,0 +1,155 @@
+"""The user's inputs on one robot. A command takes precedence over a goal, and both over the mission and docking.
+
+Operators' orders take precedence over all inputs, and the safety filter runs afterwards.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.motion.potential import saturate
+from swarm_consensus.robot.component import Override, SystemComponent
+from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.state import STOP, ExternalInput, Goal, VelocityCommand
+from swarm_consensus.robot.states import Hold, Reason
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.scenario.basics import LARGEST
+from swarm_consensus.systems.external.goals import GoalProgress, GoalState, GoalTrip, unreachable
+from swarm_consensus.systems.external.plan import UserPlan
+from swarm_consensus.systems.external.status import ExternalStatus
+
+_NO_INPUT = Hold(Reason.NO_INPUT, "waiting for input")
+
+
+@dataclass(frozen=True, slots=True)
+class ExternalConfig:
+    timeout: int  # ticks for which a command is valid
+    release: int  # ticks without input after which a robot returns to its mission
+    patience: int  # ticks without progress after which a goal is aborted
+    takes_goals: bool
+
+
+class ExternalControl(SystemComponent):
+    takes_commands = True
+
+    def __init__(self, settings: ExternalConfig, robot: RobotContext) -> None:
+        self._settings, self._robot = settings, robot
+        self._context: TickContext | None = None
+        self._command: VelocityCommand | None = None  # None: stale
+        self._commanded = self._used = -math.inf  # ticks of the last command, and of the last input in force
+        self._plan: UserPlan | None = None
+        self._trip: GoalTrip | None = None
+        self._arrived = False  # at its last goal
+        self.progress: GoalProgress | None = None  # towards the last goal
+
+    def refusal(self, goal: Goal) -> str:
+        """Return why the robot would reject a goal now; '' if it would accept it."""
+        context = self._context
+        if not self._settings.takes_goals:
+            return "this world has operators: send a signed order (swarm command goto), or set external.unsigned_goals"
+        if order := self._order():
+            return order
+        if context is None or context.odometry is None:
+            return "the robot has no position, or has not passed its start check"
+        return unreachable(goal, context.reference, self._robot)
+
+    def _order(self) -> str:
+        """Describe the order that overrules the inputs; '' if there is none."""
+        orders = self._robot.active_orders
+        if orders.is_directed and orders.task.behaviour != "external":
+            return "an operator's order is in force; the order 'behaviour external' ends it"
+        return "" if orders.stop is None else f"the robot takes no input in this state: {orders.stop.text}"
+
+    def observe(self, context: TickContext) -> None:
+        self._context = context
+        if context.external is not None:
+            self._take(context.external, context)
+        if context.tick - self._commanded >= self._settings.timeout:
+            self._command = None
+        if order := self._order():
+            self._command, self._used = None, -math.inf
+            self._end_trip(GoalState.ABORTED, order)
+        if self._command is not None or self._trip is not None:
+            self._used = context.tick
+
+    def _take(self, received: ExternalInput, context: TickContext) -> None:
+        if received.path is not None:
+            path = np.asarray(received.path, dtype=float)
+            self._plan = UserPlan(path) if len(path) and np.abs(path).max() <= LARGEST else None
+        if received.cancel:
+            self._end_trip(GoalState.CANCELED)
+        if received.goal is not None:
+            self._end_trip(GoalState.ABORTED, "a newer goal has replaced it")
+            self.progress, self._arrived = GoalProgress(received.goal), False
+            if reason := self.refusal(received.goal):
+                self.progress.state, self.progress.reason = GoalState.ABORTED, reason
+            else:
+                self._trip = GoalTrip(self.progress, context, self._robot, self._settings.patience)
+        if received.command is not None:
+            self._command, self._commanded = _usable(received.command), context.tick
+            self._arrived = self._arrived and self._command is STOP
+
+    def _end_trip(self, state: GoalState, reason: str = "") -> None:
+        if self._trip is not None:
+            self._trip.end(state, reason)
+        self._trip = None
+
+    def prefer(self, situation: Situation) -> Override | None:
+        context = self._context
+        if context is None or context.odometry is None:
+            return None
+        if self._command is not None:
+            return self._follow(self._command, heading_of(context.odometry.orientation), situation)
+        if self._trip is not None:
+            override = self._trip.override(context, situation)
+            if override is not None:
+                return override
+            self._arrived, self._trip = self._trip.progress.state is GoalState.SUCCEEDED, None
+        robot = self._robot
+        has_mission = robot.active_orders.task.behaviour != "external" or robot.components.aim() is not None
+        if has_mission and context.tick - self._used >= self._settings.release:
+            return None
+        dims = len(situation.position)
+        return Override(
+            PreferredVelocity(np.zeros(dims), arrived=True, keeps_course=True),
+            command=STOP if dims == 2 else None,  # a multirotor holds its position against the wind
+            yields=False,
+            cause=None if self._arrived else _NO_INPUT,
+        )
+
+    def _follow(self, command: VelocityCommand, heading: float, situation: Situation) -> Override:
+        forward, left, up = command.linear.tolist()
+        dims, cosine, sine = len(situation.position), math.cos(heading), math.sin(heading)
+        left = left if dims == 3 else 0.0
+        velocity = np.array((cosine * forward - sine * left, sine * forward + cosine * left, up)[:dims])
+        preferred = PreferredVelocity(saturate(velocity, situation.speed), arrived=False, keeps_course=True)
+        return Override(preferred, command=command, yields=self._follows_plan)
+
+    @property
+    def _follows_plan(self) -> bool:
+        return self._plan is not None and self._command is not None and self._command is not STOP
+
+    def route(self) -> Array | None:
+        if self._plan is not None and self._context is not None and self._follows_plan:
+            return self._plan.rest(self._context.reference)
+        trip = self._trip
+        return None if self._command is not None or trip is None or trip.turns else trip.place[None, :2]
+
+    def status(self) -> Mapping[str, Any]:
+        source = "command" if self._command is not None else "goal" if self._trip is not None else "none"
+        goal = () if self.progress is None else (self.progress.state.value, self.progress.reason)
+        return {"reports": (ExternalStatus("overruled" if self._order() else source, *goal),)}
+
+
+def _usable(command: VelocityCommand) -> VelocityCommand:
+    """Return a command in plain floats; `STOP` itself if it is zero, or if any of its numbers is out of range."""
+    numbers = np.array((*command.linear, command.yaw_rate), dtype=float)
+    return VelocityCommand(numbers[:3], float(numbers[3])) if 0.0 < np.abs(numbers).max() <= LARGEST else STOP
