@@ -9,9 +9,10 @@ from rich.console import Console
 
 from swarm_consensus.ros.sim.runner import check_ros, run_dds
 from swarm_consensus.run.disks import Disks
-from swarm_consensus.run.experiment import Drive, Run, execute, make_world, resolve, show
+from swarm_consensus.run.experiment import Drive, execute, make_world, resolve, show
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
+from swarm_consensus.run.run_record import Run
 from swarm_consensus.simulation.engine import Engine
 
 __all__ = ["Drive", "Run", "make_world", "resolve", "run", "show"]
@@ -33,8 +34,8 @@ def run(options: Options, console: Console | None = None, drive: Drive | None = 
     Returns
     -------
     Run
-        The verdict and the run folder, which contains ``verdict.json``, ``recording.mcap`` with ``metadata.yaml``,
-        ``report.html``, ``world.yaml``, ``series.npz`` and ``log.txt``.
+        The verdict, the series and the run folder, which contains ``verdict.json``, ``recording.mcap`` with
+        ``metadata.yaml``, ``report.html``, ``world.yaml``, ``series.npz`` and ``log.txt``.
 
     Raises
     ------
@@ -50,7 +51,7 @@ def run(options: Options, console: Console | None = None, drive: Drive | None = 
     if options.transport == "dds" and drive is None:
         check_ros()
     disks = Disks()
-    return execute(options, scenario, console, drive or partial(_drive, disks), disks)
+    return execute(options, scenario, console, drive or partial(_drive, disks), disks, overwrite=options.overwrite)
 
 
 def _drive(disks: Disks, options: Options, simulation: Engine, folder: Path) -> tuple[str, ...]:

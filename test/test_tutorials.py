@@ -58,7 +58,7 @@ def test_a_tutorial_works_as_written(
     monkeypatch.setenv("SWARM_KEYS", str(tmp_path / "keys"))
     monkeypatch.setattr("sys.path", [*sys.path])
     monkeypatch.setattr(
-        "swarm_consensus.run.experiment.write_report", lambda *_: None, raising=False
+        "swarm_consensus.run.run_record.write_report", lambda *_: None, raising=False
     )  # plotting takes seconds
     Path("examples").symlink_to(ROOT / "examples")
     output = ""

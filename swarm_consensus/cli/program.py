@@ -237,6 +237,7 @@ def _run(args: argparse.Namespace) -> int:
         gui=args.gui,
         video=args.video,
         vehicle=args.vehicle,
+        overwrite=False,
     )
     result = run(options, console)
     show(result, console)

@@ -22,27 +22,8 @@ FORMAT = 2  # file format version; increase it when an array is added or changed
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")
 
 
-def save_series(
-    folder: Path, monitor: Monitor, paths: Array, contacts: Sequence[Contact]
-) -> dict[str, NDArray[np.generic]]:
-    """Write ``series.npz`` and return the arrays as `load_series` would.
-
-    For n robots and t ticks the file has:
-
-    - ``format``, ``names`` (n,), ``time`` (t,) s, ``path`` (t, n, 3) m, and ``goal`` (t, n) m, NaN for failed robots.
-    - ``lambda2``, ``lambda2_held``, ``separation`` m, ``link`` m, ``links``, ``formed``, ``let_go``, ``parts``,
-      ``connectivity``, ``order``, ``polarisation``, ``mismatch`` m^2/s^2 and ``cohesion`` m, each (t,).
-    - ``estimated`` (t, n): each robot's estimate of ``lambda2_held``, NaN if it has none.
-    - ``energy`` (t,), or (0,) without a lattice, and ``contact`` (c,): the times of contacts, s.
-    - ``active_<kind>`` (t,): the number of robots for which that kind of constraint is active.
-    - ``heard_parts`` (t,): the number of components between which no frames are delivered.
-    - ``heard_part`` (k, 1 + n): a tick and each robot's component from then on; 0 is the largest, -1 without power.
-    - ``held`` (k, 3): a tick and the two ends of a maintained link that begins or ends then.
-    - Per quantity: ``value_<name>`` (t, n, d), ``spread_<name>`` (t,), ``mean_<name>`` (t, d) of the true inputs, and
-      ``honest_<name>`` (n,), 1 or 0.
-    - With batteries: ``charge`` (t, n), 0 to 1. With docks: ``dock_on`` (t, docks), the robots on each.
-    - With operators: ``sent`` (k, 4): a tick, a robot and its new goal x, y in m; NaN restores the mission's goal.
-    """
+def series_of(monitor: Monitor, paths: Array, contacts: Sequence[Contact]) -> dict[str, NDArray[np.generic]]:
+    """Return the arrays of a run so far by name, as `load_series` would. docs/report.md describes each one."""
     monitor.settle()
     series, motion, count = monitor.series, monitor.motion, len(monitor.names)
     values: dict[str, Any] = {f"active_{kind}": [counts.get(kind, 0) for counts in series.active] for kind in KINDS}
@@ -62,12 +43,12 @@ def save_series(
         "contact": np.array([contact.time for contact in contacts]),
         **{key: np.array(value) for key, value in values.items()},
     }
-    _write(folder / "series.npz", {"format": np.array(FORMAT), **arrays})
     return arrays
 
 
-def _write(path: Path, arrays: Mapping[str, NDArray[np.generic]]) -> None:
-    """Like `numpy.savez_compressed` in half the time; stronger compression hardly shrinks measured data."""
+def save_series(folder: Path, series: Mapping[str, NDArray[np.generic]]) -> None:
+    """Write ``series.npz``, like `numpy.savez_compressed` in half the time; measured data hardly shrinks further."""
+    path, arrays = folder / "series.npz", {"format": np.array(FORMAT), **series}
     with ZipFile(path, "w", ZIP_DEFLATED, compresslevel=1) as archive:
         for name, array in arrays.items():
             with archive.open(f"{name}.npy", "w", force_zip64=True) as file:

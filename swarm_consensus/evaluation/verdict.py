@@ -71,6 +71,19 @@ class Verdict(msgspec.Struct, frozen=True):
         """True if the run is complete and every expectation was met."""
         return self.complete and all(expectation.held for expectation in self.expectations)
 
+    def __str__(self) -> str:
+        """Return the outcome, one line per expectation, and the notes."""
+        outcome = "held" if self.held else "FAILED" if self.complete else "not complete"
+        lines = [f"{self.scenario}, seed {self.seed}: {outcome}"]
+        for each in self.expectations:
+            detail = f"; {each.detail}" if each.detail else ""
+            lines.append(f"  {each.mark(self.complete):6}  {each.name}: {each.value} (expected {each.bound}){detail}")
+        return "\n".join([*lines, *(f"  note: {note}" for note in self.notes)])
+
+    def _repr_pretty_(self, printer: Any, _: bool) -> None:
+        """Show the same text in a notebook."""
+        printer.text(str(self))
+
 
 def to_json(verdict: Verdict) -> bytes:
     """Return the content of ``verdict.json``: the verdict's fields and `Verdict.held`."""

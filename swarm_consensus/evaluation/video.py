@@ -45,7 +45,6 @@ class Film:
     def __init__(self, world: World, folder: Path, scenario: Scenario, names: Sequence[str], *, moving: bool) -> None:
         rate = scenario.control.rate_hz
         self._bounds, self._names = np.array(scenario.bounds_m), names
-        self._time = 0.0  # s, of the last tick
         self._world = world if isinstance(world, Visible) else None
         self._folder = folder
         self._every = max(1, rate // _FILM_HZ)
@@ -56,18 +55,18 @@ class Film:
 
     def record(self, record: TickRecord) -> None:
         """Add a video frame if one is due."""
-        self._time = record.time
         if self._writer is not None and record.tick % self._every == 0:
-            self._writer.send(np.asarray(self._picture(*_FILM, record.truth.position)))
+            self._writer.send(np.asarray(self._picture(*_FILM, record.time, record.truth.position)))
 
-    def finish(self) -> None:
-        """Close the video and save the final image."""
+    def finish(self, time: float) -> None:
+        """Close the video and save the image of the world as it is at `time`, s."""
         if self._writer is not None:
             self._writer.close()
         if self._world is not None:
-            self._picture(*_STILL, self._world.truth().position, spread=True).save(self._folder / "world.png")
+            still = self._picture(*_STILL, time, self._world.truth().position, spread=True)
+            still.save(self._folder / "world.png")
 
-    def _picture(self, width: int, height: int, positions: Array, *, spread: bool = False) -> Image.Image:
+    def _picture(self, width: int, height: int, time: float, positions: Array, *, spread: bool = False) -> Image.Image:
         """Render the world with the time, and with the robots' names at their positions, (n, 3) m.
 
         `spread` moves the names apart. In a video they would jump from frame to frame.
@@ -77,7 +76,7 @@ class Film:
         assert self._world is not None
         picture = Image.fromarray(np.ascontiguousarray(self._world.render(width, height)))
         pen, font = ImageDraw.Draw(picture), ImageFont.load_default(size=height // 36)
-        pen.text((8, 6), f"{self._time:.1f} s", fill=_INK, font=ImageFont.load_default(size=height // 22))
+        pen.text((8, 6), f"{time:.1f} s", fill=_INK, font=ImageFont.load_default(size=height // 22))
         if len(self._names) <= _MOST_NAMED:
             points = seen_at(self._bounds, positions, width, height)
             if spread:

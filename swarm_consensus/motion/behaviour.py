@@ -325,13 +325,13 @@ def behaviour(name: str) -> Callable[[Maker], Maker]:
     Raises
     ------
     ValueError
-        If the name is already registered.
+        If another module has registered the name. The same module may do so again, as a notebook cell does.
     """
 
     def register(maker: Maker) -> Maker:
-        if not maker.__module__.startswith(_SHIPPED_PACKAGE):
+        if not str(maker.__module__).startswith(_SHIPPED_PACKAGE):
             import_module(_SHIPPED_PACKAGE)  # register the built-in names first, so that a plugin cannot take one
-        if name in MAKERS:
+        if name in MAKERS and MAKERS[name].__module__ != maker.__module__:
             raise ValueError(f"behaviour '{name}' is registered already, by {MAKERS[name].__module__}")
         MAKERS[name] = maker
         return maker
@@ -345,7 +345,7 @@ def law(name: str) -> Callable[[Law], Law]:
     Raises
     ------
     ValueError
-        If the name is already registered.
+        If another module has registered the name. The same module may do so again, as a notebook cell does.
     """
 
     def register(function: Law) -> Law:

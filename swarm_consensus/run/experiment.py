@@ -6,7 +6,6 @@ import logging
 import os
 import sys
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
@@ -14,31 +13,21 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from swarm_consensus import __version__
 from swarm_consensus.errors import InputError, SwarmError
-from swarm_consensus.evaluation.judge import Sheet
-from swarm_consensus.evaluation.marker_record import MarkerRecord
-from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.recorder import Recorder
-from swarm_consensus.evaluation.report import write_report
-from swarm_consensus.evaluation.series import save_series
-from swarm_consensus.evaluation.verdict import Verdict, judge, table, to_json
+from swarm_consensus.evaluation.verdict import table
 from swarm_consensus.evaluation.video import Film
-from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.folder import create_folder, logging_to, reporting_full_disk
-from swarm_consensus.run.memory import infrequent_collection
 from swarm_consensus.run.options import Options, WorldSource
 from swarm_consensus.run.progress import ProgressLine
+from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.run.world_values import SOURCE, parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed, place
+from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.find import find_world, load
-from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle
-from swarm_consensus.scenario.systems import systems_of
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World
@@ -48,24 +37,18 @@ logger = logging.getLogger(__name__)
 Drive = Callable[[Options, Engine, Path], tuple[str, ...]]
 
 
-@dataclass(frozen=True, slots=True)
-class Run:
-    """The result of a run."""
-
-    verdict: Verdict
-    folder: Path
-    sheets: tuple[Sheet, ...] = ()  # additional tables from the systems
-
-
-def execute(options: Options, scenario: Scenario, console: Console, drive: Drive, disks: Disks) -> Run:
-    """Place the robots, let `drive` run the simulation, evaluate it and write the run folder."""
+def execute(
+    options: Options, scenario: Scenario, console: Console, drive: Drive, disks: Disks, *, overwrite: bool = False
+) -> Run:
+    """Place the robots, let `drive` run the simulation, evaluate it and write the run folder (see `create_folder`)."""
     simulation = make_engine(options, scenario)
     try:
-        folder = create_folder(options.out, scenario.name, options.seed)
+        folder = create_folder(options.out, scenario.name, options.seed, overwrite=overwrite)
         with reporting_full_disk(folder):
-            (folder / "world.yaml").write_text(dump(as_placed(scenario, simulation.robots)), encoding="utf-8")
+            record = RunRecord(options, simulation, disks)
+            record.save_world(folder)
             with logging_to(folder / "log.txt"):
-                return _run(options, simulation, folder, console, drive, disks)
+                return _run(options, simulation, folder, console, drive, record)
     finally:
         simulation.world.close()
 
@@ -85,8 +68,6 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
     InputError
         If the file or an override is invalid, or no robot can ever move.
     """
-    if options.seed < 0:
-        raise InputError([f"--seed is {options.seed}, must be at least 0"])
     scenario, source = _read(options.world)
     if options.robots is not None:
         scenario = with_robots(scenario, options.robots)
@@ -120,8 +101,11 @@ def make_world(options: Options, scenario: Scenario, robots: tuple[PlacedRobot, 
     Raises
     ------
     InputError
-        If the physics engine is not installed, or cannot provide the requested window or video.
+        If the physics engine is missing or cannot provide the window or video, or the robots are not placed.
     """
+    if not all(isinstance(robot, PlacedRobot) for robot in robots):
+        repair = "swarm_consensus.Simulation(world) places the robots and builds the world for you"
+        raise InputError([f"robots must be the result of scenario.placement.place(scenario, rng); {repair}"])
     if options.physics == "kinematic":
         if options.gui or options.video:
             needs = "--gui needs --physics pybullet, and --video needs --physics pybullet or mujoco"
@@ -162,14 +146,10 @@ def _read(world: WorldSource) -> tuple[Scenario, str]:
     return load(find_world(world)), str(world)
 
 
-def _run(options: Options, simulation: Engine, folder: Path, console: Console, drive: Drive, disks: Disks) -> Run:
-    scenario, world = simulation.scenario, simulation.world
-    names = [robot.name for robot in simulation.robots]
-    monitor = Monitor(scenario, simulation.robots, world.substeps)
-    markers = MarkerRecord(scenario, simulation.robots)
-    recorder = Recorder(names, scenario.control.rate_hz, markers)
-    film = Film(world, folder, scenario, names, moving=options.video)
-    simulation.observers += [monitor, recorder, film]
+def _run(options: Options, simulation: Engine, folder: Path, console: Console, drive: Drive, record: RunRecord) -> Run:
+    scenario, monitor = simulation.scenario, record.monitor
+    film = Film(simulation.world, folder, scenario, monitor.names, moving=options.video)
+    simulation.observers.append(film)
     notes: list[str] = []
     stopped: BaseException | None = None
     progress = ProgressLine(monitor, console)
@@ -185,30 +165,13 @@ def _run(options: Options, simulation: Engine, folder: Path, console: Console, d
     except SwarmError as error:
         stopped = error
         notes.append(f"aborted at {simulation.time:.2f} s of {scenario.duration_s:g} s: {error}")
-    wall = progress.elapsed
-    metrics = {
-        "ticks": simulation.tick,
-        "wall_s": round(wall, 3),
-        "real_time_factor": round(simulation.time / max(wall, 1e-9), 3),
-        "version": __version__,
-        "transport": options.transport,
-        "processes": options.processes if options.transport == "dds" else "one",
-        "physics": options.physics,
-        "trajectory_sha256": recorder.digest,
-    }
-    verdict = judge(monitor, world.contacts, options.seed, metrics, notes, complete=stopped is None)
-    (folder / "verdict.json").write_bytes(to_json(verdict))
-    series = save_series(folder, monitor, recorder.paths(), world.contacts)
-    film.finish()
-    disks.keep(folder / FOLDER, names)
-    with infrequent_collection():
-        recorder.write(folder, monitor.held_changes)
-        write_report(folder, (as_placed(scenario, simulation.robots), verdict, series))
+    verdict = record.verdict(progress.elapsed, notes, complete=stopped is None)
+    film.finish(simulation.time)
+    result = record.save(folder, verdict)
     for note in notes:
         logger.warning(note)
     if stopped is not None:
         if not isinstance(stopped, BrokenPipeError | SystemExit):
             console.print(f"Run folder: {folder}", highlight=False, soft_wrap=True)
         raise stopped
-    sheets = [sheet for system in systems_of(simulation.scenario) for sheet in system.sheets(verdict.metrics)]
-    return Run(verdict, folder, tuple(sheets))
+    return result

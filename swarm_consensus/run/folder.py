@@ -5,26 +5,35 @@ from __future__ import annotations
 import errno
 import logging
 import os
+import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from itertools import chain, count
 from pathlib import Path
 
 from swarm_consensus.errors import InputError, SwarmError
+from swarm_consensus.robot.folder_disk import FOLDER
 
 logger = logging.getLogger("swarm_consensus")
 
+_FIRST = {"world.yaml", "log.txt"}  # written before the first tick
+_FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yaml", "report.html"}
+_FILES |= {"world.png", "video.mp4"}
 
-def create_folder(out: str | Path | None, name: str, seed: int) -> Path:
+
+def create_folder(out: str | Path | None, name: str, seed: int, *, overwrite: bool = False) -> Path:
     """Create an empty run folder, or raise `InputError` if it is not empty or not writable.
 
-    If `out` is None, the folder is ``runs/<name>-seed<seed>``, with a numeric suffix if that exists.
+    If `out` is None, the folder is ``runs/<name>-seed<seed>``, with a numeric suffix if that exists. With
+    `overwrite`, `out` may hold an earlier run: the files of that run are deleted, and any others stay.
     """
     try:
         if out is None:
             return _claim(Path("runs"), f"{name}-seed{seed}")
         folder = Path(out)
-        if folder.is_dir() and any(folder.iterdir()):
+        if overwrite and _holds_a_run(folder):
+            _clear(folder)
+        elif folder.is_dir() and any(folder.iterdir()):
             raise InputError([f"--out {folder}: the folder is not empty; name another one"])
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
@@ -33,6 +42,19 @@ def create_folder(out: str | Path | None, name: str, seed: int) -> Path:
     if not os.access(folder, os.W_OK | os.X_OK):
         raise InputError([f"--out {folder}: no permission to write there"])
     return folder
+
+
+def _holds_a_run(folder: Path) -> bool:
+    """Return whether a run has written the folder: a finished one, or one that failed before its verdict."""
+    names = {path.name for path in folder.iterdir()} if folder.is_dir() else set()
+    return names >= _FIRST and ("verdict.json" in names or names <= {*_FILES, FOLDER})
+
+
+def _clear(folder: Path) -> None:
+    if (folder / FOLDER).exists():
+        shutil.rmtree(folder / FOLDER)
+    for name in _FILES:
+        (folder / name).unlink(missing_ok=True)
 
 
 def _claim(parent: Path, name: str) -> Path:

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import reprlib
 from collections.abc import Mapping
 from dataclasses import dataclass
 from importlib.util import find_spec
+from numbers import Integral, Real
+from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias, get_args
+
+from swarm_consensus.errors import InputError, nearest
 
 if TYPE_CHECKING:
     from swarm_consensus.scenario import Scenario
@@ -16,11 +21,19 @@ Transport = Literal["dds", "memory"]
 Processes = Literal["one", "each"]
 Pace = Literal["fast", "realtime"]
 Physics = Literal["pybullet", "mujoco", "kinematic"]
+_TYPES: dict[str, tuple[Any, str]] = {
+    "robots": (Integral | None, "a whole number or None"),
+    "seed": (Integral, "a whole number"),
+    "duration": (Real | None, "a number of seconds or None"),
+    "out": (str | PathLike | None, "a path or None"),
+    "vehicle": (str | None, "the name of a vehicle or None"),
+    **dict.fromkeys(("gui", "video", "overwrite"), (bool, "True or False")),
+}
 
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """The arguments of ``swarm run``."""
+    """The arguments of ``swarm run``. A value of the wrong type or spelling raises `InputError`."""
 
     world: WorldSource  # the name of a shipped world, a world file, or its content
     robots: int | None = None  # overrides the world's number of robots
@@ -34,6 +47,36 @@ class Options:
     gui: bool = False
     video: bool = False
     vehicle: str | None = None  # replaces the vehicle of all robots of its kind; the world is scaled to fit
+    overwrite: bool = True  # replace an earlier run in `out`; the command line refuses such a folder
+
+    def __post_init__(self) -> None:
+        """Check the values, and convert numpy's numbers. Bounds that depend on the world are checked with it."""
+        problems = []
+        for name, known in (("transport", Transport), ("processes", Processes), ("pace", Pace), ("physics", Physics)):
+            value, words = getattr(self, name), get_args(known)
+            if not (isinstance(value, str) and value in words):
+                expected = f"{', '.join(words[:-1])} or {words[-1]}{nearest(str(value), words)}"
+                problems.append(f"{name} is {reprlib.repr(value)}, must be {expected}")
+        for name, (kinds, expected) in _TYPES.items():
+            value = getattr(self, name)
+            if not isinstance(value, kinds) or (isinstance(value, bool) and kinds is not bool):
+                problems.append(f"{name} is {reprlib.repr(value)}, must be {expected}")
+            elif isinstance(value, Real) and kinds is not bool:
+                object.__setattr__(self, name, int(value) if isinstance(value, Integral) else float(value))
+        if not _is_world(self.world):
+            problems.append(f"world is {reprlib.repr(self.world)}, must be a name, a path, a dictionary or a Scenario")
+        if isinstance(self.seed, int) and self.seed < 0:
+            problems.append(f"--seed is {self.seed}, must be at least 0")
+        if problems:
+            raise InputError(problems)
+
+
+def _is_world(world: object) -> bool:
+    if isinstance(world, str | PathLike | Mapping):
+        return True
+    from swarm_consensus.scenario import Scenario  # noqa: PLC0415 - commands that read no world start faster
+
+    return isinstance(world, Scenario)
 
 
 def usual_physics() -> Physics:

@@ -51,7 +51,7 @@ def test_a_place_is_where_the_camera_sees_it(at: tuple[float, float, float]) -> 
 def test_names_stand_beside_their_robots_and_the_time_in_the_corner(tmp_path: Path) -> None:
     robots = place(PAIR, np.random.default_rng(0))
     world = White(PAIR, robots)
-    Film(world, tmp_path, PAIR, ["west", "i"], moving=False).finish()
+    Film(world, tmp_path, PAIR, ["west", "i"], moving=False).finish(0.0)
     picture = np.asarray(Image.open(tmp_path / "world.png").convert("L")) < 128
     height, width = picture.shape
     inked = 0

@@ -71,6 +71,7 @@ class BulletEngine:
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], *, gui: bool = False) -> None:
         self.client = int(pybullet.connect(pybullet.GUI if gui else pybullet.DIRECT))
+        self._is_open = True
         self._bounds = np.array(scenario.bounds_m)
         if gui:
             show_whole_world(self.client, self._bounds)
@@ -144,9 +145,10 @@ class BulletEngine:
         return np.asarray(pixels, dtype=np.uint8).reshape(height, width, 4)[:, :, :3]
 
     def close(self) -> None:
-        """Disconnect from the engine."""
-        if pybullet.isConnected(self.client):
+        """Disconnect from the engine, once only: PyBullet gives the client's number to the next connection."""
+        if self._is_open and pybullet.isConnected(self.client):
             pybullet.disconnect(self.client)
+        self._is_open = False
 
     def _add_walls(self, pieces: Sequence[tuple[int, Polygon]]) -> None:
         for index, piece in pieces:
