@@ -130,6 +130,18 @@ class Engine:
         """True once the scenario's duration is over."""
         return self.tick >= self.last_tick
 
+    @property
+    def truth(self) -> Truth:
+        """The ground truth at the last `begin`."""
+        return self._truth
+
+    def returns(self, robot: int) -> bool:
+        """Return whether a robot is switched on at a later tick of the run."""
+        if self.batteries is not None and self.batteries.empty[robot]:
+            return False
+        later = (events for tick, events in self._plan.items() if self.tick < tick < self.last_tick)
+        return any(event.on and event.robot == robot for events in later for event in events)
+
     def begin(self) -> tuple[TickInput | None, ...]:
         """Apply the scripted power faults, read the sensors and deliver radio frames.
 
