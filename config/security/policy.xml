@@ -40,7 +40,13 @@
             <service>disarm</service>
             <service>land</service>
             <service>home</service>
+            <service>~/describe_parameters</service>
+            <service>~/get_parameter_types</service>
+            <service>~/get_parameters</service>
             <service>~/get_type_description</service>
+            <service>~/list_parameters</service>
+            <service>~/set_parameters</service>
+            <service>~/set_parameters_atomically</service>
           </services>
         </profile>
       </profiles>
@@ -101,7 +107,13 @@
             <service>/scout/home</service>
           </services>
           <services reply="ALLOW">
+            <service>~/describe_parameters</service>
+            <service>~/get_parameter_types</service>
+            <service>~/get_parameters</service>
             <service>~/get_type_description</service>
+            <service>~/list_parameters</service>
+            <service>~/set_parameters</service>
+            <service>~/set_parameters_atomically</service>
           </services>
         </profile>
         <profile ns="/" node="preflight">

@@ -11,14 +11,17 @@ from rclpy.utilities import remove_ros_args
 from swarm_consensus.errors import SwarmError, nearest
 
 _KINDS = {bool: "true or false", str: "a string", int: "a whole number", float: "a number such as 1.0"}
-_OF_ROS = {"use_sim_time": bool, "start_type_description_service": bool}  # parameters that every node has
+Declared = Mapping[str, tuple[type, str]]  # the type and the description of each parameter, by name
+OF_ROS = {  # parameters that every node has
+    "use_sim_time": (bool, "Whether the node's clock follows /clock"),
+    "start_type_description_service": (bool, "Whether the node offers the service get_type_description"),
+}
 
 
-def read_parameters(arguments: list[str], node: str, types: Mapping[str, type]) -> tuple[dict[str, Any], str]:
+def read_parameters(arguments: list[str], node: str, declared: Declared) -> tuple[dict[str, Any], str]:
     """Read a node's parameters before the node is constructed, and return them with its namespace.
 
-    `arguments` is the command line given to `session`, and `types` maps each known parameter to its type. Parameters
-    that were not given are absent from the result.
+    `arguments` is the command line given to `session`. Parameters that were not given are absent from the result.
 
     Raises `SwarmError` for an unknown argument or parameter, a wrong type, or if ROS cannot create the node.
     """
@@ -36,15 +39,16 @@ def read_parameters(arguments: list[str], node: str, types: Mapping[str, type]) 
         raise SwarmError(f"ROS does not start: {str(error).splitlines()[0]}") from error
     try:
         given = {name: parameter.value for name, parameter in probe.get_parameters_by_prefix("").items()}
-        check_types({name: value for name, value in given.items() if name in _OF_ROS}, _OF_ROS)
+        check_types({name: value for name, value in given.items() if name in OF_ROS}, OF_ROS)
         own = {name: value for name, value in given.items() if not _of_ros(name)}
-        return check_types(own, types), probe.get_namespace()
+        return check_types(own, declared), probe.get_namespace()
     finally:
         probe.destroy_node()
 
 
-def check_types(given: dict[str, Any], types: Mapping[str, type]) -> dict[str, Any]:
+def check_types(given: dict[str, Any], declared: Declared) -> dict[str, Any]:
     """Return the parameters unchanged, or raise `SwarmError` if one is unknown or has the wrong type."""
+    types = {name: each[0] if isinstance(each, tuple) else each for name, each in declared.items()}
     for name, value in given.items():
         if name not in types:
             raise SwarmError(f"parameter {name} is unknown{nearest(name, types)}; known are {', '.join(types)}")
@@ -54,4 +58,4 @@ def check_types(given: dict[str, Any], types: Mapping[str, type]) -> dict[str, A
 
 
 def _of_ros(name: str) -> bool:
-    return name in _OF_ROS or name.startswith("qos_overrides.")
+    return name in OF_ROS or name.startswith("qos_overrides.")

@@ -29,7 +29,7 @@ from swarm_consensus.ros.drivers.deadman import DeadmanNode
 from swarm_consensus.ros.environment import local_domain
 from swarm_consensus.ros.executor import session
 from swarm_consensus.ros.parameters import check_types
-from swarm_consensus.ros.robot.robot_parameters import TYPES, check_parameters
+from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, check_parameters
 
 CONFIG = Path(__file__).parents[2] / "config"
 STEP = 0.05  # s
@@ -111,7 +111,7 @@ class Base(Node):
 @pytest.mark.parametrize("name", KINDS)
 def test_its_file_has_parameters_of_our_node(name: str) -> None:
     (given,) = yaml.safe_load((CONFIG / f"{name}.yaml").read_text()).values()
-    read = check_parameters(check_types(given["ros__parameters"], TYPES) | {"scenario": "world.yaml"}, "/rover_1")
+    read = check_parameters(check_types(given["ros__parameters"], PARAMETERS) | {"scenario": "world.yaml"}, "/rover_1")
     assert read.stamped
 
 

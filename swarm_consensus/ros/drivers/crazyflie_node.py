@@ -1,12 +1,6 @@
 """The Crazyflie driver node. It has the topics of `driver_node`, and uses the topics and services in `crazyswarm`.
 
-==========================  ======  ======================================================================
-parameter ``scenario``      string  world file with placed robots, the same as for the robot node
-parameter ``robot``         string  the robot's name in it; default: the last part of the namespace
-parameter ``connection``    string  the Crazyflie's name in crazyflies.yaml
-==========================  ======  ======================================================================
-
-The state machine is `swarm_consensus.vehicles.crazyflie.pilot`.
+Its parameters are in `PARAMETERS`. The state machine is `swarm_consensus.vehicles.crazyflie.pilot`.
 """
 
 from __future__ import annotations
@@ -28,6 +22,7 @@ from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.crazyswarm import Crazyswarm, interfaces
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import STOP_SIGNALS, EventLoop, run_main, session
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, pack_stamp, pack_texts, write_numbers
@@ -43,10 +38,10 @@ STAGES = {  # values of the key `stage` on the topic `vehicle`
     LifeState.LANDING: "landing",
     LifeState.PILOT: "away",
 }
-TYPES = {
-    "scenario": str,
-    "robot": str,
-    "connection": str,
+PARAMETERS = {
+    "scenario": (str, "World file with placed robots, the same as for the robot node"),
+    "robot": (str, "The robot's name in the world file; default: the last part of the namespace"),
+    "connection": (str, "The Crazyflie's name in crazyflies.yaml"),
 }
 
 
@@ -126,11 +121,13 @@ def load_flight(given: Mapping[str, Any], namespace: str) -> tuple[str, Crazyfli
 def run(arguments: list[str]) -> None:
     """Drive one Crazyflie until a signal arrives, then let it land."""
     with session(arguments):
-        given, namespace = read_parameters(arguments, "crazyflie_node", TYPES)
+        given, namespace = read_parameters(arguments, "crazyflie", PARAMETERS)
+        given |= read_parameters(arguments, "crazyflie_node", PARAMETERS)[0]  # a parameter file may use either name
         robot, task = load_flight(given, namespace)
         kinds = interfaces()
         with single_instance(f"the driver of {robot}"):
             node = CrazyflieNode(CrazyfliePilot(task), given["connection"].strip("/"), robot, kinds, namespace=robot)
+            offer_parameters(node, PARAMETERS, given | {"robot": robot})
             loop = EventLoop()
             loop.add(node)
             try:

@@ -23,6 +23,7 @@ from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
@@ -31,9 +32,9 @@ from swarm_consensus.ros.stopwatch import Stopwatch
 NAME = "deadman"  # lets the robot node distinguish this node from a base and from a competing controller
 POLL_S = 0.05
 TIMEOUT_S = 0.4
-TYPES = {
-    "timeout": float,
-    "stamped": bool,
+PARAMETERS = {
+    "timeout": (float, "Time without a command until the base is stopped, s; at most silence_s - 0.1"),
+    "stamped": (bool, "Whether cmd_vel is a TwistStamped, not a Twist"),
 }
 
 
@@ -48,6 +49,7 @@ class DeadmanNode(Node):
     ) -> None:
         super().__init__(NAME, start_parameter_services=False, **node)
         self._timeout, self._stamped, self._steady = timeout, stamped, Stopwatch.of(self, steady)
+        offer_parameters(self, PARAMETERS, {"timeout": timeout, "stamped": stamped})
         self._moves = -math.inf  # time of the last non-zero command; -inf after a stop from any publisher
         kind = TwistStamped if stamped else Twist
         self._stop = kind()
@@ -75,7 +77,7 @@ class DeadmanNode(Node):
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
     with session(arguments):
-        given, namespace = read_parameters(arguments, NAME, TYPES)
+        given, namespace = read_parameters(arguments, NAME, PARAMETERS)
         timeout = given.get("timeout", TIMEOUT_S)
         if not 0.1 <= timeout <= 10.0:
             raise SwarmError(f"parameter timeout is {timeout:g}, must be from 0.1 to 10 s")

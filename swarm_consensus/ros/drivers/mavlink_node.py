@@ -1,15 +1,6 @@
 """The driver node for ArduPilot and PX4 multirotors, with the topics of `swarm_consensus.ros.drivers.driver_node`.
 
-========================  ======  ==============================================================================
-parameter ``scenario``    string  world file with placed robots, the same as for the robot node
-parameter ``robot``       string  the robot's name in it; default: the last part of the namespace
-parameter ``connection``  string  link to the autopilot, see `swarm_consensus.vehicles.mavlink.transport`
-parameter ``system``      int     MAVLink system ID; default: the first autopilot detected
-parameter ``configure``   bool    correct autopilot parameters that contradict the world file; default false
-parameter ``level``       bool    true (default): altitude above the ground under the vehicle; false: sea level
-========================  ======  ==============================================================================
-
-The state machine is `swarm_consensus.vehicles.mavlink.pilot`.
+Its parameters are in `PARAMETERS`. The state machine is `swarm_consensus.vehicles.mavlink.pilot`.
 """
 
 from __future__ import annotations
@@ -29,6 +20,7 @@ from swarm_consensus.robot.vehicle import takeoff_altitude
 from swarm_consensus.ros.conversions import vehicle_state_to_ros
 from swarm_consensus.ros.drivers.driver_node import DriverNode, load_multirotor, vehicle_to_ros
 from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
@@ -40,13 +32,13 @@ from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
 
 POLL_S = 0.01  # polling period of the link
-TYPES = {
-    "scenario": str,
-    "robot": str,
-    "connection": str,
-    "system": int,
-    "configure": bool,
-    "level": bool,
+PARAMETERS = {
+    "scenario": (str, "World file with placed robots, the same as for the robot node"),
+    "robot": (str, "The robot's name in the world file; default: the last part of the namespace"),
+    "connection": (str, "Link to the autopilot: udpin:HOST:PORT, udpout:HOST:PORT, tcp:HOST:PORT or /dev/NAME[,BAUD]"),
+    "system": (int, "MAVLink system ID; 0 (default) until the first autopilot is detected"),
+    "configure": (bool, "Whether to correct autopilot parameters that contradict the world file; default false"),
+    "level": (bool, "True (default): altitude is above the ground under the vehicle; false: from sea level"),
 }
 
 
@@ -133,12 +125,15 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
 def run(arguments: list[str]) -> None:
     """Drive one vehicle until a signal arrives. The autopilot then stops the vehicle by itself."""
     with session(arguments):
-        given, namespace = read_parameters(arguments, "mavlink_node", TYPES)
+        given, namespace = read_parameters(arguments, "mavlink", PARAMETERS)
+        given |= read_parameters(arguments, "mavlink_node", PARAMETERS)[0]  # a parameter file may use either name
         dialect()
         robot, task = load_task(given, namespace)
         with single_instance(f"the driver of {robot}"):
             link = Link(connect(given["connection"]), given.get("system", 0))
             node = MavlinkNode(Pilot(task), link, robot, namespace=robot)
+            used = {"robot": robot, "system": lambda: link.system, "configure": task.configure, "level": task.level}
+            offer_parameters(node, PARAMETERS, given | used)
             loop = EventLoop()
             loop.add(node)
             try:

@@ -18,6 +18,7 @@ from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, roo
 from swarm_consensus.network.keys import KeyFault
 from swarm_consensus.network.seal import WEAKNESS
 from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk, open_disk
 from swarm_consensus.robot.identity import Person, Secrets, Trust
 from swarm_consensus.robot.local_orders import may_rejoin
@@ -33,38 +34,39 @@ Seal = Literal["identity", "group", "none", "simulated"]
 
 @dataclass(frozen=True, slots=True)
 class RobotParameters:
-    """Parameters of a robot node. They are read once at start-up, and later changes have no effect."""
+    """Parameters of a robot node. `PARAMETERS` describes them; None and '' select the default."""
 
-    scenario: Path  # string: world file with placed robots, such as world.yaml of a run folder
-    robot: str  # string: the robot's name in the world file; default: the last part of the namespace
-    pace: Pace = "clock"  # string: clock (ROS time), or lockstep (a simulation that waits for every robot)
-    stamped: bool | None = None  # bool: cmd_vel is a TwistStamped, else a Twist; default: match the subscriber
-    cmd_vel_frame: str = ""  # string: frame_id of cmd_vel; `map`: east, north, up; default: `<robot>/base_link`
-    world_frame: str = ""  # string: frame_id of `odom`, if it is the world frame but not named map or world
-    battery_full: float = 0.0  # double: `percentage` of a full battery, 1.0 or 100.0; default: detected
-    rejoin: bool = False  # bool: restart after a crash, so links are not derived from the start position
-    storage: Path | None = None  # string: directory of the replicated log; default: `facts` next to the world file
-    seal: Seal = "identity"  # string: frame authentication; `simulated`: as in the world file, with known keys
-    keys: Path | None = None  # string: key directory; default: $SWARM_KEYS, or ~/.swarm/keys
-    mtu: int = 1500  # int: MTU of the network that carries frames, bytes
-    swarm: str = ""  # string: swarm name for signatures and for the group key; default: the world's name
+    scenario: Path
+    robot: str
+    pace: Pace = "clock"
+    stamped: bool | None = None
+    cmd_vel_frame: str = ""
+    world_frame: str = ""
+    battery_full: float = 0.0
+    rejoin: bool = False
+    storage: Path | None = None
+    seal: Seal = "identity"
+    keys: Path | None = None
+    mtu: int = 1500
+    swarm: str = ""
 
 
-TYPES = {
-    "scenario": str,
-    "robot": str,
-    "pace": str,
-    "stamped": bool,
-    "cmd_vel_frame": str,
-    "world_frame": str,
-    "battery_full": float,
-    "rejoin": bool,
-    "storage": str,
-    "seal": str,
-    "keys": str,
-    "mtu": int,
-    "swarm": str,
+PARAMETERS = {
+    "scenario": (str, "World file with placed robots, such as world.yaml of a run folder"),
+    "robot": (str, "The robot's name in the world file; default: the last part of the namespace"),
+    "pace": (str, "clock (ROS time), or lockstep (a simulation that waits for every robot)"),
+    "stamped": (bool, "Whether cmd_vel is a TwistStamped, not a Twist; default: match the subscriber"),
+    "cmd_vel_frame": (str, "frame_id of cmd_vel; with map, velocities are east, north, up; default: ROBOT/base_link"),
+    "world_frame": (str, "frame_id of odom, if it is the world frame but not named map or world"),
+    "battery_full": (float, "The field percentage of a full battery, 1.0 or 100.0; 0.0: detected"),
+    "rejoin": (bool, "Whether this is a restart during a mission, so that links are not derived from start positions"),
+    "storage": (str, "Folder of the persistent state and the replicated log; default: facts beside the world file"),
+    "seal": (str, "Frame authentication: identity, group, none, or simulated (with keys that are not secret)"),
+    "keys": (str, "Key folder; default: $SWARM_KEYS, or ~/.swarm/keys"),
+    "mtu": (int, "MTU of the network that carries frames, bytes"),
+    "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
 }
+TYPES = PARAMETERS
 
 
 def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameters:
@@ -110,6 +112,17 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         mtu=packet,
         swarm=given.get("swarm", ""),
     )
+
+
+def values_in_force(orders: RobotParameters, config: AgentConfig) -> dict[str, Any]:
+    """Return the parameters as ROS values, with the defaults filled in. ``stamped`` is None if it is detected."""
+    return {name: getattr(orders, name) for name in PARAMETERS} | {
+        "scenario": str(orders.scenario.absolute()),
+        "cmd_vel_frame": orders.cmd_vel_frame or f"{orders.robot}/base_link",
+        "storage": str((orders.storage or orders.scenario.parent / FOLDER).absolute()),
+        "keys": str(key_files.folder(None if orders.keys is None else str(orders.keys)).absolute()),
+        "swarm": orders.swarm if config.trust is None else config.trust.swarm.decode(),
+    }
 
 
 def read_scenario(orders: RobotParameters) -> Scenario:

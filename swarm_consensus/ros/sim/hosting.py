@@ -15,6 +15,7 @@ from rclpy.node import Node
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import EventLoop
+from swarm_consensus.ros.parameter_services import Values, offer_parameters
 from swarm_consensus.ros.scenery import WorldView
 from swarm_consensus.ros.sim.lockstep import Lockstep
 from swarm_consensus.ros.sim.process_manager import ProcessManager
@@ -22,6 +23,14 @@ from swarm_consensus.ros.sim.realtime import RealTime
 from swarm_consensus.simulation.engine import Simulation
 
 STALL_S = 120.0  # s, maximum time without a new tick; longer than every other timeout
+PARAMETERS = {
+    "world": (str, "A world file, or the name of a shipped world"),
+    "seed": (int, "Seed of start poses, radio and noise; the same that placed the robots"),
+    "physics": (str, "pybullet, mujoco or kinematic; default: the first one installed"),
+    "pace": (str, "realtime (default; robots use pace clock) or fast (robots use lockstep)"),
+    "duration": (float, "Duration of the run, s; default: that of the world file"),
+    "out": (str, "Run folder; default: runs/WORLD-seedSEED"),
+}
 
 
 def host(
@@ -29,10 +38,12 @@ def host(
     make_processes: Callable[[EventLoop], ProcessManager],
     pace: Literal["fast", "realtime"],
     stall: float = STALL_S,
+    parameters: Values | None = None,
 ) -> tuple[str, ...]:
     """Run a simulation to its end, with the robots connected by ROS topics. Call this inside `session`.
 
-    `pace` is ``fast`` for lockstep or ``realtime`` for the wall clock. Returns one message per robot that was dropped.
+    `pace` is ``fast`` for lockstep or ``realtime`` for the wall clock. `parameters` are further values for
+    ``ros2 param`` to show. Returns one message per robot that was dropped.
 
     Raises
     ------
@@ -43,6 +54,7 @@ def host(
     """
     loop = EventLoop()
     node = Node("world", start_parameter_services=False, enable_rosout=False)
+    offer_parameters(node, PARAMETERS, {"pace": pace, "duration": simulation.scenario.duration_s, **(parameters or {})})
     loop.add(node)
     simulation.observers.append(WorldView(node, simulation))
     processes = make_processes(loop)

@@ -91,11 +91,14 @@ def run_dds(
         robots_pace: Literal["lockstep", "clock"] = "lockstep" if pace == "fast" else "clock"
         names = [robot.name for robot in simulation.robots]
         make = (disks or Disks()).making(Agent)
+        used = {"world": str(world_file), "out": str(world_file.parent)}
         with session():
             if processes == "one":
-                return host(simulation, lambda loop: Composed(simulation, loop, robots_pace, make), pace)
+                return host(
+                    simulation, lambda loop: Composed(simulation, loop, robots_pace, make), pace, parameters=used
+                )
             ours = not brings_code(simulation.scenario)
-            return host(simulation, lambda _: Children(world_file, names, robots_pace, ours), pace)
+            return host(simulation, lambda _: Children(world_file, names, robots_pace, ours), pace, parameters=used)
 
 
 def _advice(reason: str, what: str = OVER_DDS) -> str:

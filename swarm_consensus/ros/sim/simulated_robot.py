@@ -19,9 +19,10 @@ from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.ros.parameter_services import Values, offer_parameters
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot.robot_node import RobotNode
-from swarm_consensus.ros.robot.robot_parameters import Pace
+from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, Pace
 from swarm_consensus.ros.sim.audience import Audience
 from swarm_consensus.ros.sim.exchange import pack_output, unpack_input
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
@@ -69,8 +70,9 @@ class SimulatedRobot(RobotNode):
 
 def simulated_node(agent: Agent, pace: Pace) -> RobotNode:
     """Return the node for a simulated robot, without rosout and the type description service."""
+    name = agent.config.roster[agent.config.index].name
     given: dict[str, Any] = {
-        "namespace": agent.config.roster[agent.config.index].name,
+        "namespace": name,
         "use_global_arguments": False,
         "enable_rosout": False,
         "parameter_overrides": [
@@ -78,4 +80,7 @@ def simulated_node(agent: Agent, pace: Pace) -> RobotNode:
             Parameter("start_type_description_service", value=False),
         ],
     }
-    return SimulatedRobot(agent, **given) if pace == "lockstep" else RobotNode(agent, pace, **given)
+    node = SimulatedRobot(agent, **given) if pace == "lockstep" else RobotNode(agent, pace, **given)
+    used: Values = {"robot": name, "pace": pace, "stamped": True, "seal": "simulated"}
+    offer_parameters(node, PARAMETERS, used, on_demand=True)
+    return node

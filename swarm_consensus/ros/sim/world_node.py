@@ -4,14 +4,7 @@ In each namespace ``/<robot>`` it publishes the inputs of `swarm_consensus.ros.r
 where they apply, ``readings``, ``battery`` and ``vehicle``) and subscribes to ``cmd_vel``, ``tx`` and ``status``. It
 also publishes ``/clock`` (rosgraph_msgs/Clock, s) and the topics of `swarm_consensus.ros.scenery`.
 
-======================  ======  ==========================================================================
-parameter ``world``     string  a world file, or the name of a shipped world
-parameter ``seed``      int     seed of start poses, radio and noise; the same that placed the robots
-parameter ``physics``   string  pybullet, mujoco or kinematic; default: the first one installed
-parameter ``pace``      string  realtime (default; robots use pace clock) or fast (robots use lockstep)
-parameter ``duration``  double  s; overrides the world file
-parameter ``out``       string  run folder; default: runs/<world>-seed<seed>
-======================  ======  ==========================================================================
+Its parameters are in `swarm_consensus.ros.sim.hosting.PARAMETERS`.
 
 The node waits for all robots before the first tick. It cannot kill a robot's process, so a scripted crash only
 disconnects the robot, which keeps its memory when power returns.
@@ -34,7 +27,7 @@ from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
 from swarm_consensus.ros.parameters import read_parameters
-from swarm_consensus.ros.sim.hosting import host
+from swarm_consensus.ros.sim.hosting import PARAMETERS, host
 from swarm_consensus.ros.sim.process_manager import ForeignProcesses
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.experiment import execute, resolve, show
@@ -44,15 +37,6 @@ from swarm_consensus.scenario.reading.find import find_world
 from swarm_consensus.simulation.engine import Simulation
 
 _TRIES, _PAUSE_S = 20, 0.25  # for copying the storage of robots that are shutting down
-
-TYPES = {
-    "world": str,
-    "seed": int,
-    "physics": str,
-    "pace": str,
-    "duration": float,
-    "out": str,
-}
 
 
 def check_options(given: Mapping[str, Any]) -> Options:
@@ -85,7 +69,7 @@ def run(arguments: list[str]) -> int:
     """Run a world to its end, evaluate it, print the verdict and return the exit status."""
     console = terminal()
     with session(arguments):
-        options = check_options(read_parameters(arguments, "world", TYPES)[0])
+        options = check_options(read_parameters(arguments, "world", PARAMETERS)[0])
         try:
             result = execute(options, resolve(options, console.out), console, _host, Disks())
         except KeyboardInterrupt:
@@ -97,8 +81,9 @@ def run(arguments: list[str]) -> int:
 
 def _host(options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
     disks = find_world(options.world).parent / FOLDER  # the robots' storage, if they were given this world file
+    used = {"world": str(options.world), "seed": options.seed, "physics": options.physics, "out": str(folder)}
     try:
-        return host(simulation, lambda _: ForeignProcesses(), options.pace)
+        return host(simulation, lambda _: ForeignProcesses(), options.pace, parameters=used)
     finally:
         # launch sends SIGTERM 5 s after Ctrl-C, and writing the report may take longer
         signal.signal(signal.SIGTERM, signal.SIG_IGN)

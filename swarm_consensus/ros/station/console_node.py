@@ -30,14 +30,16 @@ from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.console.server import ConsoleServer, new_code
 from swarm_consensus.console.server_thread import ServerThread
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.network import key_files
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.robot.link_security import FrameVerifier
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.scenery import publish_map
-from swarm_consensus.ros.station.ground_station import GroundStation
+from swarm_consensus.ros.station.ground_station import PARAMETERS, GroundStation
 from swarm_consensus.ros.station.journal_reader import JournalReader
 from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
@@ -200,6 +202,9 @@ def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
 
     with client_environment(), session([]):
         node = ConsoleNode(side, picture, OrderBook(options.operator, len(robots)), call, listen, topics)
+        keys = key_files.folder(None if options.keys is None else str(options.keys))
+        used = {"scenario": str(options.scenario), "operator": options.operator, "keys": str(keys)}
+        offer_parameters(node, PARAMETERS, used | {"swarm": options.swarm or scenario.name, "seal": options.seal})
         publish_map(node, scenario)
         console = ConsoleServer(picture.map, node, code)
         server = ServerThread(console.app(), options.address, options.port)

@@ -5,16 +5,10 @@ in ``/goal_pose``       geometry_msgs/PoseStamped  m, world frame; a goal for al
 in ``rx``               std_msgs/UInt8MultiArray   the robots' frames
 out ``tx``              std_msgs/UInt8MultiArray   a signed request, repeated at 2 Hz until it is answered
 out ``ruling``          std_msgs/String            each reply, as text
-parameter ``scenario``  string                     world file with placed robots, the same as on the robots
-parameter ``operator``  string                     operator whose private key signs
-parameter ``keys``      string                     key directory; default: $SWARM_KEYS, or ~/.swarm/keys
-parameter ``swarm``     string                     swarm name for signatures; default: the world's name
-parameter ``seal``      string                     authentication: identity (default), group, none or simulated
-parameter ``robot``     string                     simulation only: the robot whose topics carry the requests
 ======================  =========================  ==============================================================
 
-Without ``robot``, both ``tx`` and ``rx`` are ``/swarm/air``. The node also publishes the map, as in
-`swarm_consensus.ros.scenery`.
+Its parameters are in `PARAMETERS`. Without ``robot``, both ``tx`` and ``rx`` are ``/swarm/air``. The node also
+publishes the map, as in `swarm_consensus.ros.scenery`.
 """
 
 from __future__ import annotations
@@ -31,9 +25,11 @@ from rclpy.node import Node
 from std_msgs.msg import String, UInt8MultiArray
 
 from swarm_consensus.errors import SwarmError, nearest
+from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import Frame, notes_of
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros
@@ -47,13 +43,13 @@ AGAIN_S = 0.5
 # ms, maximum clock lead of another station; stops a Byzantine robot from exhausting the request numbers
 AHEAD = 10 * 365 * 86_400_000
 AIR = "/swarm/air"
-TYPES = {
-    "scenario": str,
-    "operator": str,
-    "keys": str,
-    "swarm": str,
-    "seal": str,
-    "robot": str,
+PARAMETERS = {
+    "scenario": (str, "World file with placed robots, the same as on the robots"),
+    "operator": (str, "Operator whose private key signs"),
+    "keys": (str, "Key folder; default: $SWARM_KEYS, or ~/.swarm/keys"),
+    "swarm": (str, "Swarm name for signatures; default: the world's name"),
+    "seal": (str, "Frame authentication: identity (default), group, none or simulated"),
+    "robot": (str, "In simulation only: the robot whose topics carry the requests"),
 }
 
 
@@ -159,7 +155,7 @@ def run(arguments: list[str]) -> None:
     from swarm_consensus.ros.scenery import publish_map  # noqa: PLC0415 - a halt command must not wait for this
 
     with client_environment(), session(arguments):
-        given, _ = read_parameters(arguments, "ground_station", TYPES)
+        given, _ = read_parameters(arguments, "ground_station", PARAMETERS)
         for name in ("scenario", "operator"):
             if not given.get(name):
                 raise SwarmError(f"parameter {name} is missing")
@@ -171,6 +167,9 @@ def run(arguments: list[str]) -> None:
         robot, swarm = given.get("robot") or "", given.get("swarm") or ""
         side = desk(Path(given["scenario"]), given["operator"], (), cast("Seal", seal), keys, swarm, robot)
         node = GroundStation(side, robot)
+        folder = str(key_files.folder(given.get("keys")))
+        used = {"keys": folder, "swarm": side.swarm.decode(), "seal": seal, "robot": robot}
+        offer_parameters(node, PARAMETERS, given | used)
         name = given["operator"]
         node.get_logger().warning(
             f"any goal published on /goal_pose is signed as {name}; 'swarm console' asks for confirmation"

@@ -21,7 +21,7 @@ from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
 from swarm_consensus.ros.parameters import check_types, read_parameters
 from swarm_consensus.ros.robot import robot_node
 from swarm_consensus.ros.robot.robot_parameters import (
-    TYPES,
+    PARAMETERS,
     RobotParameters,
     Seal,
     check_parameters,
@@ -76,15 +76,15 @@ def sentence(error: pytest.ExceptionInfo[SwarmError]) -> str:
 )
 def test_unknown_parameter_or_wrong_type_is_refused(given: dict[str, Any], said: str) -> None:
     with pytest.raises(SwarmError) as error:
-        check_types(given, TYPES)
+        check_types(given, PARAMETERS)
     assert sentence(error).startswith(said)
 
 
 def test_int_is_not_accepted_as_float_nor_bool_as_int() -> None:
     with pytest.raises(SwarmError, match=r"parameter duration is 10, must be a number such as 1\.0"):
-        check_types({"duration": 10}, world_node.TYPES)
+        check_types({"duration": 10}, world_node.PARAMETERS)
     with pytest.raises(SwarmError, match="parameter seed is True, must be a whole number"):
-        check_types({"seed": True}, world_node.TYPES)
+        check_types({"seed": True}, world_node.PARAMETERS)
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ def test_robot_parameter_overrides_the_namespace() -> None:
 
 
 def test_every_field_has_a_parameter_type() -> None:
-    assert list(TYPES) == list(RobotParameters.__dataclass_fields__)
+    assert list(PARAMETERS) == list(RobotParameters.__dataclass_fields__)
 
 
 def test_unknown_robot_is_refused_with_the_nearest_name() -> None:
@@ -378,7 +378,7 @@ def test_non_numeric_domain_is_refused(capfd: pytest.CaptureFixture[str], monkey
 def test_built_in_ros_parameters_are_accepted() -> None:
     arguments = ["robot", "--ros-args", *PLACED, "-p", "use_sim_time:=true", "-r", "__ns:=/fleet/a"]
     with session(arguments):
-        given, namespace = read_parameters(arguments, "robot", TYPES)
+        given, namespace = read_parameters(arguments, "robot", PARAMETERS)
     assert given == {"scenario": SWAP, "robot": "rover_west"}
     assert namespace == "/fleet/a"
 
