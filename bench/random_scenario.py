@@ -15,6 +15,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.motion.safety.sight import Sight
 from swarm_consensus.motion.topology.link_obstruction import STRAY
+from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import VEHICLES, VehicleModel
 from swarm_consensus.scenario import (
     Control,
@@ -43,6 +44,7 @@ class Hardship:
     """Upper bounds on the difficulty. Each scenario draws its own values up to these."""
 
     robots: tuple[int, int] = (3, 20)  # log-uniform, because small networks break sooner
+    range: tuple[float, float] = (3.0, 8.0)  # m, of the radio
     loss: float = 0.5
     delay: float = 0.3  # s
     jitter: float = 0.1  # s
@@ -54,6 +56,8 @@ class Hardship:
     duration: float = 15.0  # s
     tracking: float = 0.0  # m, maximum tracking error bound, which localisation errors use up; 0: sensor noise only
     deaths: int = 0  # rovers that crash (always a minority); half restart. A falling drone could hit anything
+    multirotor: str = "multirotor"  # presets
+    rover: str = "rover"
 
 
 def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) -> Scenario:
@@ -68,7 +72,8 @@ def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) 
     walls = shapely.union_all([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles])
     blocking = obstacles if hard.walls == "block" else []
     sight = Sight([Prism(np.array(wall.polygon_m), wall.height_m) for wall in blocking])
-    known = {kind: VEHICLES[kind] for kind in ("multirotor", "rover")}
+    likes = {"multirotor": hard.multirotor, "rover": hard.rover}
+    known = {kind: presets()[like] for kind, like in likes.items()}
     if hard.tracking:
         known = {
             kind: replace(model, tracking=round(float(rng.uniform(model.tracking, hard.tracking)), 3))
@@ -93,9 +98,9 @@ def random_scenario(rng: np.random.Generator, hardship: Hardship | None = None) 
         radio=radio,
         robots=robots,
         vehicles={
-            kind: Vehicle(kind=kind, like=kind, tracking_m=model.tracking)
+            kind: Vehicle(kind=kind, like=likes[kind], tracking_m=model.tracking)
             for kind, model in known.items()
-            if hard.tracking
+            if hard.tracking or likes[kind] != kind
         },
         control=control,
         mission=_mission(rng, robots, walls),
@@ -124,7 +129,7 @@ def _radio(rng: np.random.Generator, hard: Hardship, count: int) -> Radio:
         outages.append(Partition(from_s=start, until_s=until, groups=[half or ["robot_1"]]))
     return Radio(
         walls=hard.walls,
-        range_m=round(float(rng.uniform(3.0, 8.0)), 3),
+        range_m=round(float(rng.uniform(*hard.range)), 3),
         loss=round(float(rng.uniform(0.0, hard.loss)), 3),
         delay_s=round(float(rng.uniform(0.0, hard.delay)), 3),
         jitter_s=round(float(rng.uniform(0.0, hard.jitter)), 3),

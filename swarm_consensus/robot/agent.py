@@ -490,10 +490,10 @@ class Agent:
             preferred = self._preferred_velocity(context)
         except PluginError as fault:
             return _failed(fault)
-        override, decision = self._arbiter.override, None
+        override = self._arbiter.override
         if override is not None and override.command is not None and pose is not None:
             decision = self._pass(override.command, preferred, context, pose)
-        if decision is None:
+        else:
             decision = self._steer(preferred, context.neighbours, context.tick)
         self._progress.update(preferred, context.here.numbers, decision.active)
         if preferred.arrived:
@@ -511,26 +511,28 @@ class Agent:
 
     def _pass(
         self, command: VelocityCommand, preferred: PreferredVelocity, context: TickContext, pose: VehiclePose
-    ) -> TickDecision | None:
-        """Pass a user's command through the safety filter; None if the tracking controller has to take over."""
+    ) -> TickDecision:
+        """Pass a user's command through the safety filter, or else steer by its `preferred` velocity."""
         through, body, tick = self._pass_through, self._body, context.tick
         if through is None or body.strayed or self._reserves:
-            return None
+            return self._steer(preferred, context.neighbours, tick)
         constraints, stays = self._constraints(context.neighbours), self._deadlock.must_stay(tick)
         stop: Limit | None = _STAYS if stays else constraints.blocked
         if stop is not None and self._dims == 3:
-            return None
+            return self._steer(preferred, context.neighbours, tick)
         if stop is not None:  # a rover may still turn on the spot
             constraints.add_stop(stop)
         speed = GENTLE * self._speed if self._stall.blocked else self._speed
         through.begin(tick, pose, context.here.numbers, body.rests, speed, self._safety.margin)
-        passed = through.filtered(command, constraints)
+        passed, active = through.filtered(command, constraints), tuple(through.active)
         if passed is None:
-            return None
+            decision = self._steer(preferred, context.neighbours, tick)
+            decision.active = decision.active or active
+            return decision
         wanted, velocity = spatial(preferred.velocity), passed.velocity if stop is None else (0.0, 0.0, 0.0)
         if not stays:
-            self._deadlock.after_fixed_course(tick, wanted, velocity, passed.active)
-        decision = TickDecision("moving", np.array(wanted), velocity, passed.active, note=preferred.note)
+            self._deadlock.after_fixed_course(tick, wanted, velocity, active)
+        decision = TickDecision("moving", np.array(wanted), velocity, active, note=preferred.note)
         decision.command = passed.command
         return decision
 

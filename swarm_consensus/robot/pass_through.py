@@ -39,14 +39,20 @@ _TRACKING: Final = Limit("tracking")
 
 
 class Passed:
-    """The vehicle's `command`, the setpoint's `velocity`, m/s, and the constraints that changed the user's command."""
+    """The vehicle's `command`, and the setpoint's `velocity`, m/s."""
 
-    def __init__(self, command: VelocityCommand, velocity: Vector, active: tuple[Limit, ...]) -> None:
-        self.command, self.velocity, self.active = command, velocity, active
+    def __init__(self, command: VelocityCommand, velocity: Vector) -> None:
+        self.command, self.velocity = command, velocity
 
 
 class PassThrough:
-    """One robot's filter for commands. In each tick, call `begin` and then `filtered`."""
+    """One robot's filter for commands. In each tick, call `begin` and then `filtered`.
+
+    Attributes
+    ----------
+    active
+        The constraints that changed the last command.
+    """
 
     def __init__(self, config: AgentConfig, traits: Traits) -> None:
         self._traits = traits
@@ -57,7 +63,7 @@ class PassThrough:
         self._steers = False
         self._tick = -1
         self._constraints = Constraints(2, 0.0)
-        self._active: list[Limit] = []
+        self.active: list[Limit] = []
         self._heading = self._speed = self._bound = 0.0
         self._lever = 0.0  # m, from a rover's axle forward to its stopping point
         self._reference: Vector = (0.0, 0.0, 0.0)
@@ -82,7 +88,7 @@ class PassThrough:
 
     def filtered(self, wanted: VelocityCommand, constraints: Constraints) -> Passed | None:
         """Filter a finite command. Return None if the tracking controller has to follow its velocity instead."""
-        self._constraints, self._active = constraints, []
+        self._constraints, self.active = constraints, []
         forward, left, up = spatial(wanted.linear)
         turn: float = wanted.yaw_rate
         return self._fly(forward, left, up, turn) if self._traits.flies else self._drive(forward, turn)
@@ -98,8 +104,9 @@ class PassThrough:
         velocity, is_held = self._chase(moves)
         # beside a constraint, the rest of the bound is needed against wind
         if self._error(moves, velocity) > (2.0 * _NOISE if is_held else _LEASH) * self._bound:
+            self._note(_TRACKING)
             return None
-        return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity, tuple(self._active))
+        return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity)
 
     def _drive(self, forward: float, turn: float) -> Passed:
         excess = max(norm(forward, self._lever * turn) / self._speed, abs(turn) / self._traits.yaw_rate)
@@ -121,7 +128,7 @@ class PassThrough:
         if self._error(moves, velocity) > _LEASH * self._bound:
             command = self._corrected(forward, turn, velocity)
             self._note(_TRACKING)
-        return Passed(command, velocity, tuple(self._active))
+        return Passed(command, velocity)
 
     def _evasive_turn(self, forward: float, turn: float) -> float:
         """Return the yaw rate of a rover whose arc is blocked, rad/s: along a constraint that it meets at a slant."""
@@ -194,8 +201,8 @@ class PassThrough:
         return norm(a - p + period * x, b - q + period * y, c - r + period * z)
 
     def _note(self, limit: Limit) -> None:
-        if limit not in self._active:
-            self._active.append(limit)
+        if limit not in self.active:
+            self.active.append(limit)
 
 
 def _rotated(x: float, y: float, z: float, angle: float) -> Vector:

@@ -91,6 +91,7 @@ class StallMonitor:
         self._yaw = _Axis(min(_LEAST_TURN, 0.5 * vehicle.yaw_rate), patience, config.period)
         self._length: float = _LEG + 2.0 * vehicle.stopping(speed) + vehicle.uncertainty
         self._pull: float = max(_PULL, 1.5 * vehicle.tracking)
+        self._change: float = vehicle.braking * config.period  # m/s
         self._pose: VehiclePose | None = None  # of the last tick
         self._trace: deque[tuple[float, float]] = deque(maxlen=round(patience * config.rate))  # recent positions, m
         self._speed = self._turn = 0.0  # the last command, m/s and rad/s
@@ -107,8 +108,11 @@ class StallMonitor:
         return self._waits > 0
 
     def command(self, command: VelocityCommand) -> None:
-        """Note the command for the coming period."""
-        self._speed, self._turn = spatial(command.linear)[0], command.yaw_rate
+        """Note the command for the coming period. No vehicle is expected to reverse faster than it can brake."""
+        speed = spatial(command.linear)[0]
+        if speed * self._speed < 0.0 and abs(self._speed) > self._change:
+            speed = self._speed - math.copysign(self._change, self._speed)
+        self._speed, self._turn = speed, command.yaw_rate
 
     def update(self, pose: VehiclePose | None) -> None:
         """Compare the motion since the last tick with the command; None if the pose is unknown or not under control."""

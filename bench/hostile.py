@@ -1,0 +1,143 @@
+"""Random runs in which every robot's `cmd_vel_in` is hostile, with and without the safety filter.
+
+Each robot switches at random between full speed at its nearest neighbour, at the nearest wall and away from the swarm,
+abrupt reversals, random numbers, NaN and silence. The radio loses and delays frames. Ground truth decides.
+"""
+
+from __future__ import annotations
+
+import argparse
+import math
+import sys
+from dataclasses import replace
+from functools import partial
+
+import numpy as np
+import shapely
+from joblib import Parallel, delayed
+from msgspec import structs
+from random_scenario import Hardship, random_scenario
+from rich.console import Console
+from rich.table import Table
+
+from swarm_consensus.evaluation.verdict import Verdict
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.following import heading_of
+from swarm_consensus.robot.state import STOP, ExternalInput, Odometry, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.run.sweep import judged_run
+from swarm_consensus.scenario import Mission, Scenario
+from swarm_consensus.scenario.checks import check
+
+JUDGED = ("contacts", "links_kept", "connected", "inside_fence")
+VEHICLES = (("multirotor", "rover"), ("crazyflie", "turtlebot"), ("crazyflie", "jackal"), ("copter_450", "jackal"))
+TACTICS = ("ram", "ram", "ram backwards", "wall", "wall", "flee", "flee", "shake", "noise", "nan", "silence")
+GARBAGE = (math.nan, math.inf, -math.inf, 1e300, 1e5)
+
+
+class Hostile(Agent):
+    """A robot with a hostile program on board, which knows what the robot knows."""
+
+    def __init__(self, config: AgentConfig, seed: int = 0) -> None:
+        super().__init__(config)
+        self._rng = np.random.default_rng([seed, config.index])
+        self._tactic, self._until, self._excess = "silence", 0, 1.0
+        outlines = [config.fence, *[wall.polygon for wall in config.obstacles]]
+        self._outlines = shapely.union_all([shapely.LinearRing(corners) for corners in outlines])
+
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
+        if tick_input.tick >= self._until:
+            self._tactic, self._excess = str(self._rng.choice(TACTICS)), float(self._rng.choice([1.0, 1.0, 3.0]))
+            self._until = tick_input.tick + int(self._rng.uniform(0.5, 8.0) * self.config.rate)
+        if tick_input.odometry is not None and self.neighbours is not None:
+            tick_input.external = ExternalInput(self._command(tick_input.tick, tick_input.odometry))
+        return super().tick(tick_input, report=report)
+
+    def _command(self, tick: int, odometry: Odometry) -> VelocityCommand | None:
+        config, rng, tactic = self.config, self._rng, self._tactic
+        speed, rate = self._excess * config.roster[config.index].speed, self._excess * config.vehicle.yaw_rate
+        if tactic == "silence":
+            return None
+        if tactic == "nan":
+            numbers = np.where(rng.random(4) < 0.5, rng.choice(GARBAGE, 4), speed)
+            return VelocityCommand(numbers[:3], float(numbers[3]))
+        if tactic == "noise":
+            return VelocityCommand(speed * rng.uniform(-1.0, 1.0, 3), rate * rng.uniform(-1.0, 1.0))
+        if tactic == "shake":
+            forward, turn = (1.0 if tick // ticks % 2 else -1.0 for ticks in (23, 31))
+            return VelocityCommand(np.array([speed * forward, 0.0, 0.0]), rate * turn)
+        x, y, z = self._direction(odometry.position)
+        bearing = math.remainder(math.atan2(y, x) - heading_of(odometry.orientation), math.tau)
+        if config.vehicle.dims == 3:
+            level = math.hypot(x, y)
+            velocity = np.array([level * math.cos(bearing), level * math.sin(bearing), z])
+            return VelocityCommand(speed * velocity / max(np.linalg.norm(velocity), 1e-9), 0.0)
+        if tactic == "ram backwards":
+            speed, bearing = -speed, math.remainder(bearing + math.pi, math.tau)
+        return VelocityCommand(np.array([speed, 0.0, 0.0]), float(np.clip(4.0 * bearing, -rate, rate)))
+
+    def _direction(self, here: np.ndarray) -> np.ndarray:
+        if self._tactic == "wall":
+            nearest = shapely.get_coordinates(shapely.shortest_line(self._outlines, shapely.Point(here[:2])))[0]
+            return np.append(nearest - here[:2], 0.0)
+        homes = [peer.home for peer in self.config.roster if peer is not self.config.roster[self.config.index]]
+        known = self.neighbours.placed
+        offsets = (self.neighbours.positions(list(known)) if len(known) else np.array(homes)) - here
+        return -offsets.mean(axis=0) if self._tactic == "flee" else offsets[np.linalg.norm(offsets, axis=1).argmin()]
+
+
+class Unfiltered(Hostile):
+    """The same program wired to the vehicle, which ignores garbage and keeps to its speed limit."""
+
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
+        output = super().tick(tick_input, report=report)
+        command = tick_input.external and tick_input.external.command
+        if not command or not np.all(np.abs([*command.linear, command.yaw_rate]) < 1e3):
+            return structs.replace(output, command=STOP)
+        speed, rate = self.config.roster[self.config.index].speed, self.config.vehicle.yaw_rate
+        linear = command.linear / max(np.linalg.norm(command.linear) / speed, 1.0)
+        return structs.replace(output, command=VelocityCommand(linear, float(np.clip(command.yaw_rate, -rate, rate))))
+
+
+def hostile_world(seed: int) -> Scenario:
+    """Draw a valid world of 3 to 8 external robots. Walls block the radio in every third."""
+    rng, (multirotor, rover) = np.random.default_rng(seed), VEHICLES[seed % len(VEHICLES)]
+    walls = "pass" if seed % 3 else "block"
+    hard = Hardship(robots=(3, 8), obstacles=12, walls=walls, duration=20.0, multirotor=multirotor, rover=rover)
+    if multirotor == "copter_450":
+        hard = replace(hard, range=(7.0, 10.0))
+    changes = {"mission": Mission(behaviour="external"), "altitude_m": (0.4, 6.0)}
+    worlds = (structs.replace(random_scenario(rng, hard), **changes) for _ in range(1000))
+    return next(world for world in worlds if not check(world))
+
+
+def hostile_run(seed: int, kind: type[Hostile] = Hostile, physics: str = "kinematic") -> Verdict:
+    return judged_run(hostile_world(seed), seed, make_agent=partial(kind, seed=seed), physics=physics)
+
+
+def _missed(seed: int, kind: type[Hostile], physics: str) -> set[str]:
+    return {each.name for each in hostile_run(seed, kind, physics).expectations if not each.held}
+
+
+def main() -> int:
+    """Print the number of failed runs with and without the filter. The exit status is 1 if one fails with it."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("runs", nargs="?", type=int, default=1000, help="number of runs (1000)")
+    parser.add_argument("--first", type=int, default=0, help="first seed (0)")
+    parser.add_argument("--unfiltered", type=int, default=1000, help="at most this many runs without the filter (1000)")
+    parser.add_argument("--physics", default="kinematic", choices=("kinematic", "pybullet", "mujoco"))
+    parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
+    chosen = parser.parse_args()
+    table, failed = Table("filter", "runs", "failed", *JUDGED, "first seeds"), {}
+    for name, kind, runs in (("on", Hostile, chosen.runs), ("off", Unfiltered, min(chosen.runs, chosen.unfiltered))):
+        seeds = range(chosen.first, chosen.first + runs)
+        missed = Parallel(chosen.jobs)(delayed(_missed)(seed, kind, chosen.physics) for seed in seeds)
+        failed[name] = [seed for seed, names in zip(seeds, missed, strict=True) if names]
+        counts = [sum(judged in names for names in missed) for judged in JUDGED]
+        table.add_row(name, *map(str, (runs, len(failed[name]), *counts)), ", ".join(map(str, failed[name][:8])))
+    Console().print(table)
+    return int(bool(failed["on"]))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
