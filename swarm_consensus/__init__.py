@@ -1,14 +1,20 @@
 """Decentralised swarm control on ROS 2: collision avoidance, connectivity and consensus over a lossy radio.
 
-Simulate a shipped world and read the verdict::
+Steer four robots straight at each other; their safety filters keep them apart::
 
-    from swarm_consensus import Options, run_world
+    import swarm_consensus as sc
 
-    result = run_world(Options("rendezvous", transport="memory", physics="kinematic"))
-    print(result.verdict.held, result.folder)
+    sim = sc.Simulation("swap", physics="kinematic", seed=3)  # a name, a path or a dict
+    state = sim.reset()
+    goal = state.positions * [-1, -1, 1]  # the opposite side, (n, 3) m
+    while not sim.done:
+        state = sim.step(goal - state.positions)  # preferred velocities, m/s; None: the mission's own
+    print(sim.verdict())
+    paths = sim.series()["path"]  # (ticks, n, 3) m
 
-`Situation` and `PreferredVelocity` are for your own behaviours, `System` is for your own systems, and `Member` gives
-your own robots locks, a replicated log and jobs. These names are imported on first use.
+`run_world` runs a world as ``swarm run`` does, and `load_run` reads its folder. `parallel_env` is a PettingZoo
+environment. `Situation`, `PreferredVelocity` and `law` are for your own behaviours, `System` is for your own systems,
+and `Member` gives your own robots locks, a replicated log and jobs. These names are imported on first use.
 """
 
 from importlib import import_module
@@ -19,11 +25,17 @@ from swarm_consensus import moved as moved
 __version__ = "0.2.0"
 
 _PUBLIC = {
+    "Goal": "robot.state.Goal",
+    "InputError": "errors.InputError",
     "Member": "member.member.Member",
     "Options": "run.options.Options",
     "PreferredVelocity": "motion.behaviour.PreferredVelocity",
+    "Simulation": "api.simulation.Simulation",
     "Situation": "motion.behaviour.Situation",
     "System": "robot.system.System",
+    "behaviour": "motion.behaviour.behaviour",
+    "law": "motion.behaviour.law",
+    "load_run": "run.run_record.load_run",
     "run_world": "runner.run",
 }
 

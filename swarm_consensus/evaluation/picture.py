@@ -31,7 +31,7 @@ def png(scenario: Scenario, series: Series) -> bytes:
     """Return the map as a PNG image, without touching the state of pyplot."""
     image = io.BytesIO()
     with figure_of(lambda axes: _draw(axes, scenario, series), *_SIZE) as figure:
-        figure.savefig(image, format="png", dpi=_DPI)
+        figure.savefig(image, format="png", dpi=_DPI, bbox_inches="tight")
     return image.getvalue()
 
 

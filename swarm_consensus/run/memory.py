@@ -6,16 +6,15 @@ import gc
 import signal
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import cached_property
-from typing import Any
 
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.equipment import Equipment
-from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.state import ExternalInput, TickInput, TickOutput
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.simulation.engine import Engine
@@ -31,7 +30,7 @@ class TickLoop:
     make_agent, disks
         As for `run_in_memory`.
     equipment
-        Components that every robot gets after those of the world file, also when it restarts.
+        Components that every robot gets ahead of those of the world file, also when it restarts.
 
     Attributes
     ----------
@@ -65,11 +64,11 @@ class TickLoop:
         """End the tick with what the agents returned for the inputs of `begin`."""
         self.engine.finish(outputs)
 
-    def step(self, external: Sequence[Any] = ()) -> list[TickOutput | None]:
-        """Run a whole tick, with what the user's program sends to each robot, and return the robots' outputs."""
+    def step(self, external: Mapping[int, ExternalInput] | None = None) -> list[TickOutput | None]:
+        """Run a whole tick, with what the user's program sends by robot index, and return the robots' outputs."""
         inputs = self.begin()
-        for each, given in zip(inputs, external, strict=bool(external)):
-            if each is not None:
+        for robot, given in (external or {}).items():
+            if (each := inputs[robot]) is not None:
                 each.external = given
         outputs = [agent.tick(each) if each else None for agent, each in zip(self.agents, inputs, strict=True)]
         self.finish(outputs)
@@ -81,7 +80,7 @@ class TickLoop:
 
     def _boot(self, config: AgentConfig) -> Agent:
         if self._equipment:
-            config = replace(config, systems=(*config.systems, *self._equipment))
+            config = replace(config, systems=(*self._equipment, *config.systems))
         agent = self._make_agent(config)
         agent.share_reading()
         return agent
