@@ -32,7 +32,8 @@ DRIVERS = {  # executable, and an example of `connection`
 }
 MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of the MAVLink driver only
 CONFIG = Path(__file__).resolve().parents[1] / "config"
-TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery")} | {"tx": "/swarm/air", "rx": "/swarm/air"}
+TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
+TOPICS |= {"tx": "/swarm/air", "rx": "/swarm/air"}
 TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
 BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
     "ros2_control": {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"},

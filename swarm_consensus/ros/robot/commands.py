@@ -21,7 +21,7 @@ from swarm_consensus.ros.wire import WORLDS, pack_stamp, pack_texts
 
 TOPIC = "cmd_vel"
 TYPES = {False: Twist, True: TwistStamped}  # by whether it is stamped
-_NAMES = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}
+STAMPED = {f"geometry_msgs/msg/{kind.__name__}": stamped for stamped, kind in TYPES.items()}  # by type name
 
 
 def driver_types(node: Node, topic: str) -> list[str]:
@@ -70,7 +70,7 @@ class CommandPublisher:
         if self.publisher is None:
             return
         if self._in_world:
-            command = _turned(command, heading)
+            command = turned(command, heading)
         head = pack_stamp(tick_nanoseconds(tick, self._rate)) + self._coordinates if self._stamped else b""
         self.publisher.publish(command_to_ros(command, head))
 
@@ -79,9 +79,9 @@ class CommandPublisher:
         node = self._node
         subscribed = driver_types(node, self.topic)
         own = TYPES[self._stamped].__name__
-        if any(_NAMES.get(kind) == self._stamped for kind in subscribed):
+        if any(STAMPED.get(kind) == self._stamped for kind in subscribed):
             return ""
-        other = next((_NAMES[kind] for kind in subscribed if kind in _NAMES), None)
+        other = next((STAMPED[kind] for kind in subscribed if kind in STAMPED), None)
         if other is None:
             kinds = ", ".join(sorted(set(subscribed)))
             return f"no subscriber for {own} on {self.topic}" + (f", only for {kinds}" if kinds else "")
@@ -97,7 +97,7 @@ class CommandPublisher:
         return ""
 
 
-def _turned(command: VelocityCommand, heading: float) -> VelocityCommand:
+def turned(command: VelocityCommand, heading: float) -> VelocityCommand:
     """Rotate a command from the heading frame to east, north, up."""
     forward, left, up = command.linear.tolist()
     cosine, sine = math.cos(heading), math.sin(heading)

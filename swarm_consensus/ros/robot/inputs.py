@@ -190,6 +190,7 @@ class FromClock:
         self._steady = steady
         self._clock, self._logger = node.get_clock(), node.get_logger()
         self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
+        self.frames = self._reader.frames
         self._batteries = BatteryReader(drivers.battery_full)
         self._odometry: Odometry | None = None
         self._fault = ""  # why the last unusable odometry message was rejected

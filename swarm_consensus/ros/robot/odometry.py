@@ -17,9 +17,9 @@ from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.odometry_checks import DEADMAN_S
 from swarm_consensus.robot.state import Odometry
 from swarm_consensus.ros.conversions import UNIT_TOLERANCE, odometry_from_ros
-from swarm_consensus.ros.robot.transforms import Pose, Transforms
+from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
 from swarm_consensus.ros.ticks import tick_at
-from swarm_consensus.ros.wire import ODOMETRY, WORLDS, first_text, read_numbers
+from swarm_consensus.ros.wire import ODOMETRY, first_text, read_numbers
 
 
 class OdometryReader:
@@ -29,12 +29,8 @@ class OdometryReader:
     ----------
     rate
         Tick rate, Hz.
-    steady
-        Monotonic clock, s.
-    listen
-        Subscribes to tf. Called with the transform buffer and `steady` when a transform is first needed.
-    world
-        An additional name of the world frame, or ''.
+    steady, listen, world
+        As for `WorldFrames`.
     bound
         Assumed bound on the distance between the body and its odometry, m.
     """
@@ -47,9 +43,8 @@ class OdometryReader:
         world: str = "",
         bound: float = math.inf,
     ) -> None:
-        self._rate, self._steady, self._listen, self._bound = rate, steady, listen, bound
-        self._transforms: Transforms | None = None
-        self._worlds = {*WORLDS, world.lstrip("/"), ""}
+        self._rate, self._bound = rate, bound
+        self.frames = WorldFrames(steady, listen, world)
         self.stamped = False  # whether the last message had a stamp
 
     def untimely(self, data: bytes, now: int) -> str:
@@ -70,18 +65,9 @@ class OdometryReader:
         odometry = odometry_from_ros(data, self._rate)[1]
         if odometry is None:
             return _fault(read_numbers(data, ODOMETRY)[1])
-        frame = first_text(data).lstrip("/")
-        if frame in self._worlds:
-            return odometry
-        if self._transforms is None:
-            self._transforms = Transforms()
-            self._listen(self._transforms, self._steady)
-        pose = self._transforms.place(frame, self._worlds, self._steady())
-        if isinstance(pose, str):
-            return (
-                f"it is in frame '{frame}', not in '{WORLDS[0]}', and {pose}."
-                f" If that frame has the world's origin, set world_frame:={frame}"
-            )
+        pose = self.frames.place(first_text(data))
+        if not isinstance(pose, Pose):
+            return odometry if pose is None else pose
         moved = pose.of(Pose(odometry.position, odometry.orientation))
         return replace(odometry, position=moved.position, orientation=moved.orientation)
 

@@ -9,6 +9,9 @@ in ``rx``               std_msgs/UInt8MultiArray           one frame, or a bundl
 in ``readings``         std_msgs/Float64MultiArray         sensor readings in their own units, if there are sensors
 in ``battery``          sensor_msgs/BatteryState           ``percentage`` from 0 to 1, if there is a battery
 in ``vehicle``          diagnostic_msgs/DiagnosticStatus   OK if the vehicle follows commands, otherwise the reason
+in ``cmd_vel_in``       geometry_msgs/Twist, TwistStamped  the user's velocity, if the world file enables it
+in ``plan``             nav_msgs/Path                      likewise: the user's path, m; see `external_inputs`
+in ``goal_pose``        geometry_msgs/PoseStamped          likewise: a goal, also as the action ``navigate_to_pose``
 in ``asked``            std_msgs/UInt8MultiArray           an operator's query of the replicated log, if there is one
 out ``told``            std_msgs/UInt8MultiArray           one page of the log per query (docs/frames.md)
 out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up; rad/s
@@ -38,7 +41,7 @@ import time
 from functools import partial
 from typing import Any
 
-from diagnostic_msgs.msg import DiagnosticArray
+from diagnostic_msgs.msg import DiagnosticArray, KeyValue
 from geometry_msgs.msg import Twist, TwistStamped
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
@@ -61,6 +64,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
 from swarm_consensus.ros.robot.commands import CommandPublisher
+from swarm_consensus.ros.robot.external_inputs import ExternalInputs
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
     DriverSettings,
@@ -80,11 +84,14 @@ from swarm_consensus.ros.robot.robot_parameters import (
     warning,
     with_start_checks,
 )
+from swarm_consensus.ros.robot.tf import listen
+from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
+from swarm_consensus.systems.external.component import ExternalControl
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
 REPORTS_HZ = 2  # Hz, of status and markers
@@ -156,6 +163,7 @@ class RobotNode(Node):
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
         self.stopwatch = Stopwatch.of(self)
         self._inputs = self._source(qualities)
+        self._external = self._external_inputs(frame)
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
         self._logged_causes: set[str] = set()  # rejection causes already logged
@@ -171,6 +179,17 @@ class RobotNode(Node):
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
         return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, drivers=self._drivers, **needs)
 
+    def _external_inputs(self, frame: str) -> ExternalInputs | None:
+        """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
+        control = self._agent.part(ExternalControl)
+        if control is None:
+            return None
+        if isinstance(self._inputs, FromClock):  # odometry may have filled a tf buffer already
+            frames = self._inputs.frames
+        else:
+            frames = WorldFrames(self.stopwatch, partial(listen, self), self._drivers.world_frame)
+        return ExternalInputs(self, self._agent, control, frames, frame)
+
     def _wants(self, publisher: Any) -> bool:
         """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
         return True
@@ -181,6 +200,8 @@ class RobotNode(Node):
         slow = not self.stopwatch.is_paused() and self.stopwatch.is_simulated and within_tick  # a slow simulation
         if self._inputs.tick == self._seen and not slow:
             self.stop()
+            if self._external is not None:
+                self._external.discard()
             if self.stopwatch.is_simulated and within_tick:  # normal before a simulation starts and in a pause
                 self.get_logger().info("waiting: simulated time (/clock) is not advancing", throttle_duration_sec=5.0)
             else:
@@ -199,6 +220,8 @@ class RobotNode(Node):
         began = time.monotonic()
         if tick_input.odometry is not None:
             self._heading = heading_of(tick_input.odometry.orientation)
+        if self._external is not None:
+            tick_input.external = self._external.take(tick_input.tick, self._heading)
         stage = self._agent.stage
         response = self._agent.tick(tick_input, report=tick_input.tick >= self._due)
         took = time.monotonic() - began
@@ -210,6 +233,8 @@ class RobotNode(Node):
         elif self._agent.stage != stage:  # the driver is waiting for the new stage: report it on the next tick
             self._due = tick_input.tick
         self._send(response, tick_input.tick)
+        if self._external is not None:
+            self._external.follow()
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
@@ -241,6 +266,8 @@ class RobotNode(Node):
         subscribed = self._diagnostics.get_subscription_count() > 0
         if self._wants(self._status) or subscribed:
             message = status_to_ros(status, tick, self._rate, self._name)
+            if self._external is not None:
+                message.status[0].values.append(KeyValue(key="input_refused", value=self._external.faults()))
             self._status.publish(message)
             if subscribed:
                 self._diagnostics.publish(message)

@@ -6,13 +6,14 @@ setpoint does not follow.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 
 import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.following import in_world
+from swarm_consensus.ros.wire import WORLDS
 
 OLD_S = 2.0  # s, age at which a dynamic transform expires: its publisher is presumed dead
 
@@ -37,6 +38,11 @@ class Pose:
             ]
         )
         return Pose(self.position + in_world(self.orientation, inner.position), turn)
+
+    def points(self, inner: Array) -> Array:
+        """Transform points, (k, 3) m, from this frame into the outer frame."""
+        moved: Array = self.position + inner @ np.array([in_world(self.orientation, axis) for axis in np.eye(3)])
+        return moved
 
 
 class Transforms:
@@ -63,3 +69,40 @@ class Transforms:
                 return f"tf from '{parent}' to '{frame}' is {now - until + OLD_S:.0f} s old"
             frame, found = parent, pose.of(found)
         return f"tf has a cycle through '{frame}'"
+
+
+class WorldFrames:
+    """Finds the coordinate frames of messages in the world frame.
+
+    Parameters
+    ----------
+    steady
+        Monotonic clock, s.
+    listen
+        Subscribes to tf. Called with the transform buffer and `steady` when a transform is first needed.
+    world
+        An additional name of the world frame, or ''.
+    """
+
+    def __init__(
+        self, steady: Callable[[], float], listen: Callable[[Transforms, Callable[[], float]], None], world: str = ""
+    ) -> None:
+        self._steady, self._listen = steady, listen
+        self._transforms: Transforms | None = None
+        self.worlds = {*WORLDS, world.lstrip("/"), ""}
+
+    def place(self, frame: str) -> Pose | str | None:
+        """Return the pose of a message's frame, or why it is unknown; None if it is the world frame."""
+        frame = frame.lstrip("/")
+        if frame in self.worlds:
+            return None
+        if self._transforms is None:
+            self._transforms = Transforms()
+            self._listen(self._transforms, self._steady)
+        pose = self._transforms.place(frame, self.worlds, self._steady())
+        if isinstance(pose, str):
+            return (
+                f"it is in frame '{frame}', not in '{WORLDS[0]}', and {pose}."
+                f" If that frame has the world's origin, set world_frame:={frame}"
+            )
+        return pose

@@ -1,0 +1,78 @@
+"""The inputs from the user's program, on a robot for which the world file enables them.
+
+==================================  =================================  ==============================================
+in ``cmd_vel_in``                   geometry_msgs/Twist, TwistStamped  m/s forward, left, up; rad/s
+in ``plan``                         nav_msgs/Path                      the path that those velocities follow, m
+in ``goal_pose``                    geometry_msgs/PoseStamped          a goal with a final heading
+action ``navigate_to_pose``         nav2_msgs/NavigateToPose           the same with feedback, result and cancel
+service ``bt_navigator/get_state``  lifecycle_msgs/GetState            with the action: active once it can move
+==================================  =================================  ==============================================
+
+While another node serves ``navigate_to_pose``, as Nav2 does, goals are left to that node.
+"""
+
+from __future__ import annotations
+
+from rclpy.clock import Clock, ClockType
+from rclpy.node import Node
+
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.state import ExternalInput
+from swarm_consensus.ros.robot.goal_input import GoalInput
+from swarm_consensus.ros.robot.navigate_action import ACTION, NavigateServer, action_type, other_navigator
+from swarm_consensus.ros.robot.plan_input import PlanInput
+from swarm_consensus.ros.robot.transforms import WorldFrames
+from swarm_consensus.ros.robot.velocity_input import VelocityInput
+from swarm_consensus.ros.ticks import tick_nanoseconds
+from swarm_consensus.systems.external.component import ExternalControl
+from swarm_consensus.systems.external.goals import GoalState
+
+LOOK_S = 0.25  # s, between two queries of the ROS graph
+
+
+class ExternalInputs:
+    """Collects the user's inputs between ticks. `frame` is the `frame_id` of ``cmd_vel``."""
+
+    def __init__(self, node: Node, agent: Agent, control: ExternalControl, frames: WorldFrames, frame: str) -> None:
+        self._node, self._agent = node, agent
+        config = agent.config
+        self._velocity = VelocityInput(node, config.roster[config.index].name, frame, frames.worlds)
+        self._plan = PlanInput(node, frames)
+        self._goals = GoalInput(node, control, frames)
+        self._action = action_type()
+        self._server: NavigateServer | None = None
+        if self._action is None:
+            node.get_logger().info(f"{ACTION} is not offered: install nav2_msgs (ros-$ROS_DISTRO-nav2-msgs)")
+        node.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
+
+    def _look(self) -> None:
+        self._velocity.look()
+        node, goals = self._node, self._goals
+        navigator = other_navigator(node)
+        if navigator and not goals.navigator:
+            node.get_logger().info(f"leaves goal_pose and {ACTION} to {navigator}")
+            goals.end(GoalState.ABORTED, f"{navigator} has taken over this robot's goals")
+        goals.navigator = navigator
+        if self._server is None and self._action is not None and not navigator:
+            self._server = NavigateServer(node, self._action, self._agent, goals)
+        elif self._server is not None and navigator and not self._server.is_busy:
+            self._server.close()
+            self._server = None
+
+    def take(self, tick: int, heading: float) -> ExternalInput:
+        """Return what has arrived for a tick of a robot with a heading in rad."""
+        command = self._velocity.take(tick_nanoseconds(tick, self._agent.config.rate), heading)
+        return ExternalInput(command, self._plan.take(), *self._goals.take())
+
+    def follow(self) -> None:
+        """Send the action's feedback or result. Call this after each tick."""
+        self._goals.follow()
+
+    def discard(self) -> None:
+        """Forget the last velocity while ticks have stopped, so that it does not count as fresh when they resume."""
+        self._velocity.discard()
+
+    def faults(self) -> str:
+        """Return why the last velocity, plan or goal was refused; '' if none was."""
+        faults = {"cmd_vel_in": self._velocity.fault, "plan": self._plan.fault, "goal": self._goals.fault}
+        return "; ".join(f"{name}: {fault}" for name, fault in faults.items() if fault)
