@@ -49,7 +49,7 @@ class CommandPublisher:
     ) -> None:
         self._node, self._quality, self._rate = node, quality, rate
         self._detects_type = stamped is None
-        self._stamped = usual if stamped is None else stamped
+        self.stamped = usual if stamped is None else stamped
         self._coordinates = pack_texts(frame)
         self._in_world = frame in WORLDS
         self.topic = node.resolve_topic_name(TOPIC)
@@ -59,7 +59,7 @@ class CommandPublisher:
     def _begin(self) -> None:
         """Create a publisher of the current message type."""
         try:
-            self.publisher = self._node.create_publisher(TYPES[self._stamped], TOPIC, self._quality)
+            self.publisher = self._node.create_publisher(TYPES[self.stamped], TOPIC, self._quality)
         except RuntimeError:  # the executor releases the old publisher only after the current callback
             self.publisher = None
 
@@ -71,15 +71,15 @@ class CommandPublisher:
             return
         if self._in_world:
             command = turned(command, heading)
-        head = pack_stamp(tick_nanoseconds(tick, self._rate)) + self._coordinates if self._stamped else b""
+        head = pack_stamp(tick_nanoseconds(tick, self._rate)) + self._coordinates if self.stamped else b""
         self.publisher.publish(command_to_ros(command, head))
 
     def check_subscribers(self) -> str:
         """Switch to the subscriber's message type if allowed. Return a warning if no subscriber matches, or ''."""
         node = self._node
         subscribed = driver_types(node, self.topic)
-        own = TYPES[self._stamped].__name__
-        if any(STAMPED.get(kind) == self._stamped for kind in subscribed):
+        own = TYPES[self.stamped].__name__
+        if any(STAMPED.get(kind) == self.stamped for kind in subscribed):
             return ""
         other = next((STAMPED[kind] for kind in subscribed if kind in STAMPED), None)
         if other is None:
@@ -93,7 +93,7 @@ class CommandPublisher:
             )
         if self.publisher is not None:
             node.destroy_publisher(self.publisher)
-        self.publisher, self._stamped = None, other
+        self.publisher, self.stamped = None, other
         return ""
 
 

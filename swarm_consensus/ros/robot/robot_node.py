@@ -28,8 +28,7 @@ service ``arm``         std_srvs/Trigger                   as ``resume``; also `
 service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
 ======================  =================================  ==========================================================
 
-The parameters, with their types and defaults, are the fields of
-`swarm_consensus.ros.robot.robot_parameters.RobotParameters`.
+The parameters are in `swarm_consensus.ros.robot.robot_parameters.PARAMETERS`.
 """
 
 from __future__ import annotations
@@ -60,6 +59,7 @@ from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
@@ -75,12 +75,13 @@ from swarm_consensus.ros.robot.inputs import (
 )
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_parameters import (
-    TYPES,
+    PARAMETERS,
     Pace,
     RobotParameters,
     check_parameters,
     load_agent,
     read_scenario,
+    values_in_force,
     warning,
     with_start_checks,
 )
@@ -211,6 +212,10 @@ class RobotNode(Node):
         self._unheard = self._unheard + 1 if unheard else 0
         if self._unheard == DISCOVERY_PERIODS:
             self.get_logger().warning(unheard)
+
+    def is_stamped(self) -> bool:
+        """Return whether ``cmd_vel`` is currently a TwistStamped."""
+        return self._commands.stamped
 
     def stop(self) -> None:
         """Send the vehicle a stop command. Call this last, before the node is destroyed."""
@@ -343,7 +348,7 @@ def turn_of(robot: int, count: int, report: int) -> tuple[bool, int]:
 def run(arguments: list[str]) -> None:
     """Run one robot's node until a signal arrives."""
     with robot_environment(), session(arguments):
-        orders = check_parameters(*read_parameters(arguments, "robot", TYPES))
+        orders = check_parameters(*read_parameters(arguments, "robot", PARAMETERS))
         with single_instance(orders.robot):  # before the epoch is incremented
             _serve(with_start_checks(orders))
 
@@ -354,6 +359,8 @@ def _serve(orders: RobotParameters) -> None:
     simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
     drivers = DriverSettings(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
     node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
+    used = values_in_force(orders, agent.config) | {"stamped": node.is_stamped}
+    offer_parameters(node, PARAMETERS, used, on_demand=orders.seal == "simulated")
     if orders.pace == "clock" and orders.seal != "simulated":
         PreflightProbe(node, agent, orders, node.stopwatch, simulated=node.stopwatch.is_simulated)
     serve(node, agent, orders)

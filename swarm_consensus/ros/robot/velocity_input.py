@@ -21,6 +21,7 @@ from swarm_consensus.ros.robot import commands
 TOPIC = "cmd_vel_in"
 LOG_S = 5.0  # s, between two warnings about a stream of unusable messages
 _BODIES = ("base_link", "base_footprint")
+_UNNAMED = "_NODE_NAME_UNKNOWN_"  # an endpoint can be discovered before its node
 _JOYSTICK = "teleop_twist_joy"  # the default `frame_id` of that package, which means the body frame
 
 
@@ -28,7 +29,7 @@ def other_publishers(node: Node, topic: str) -> list[str]:
     """Return the full names of the other nodes that publish on a topic, except a deadman, which only stops."""
     ours = {(node.get_namespace(), node.get_name()), (node.get_namespace(), deadman.NAME)}
     found = {(each.node_namespace, each.node_name) for each in node.get_publishers_info_by_topic(topic)} - ours
-    return sorted(f"{namespace.rstrip('/')}/{name}" for namespace, name in found)
+    return sorted(f"{namespace.rstrip('/')}/{name}" for namespace, name in found if name != _UNNAMED)
 
 
 class VelocityInput:
