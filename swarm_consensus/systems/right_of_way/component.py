@@ -154,7 +154,7 @@ class RightOfWay(SystemComponent):
         stalled: float,
         plans: dict[int, MotionPlan],
     ) -> MotionPlan | None:
-        """MotionPlan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
+        """Plan the trip to a target, (d,) m, which is the robot's `own` or inferred from its behaviour."""
         planner, now, speed = self._planner, context.tick / self._rate, max(situation.speed, _SLOW)
         x, y, z = context.here.numbers
         u, v = planner.paths.nearest_free_point(target).tolist()

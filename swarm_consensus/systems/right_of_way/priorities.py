@@ -95,7 +95,6 @@ class PrioritisedPlanner:
         stays = left <= HORIZON and not trip.passes
         if left > HORIZON:
             direct = _first(direct, HORIZON - (HORIZON - left) % _STAGE, speed)
-        end = direct[-1][1], direct[-1][2]
         if self._escape is not None and self._go_on_escaping(self._escape, trip, direct, speed, others):
             return MotionPlan(self._escape.rank, self.course or [direct[0]], True, trip.target, True)
         self._escape = None
@@ -114,7 +113,7 @@ class PrioritisedPlanner:
         if trip.rank == PARKED and (reserved.crossing or self._found is None or self._found.complete):
             trip.leave(now)
             reserved = self._reserve(direct[0], trip.rank, others, trip.target)
-        found = self._kept(reserved, speed, stays) or self._search(reserved, end, speed, stays, direct[-1][0] - now)
+        found = self._kept(reserved, speed, stays) or self._search(reserved, direct, speed, stays)
         if found is not None and now == self._planned and now - self._bargained > _BARGAIN:
             self._bargained = now
             found = self._overtake(trip, direct, speed, others, stays, shared, found)
@@ -122,19 +121,34 @@ class PrioritisedPlanner:
         if found is not None and found.complete:
             self._pinned = math.inf
             return MotionPlan(trip.rank, found.trajectory, stays, trip.target)
+        escape = self._begin_escape(trip, direct, speed, others, reserved)
+        return escape if escape is not None else self._fall_short(trip, direct, stays, reserved, disc)
+
+    def _begin_escape(
+        self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], reserved: Reservations
+    ) -> MotionPlan | None:
+        """Return the plan of an escape, if a robot that cannot reach its target needs one and there is a refuge."""
         pushers = [other for other in others if other.robot in reserved.crossing]
-        if pushers and self._must_escape(found, reserved, end, pushers):
-            paths = {other.robot: other.plan.trajectory for other in pushers if other.plan is not None}
-            rank = min([other.plan.rank for other in pushers if other.plan is not None]) - 1
-            escape = _Escape(rank, now + _ESCAPE, paths)
-            if self._go_on_escaping(escape, trip, direct, speed, others):
-                self._escape, self._found = escape, None
-                return MotionPlan(rank, self.course or [direct[0]], True, trip.target, True)
-        if found is None or not (found.exhaustive or pushers or disc is None):
+        if not pushers or not self._must_escape(self._found, reserved, (direct[-1][1], direct[-1][2]), pushers):
+            return None
+        paths = {other.robot: other.plan.trajectory for other in pushers if other.plan is not None}
+        rank = min([other.plan.rank for other in pushers if other.plan is not None]) - 1
+        escape = _Escape(rank, reserved.now + _ESCAPE, paths)
+        if not self._go_on_escaping(escape, trip, direct, speed, others):
+            return None
+        self._escape, self._found = escape, None
+        return MotionPlan(rank, self.course or [direct[0]], True, trip.target, True)
+
+    def _fall_short(
+        self, trip: Trip, direct: Trajectory, stays: bool, reserved: Reservations, disc: Disc | None
+    ) -> MotionPlan:
+        """Return the plan of a robot that neither reaches its target nor escapes. `disc` lies on the direct path."""
+        found, pushed, (_, x, y) = self._found, bool(reserved.crossing), direct[-1]
+        if found is None or not (found.exhaustive or pushed or disc is None):
             # Far detours are left to the behaviour, whose planner knows lost robots too.
-            self.course = [direct[0]] if pushers and found is None else None
-            return MotionPlan(trip.rank, self.course or direct, stays or bool(pushers), trip.target)
-        closed = not pushers and disc is not None and disc.toll == math.inf and not reserved.is_taken(end[0], end[1])
+            self.course = [direct[0]] if pushed and found is None else None
+            return MotionPlan(trip.rank, self.course or direct, stays or pushed, trip.target)
+        closed = not pushed and disc is not None and disc.toll == math.inf and not reserved.is_taken(x, y)
         if closed and _is_at(direct[0], found.trajectory[-1][1:]):
             trip.rest()
         return MotionPlan(trip.rank, found.trajectory, True, trip.target)
@@ -143,10 +157,11 @@ class PrioritisedPlanner:
     def _roadmap(self) -> Roadmap:
         return roadmap_of(self.paths, self._cell)
 
-    def _field_to(self, end: tuple[float, float], x: float, y: float) -> DistanceField:
-        field = self._field
-        if field is None or math.hypot(field.goal.x - end[0], field.goal.y - end[1]) > 0.05:
-            field = self._field = DistanceField(self._roadmap, end[0], end[1], Vertex(x, y))
+    def _field_along(self, direct: Trajectory) -> DistanceField:
+        """Return the distances to the end of the direct trajectory."""
+        field, (_, x, y), (_, u, v) = self._field, direct[0], direct[-1]
+        if field is None or math.hypot(field.goal.x - u, field.goal.y - v) > 0.05:
+            field = self._field = DistanceField(self._roadmap, u, v, Vertex(x, y))
         return field
 
     def _reserve(
@@ -168,9 +183,8 @@ class PrioritisedPlanner:
                 and math.dist(plan.target, (x, y)) < _SOON
                 and math.dist(plan.target, self._target) > radius
             ):
-                reserved.add_disc(
-                    robot, plan.target[0], plan.target[1], radius, _TOLL
-                )  # so that it need not wait there
+                # It is about to rest there, and this robot should not have to wait for it.
+                reserved.add_disc(robot, plan.target[0], plan.target[1], radius, _TOLL)
         return reserved
 
     def _kept(self, reserved: Reservations, speed: float, stays: bool) -> Found | None:
@@ -184,11 +198,9 @@ class PrioritisedPlanner:
         reserved.elastic = None
         return found if conflict == NOBODY else None
 
-    def _search(
-        self, reserved: Reservations, end: tuple[float, float], speed: float, stays: bool, alone: float
-    ) -> Found | None:
-        """Search for a trajectory to `end`, which would take `alone` seconds without other robots."""
-        roadmap, field = self._roadmap, self._field_to(end, reserved.x, reserved.y)
+    def _search(self, reserved: Reservations, direct: Trajectory, speed: float, stays: bool) -> Found | None:
+        """Search for a trajectory to the end of the direct one."""
+        roadmap, field, alone = self._roadmap, self._field_along(direct), direct[-1][0] - reserved.now
         self._planned, self._elastic = reserved.now, False
         found = Search(roadmap, field, reserved, speed).fastest(stays)
         bound = min(math.inf if found is None else found.cost - _WORTH, 1.15 * alone + 1.0)
@@ -215,14 +227,14 @@ class PrioritisedPlanner:
 
         This forms platoons in long aisles, and fills a dead end from its far end.
         """
-        now, x, y = direct[0]
+        now = direct[0][0]
         lost = found.cost - (direct[-1][0] - now)
         if lost < 1.5 * _GAIN:
             return found
         reserved = self._reserve(direct[0], trip.rank, others, shared)
         blockers = {reserved.first_conflict(delayed(direct, now, 0.2 * k * lost), stays, MARGIN) for k in range(5)}
         ranks = [other.plan.rank for other in others if other.plan is not None and other.robot in blockers]
-        field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
+        field = self._field_along(direct)
         for rank in [rank for rank in sorted(ranks, reverse=True) if trip.may_overtake(rank)][:3]:
             reserved = self._reserve(direct[0], rank - 1, others, shared)
             better = Search(self._roadmap, field, reserved, speed).fastest(stays, found.cost - _GAIN)
@@ -286,7 +298,7 @@ class PrioritisedPlanner:
                 paths.add_path(other.robot, _first(wanted, HORIZON, speed), True, radius)
                 if math.dist(plan.target, trip.target) > radius:
                     ends.append(Disc(other.robot, plan.target[0], plan.target[1], other.apart, math.inf))
-        field = self._field_to((direct[-1][1], direct[-1][2]), x, y)
+        field = self._field_along(direct)
         course = Search(self._roadmap, field, bodies, speed).refuge(paths, ends) if now < escape.until else None
         if course is None or _is_at(direct[0], course[-1][1:], 0.1):
             return False
