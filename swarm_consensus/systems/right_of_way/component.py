@@ -1,7 +1,8 @@
 """Right of way on one robot, for every behaviour.
 
 A robot that travels to a goal of its own, or to a dock, always announces its trajectory. Any other robot follows its
-behaviour and stays silent until robots block it or it is in an announced path. No robot waits for a reply.
+behaviour and stays silent until robots block it or it is in an announced path. No robot waits for a reply. A robot that
+a user's program drives announces that program's plan (`handover`).
 
 This changes only the preferred velocity, so no guarantee depends on it.
 """
@@ -24,10 +25,12 @@ from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.right_of_way.handover import Handover
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
+from swarm_consensus.systems.right_of_way.trajectory import Trajectory, timed
 from swarm_consensus.systems.right_of_way.trip import MOVED, THERE, Trip
 
 EVERY: Final = 0.5  # s between decisions
@@ -37,6 +40,7 @@ STALLED: Final = 3.0  # s without progress after which a robot avoids those that
 STUCK: Final = 8.0  # s without progress after which it gives up its priority
 ANNOUNCED: Final = 3.0  # m of progress for which a robot without a goal of its own announces its path, once blocked
 AHEAD: Final = 3.0  # m, how far the preferred velocity is extrapolated if the behaviour's target is unknown
+_LONGEST: Final = 3600.0  # s, the longest trip as far as priorities go
 _LEAD: Final = 0.3  # s by which the point that the robot steers for leads its course
 _SAME: Final = 0.02  # m, within which two targets are one
 _SLOW: Final = 0.05  # m/s, speed below which a robot is at rest
@@ -55,6 +59,10 @@ class RightOfWay(SystemComponent):
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance)
         self._trip: Trip | None = None
+        self._handover = Handover(config.period)
+        self._has_plan = False  # a user's program with a plan drove the robot at the last decision
+        self._plan_end = math.inf, math.inf  # m
+        self._yields_to = NOBODY  # the robot because of which that program does not have control
         self._preferred: PreferredVelocity | None = None  # the behaviour's, since the last decision
         self._steered = 0.0  # s, when there last was one
         self._progress = (0.0, math.inf, math.inf)  # when and where the robot last made progress
@@ -91,6 +99,8 @@ class RightOfWay(SystemComponent):
         """Follow the planned course or change altitude, if other robots make that necessary."""
         self._preferred = preferred
         planner = self._planner
+        if self._has_plan:
+            return self._share_control(situation, preferred)
         if planner.course is None and self._level is None:
             return replace(preferred, keeps_course=True) if self._keeps_course else preferred
         here, velocity = situation.position, preferred.velocity.copy()
@@ -109,6 +119,21 @@ class RightOfWay(SystemComponent):
             waits_for=planner.blocker if waits and planner.blocker != NOBODY else None,
         )
 
+    def _share_control(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Leave the robot to the user's program, or follow the planned course at that program's speed."""
+        handover, here, velocity = self._handover, situation.position, preferred.velocity.copy()
+        handover.note_command(math.hypot(velocity[0], velocity[1]))
+        if not handover.steers:
+            return preferred
+        course = self._planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), _LEAD)
+        velocity[:2] = saturate(np.array(course), handover.speed(situation.speed))
+        return PreferredVelocity(
+            saturate(velocity, situation.speed),
+            arrived=False,
+            keeps_course=self._keeps_course or math.hypot(*course) < _SLOW,
+            waits_for=None if self._yields_to == NOBODY else self._yields_to,
+        )
+
     def _decide(self, context: TickContext) -> MotionPlan | None:
         """Choose the course until the next decision, and return the plan to announce, if any."""
         now, preferred = context.tick / self._rate, self._preferred
@@ -116,25 +141,24 @@ class RightOfWay(SystemComponent):
         if self._planner.paths is not self._robot.planner.guidance:
             self._planner = PrioritisedPlanner(self._index, self._apart, self._robot.planner.guidance)
         self._level, self._keeps_course = None, False
-        if preferred is None:  # it is halted or docked, or follows a yield request
-            self._planner.clear()
-            self._progress = now, x, y
-            if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
-                self._steered = now
-            return MotionPlan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
+        route, had_plan = self._robot.components.route(), self._has_plan
+        self._has_plan = route is not None and len(route) > 1
+        if preferred is None or (had_plan and not self._has_plan):
+            return self._stand(context)
+        if route is not None and self._has_plan:
+            return self._follow_plan(context, route, preferred)
         self._steered = now
         situation = self._robot.situation(context)
         stalled = self._stalled(now, x, y, preferred)
         plans = self._plans(context.tick)
-        own = self._own_target(situation, preferred, plans)
+        own = self._own_target(situation, preferred, plans) if route is None else route[0]
         if own is None and not self._is_involved(context, stalled, preferred, plans):
             self._planner.clear()
             self._trip = None
             return None
         target = own if own is not None else self._inferred_target(situation, preferred)
         plan = self._travel(context, situation, target, own is not None, stalled, plans)
-        near = [limit.robot for limit in self._limits if limit.kind == "near"]
-        self._keeps_course = plan is not None and stalled < STALLED and all(robot in plans for robot in near)
+        self._keeps_course = plan is not None and self._is_coordinated(stalled, plans)
         if plan is None or plan.rank == PARKED:
             self._blocked_at = None
         returns = own is None and situation.goal is None and _is_idle(preferred) and self._is_displaced
@@ -144,6 +168,51 @@ class RightOfWay(SystemComponent):
             self._trip, self._keeps_course = None, False
             return None
         return plan
+
+    def _stand(self, context: TickContext) -> MotionPlan | None:
+        """Return the plan of a robot that right of way may not move: halted, docked, called away or driven by hand."""
+        now, (x, y, _) = context.tick / self._rate, context.here.numbers
+        self._planner.clear()
+        self._progress, self._handover.steers = (now, x, y), False
+        if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
+            self._steered = now
+        return MotionPlan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
+
+    def _is_coordinated(self, stalled: float, plans: dict[int, MotionPlan]) -> bool:
+        """Return whether the robot makes progress, and all robots that it touches announce plans."""
+        return stalled < STALLED and all(limit.robot in plans for limit in self._limits if limit.kind == "near")
+
+    def _follow_plan(self, context: TickContext, route: Array, preferred: PreferredVelocity) -> MotionPlan | None:
+        """Plan the trip along a user's plan, (k, 2) m, and decide who steers."""
+        planner, handover, now = self._planner, self._handover, context.tick / self._rate
+        stretch = handover.stretch(route, planner.paths, self._robot.clearance)
+        if stretch is None:
+            return self._stand(context)
+        x, y, z = context.here.numbers
+        speed = max(handover.speed(self._robot.situation(context).speed), _SLOW)
+        direct = timed([[x, y], *stretch.points], now, speed, math.inf)
+        trip, end, target = self._trip, (float(route[-1, 0]), float(route[-1, 1])), direct[-1][1:]
+        if trip is None or math.dist(end, self._plan_end) > MOVED:  # a new plan to the same place is the same trip
+            planner.clear()
+            length = float(np.linalg.norm(np.diff(route, axis=0), axis=1).sum())
+            trip = self._trip = Trip(self._index, self._rate, target, now + min(length / speed, _LONGEST))
+            self._tried = now
+        self._steered, self._plan_end, trip.target, trip.passes = now, end, target, not stretch.ends
+        stalled, plans = self._stalled(now, x, y, preferred), self._plans(context.tick)
+        self._defer_if_stuck(trip, direct, stalled, plans)
+        planner.keep_to(stretch.points, stretch.returns)
+        plan = planner.plan(trip, direct, speed, self._others(context, plans, z, stalled), displaces=False)
+        handover.decide(planner.course, direct, stretch.returns)
+        if planner.blocker != NOBODY or not handover.steers:
+            self._yields_to = planner.blocker
+        self._keeps_course = self._is_coordinated(stalled, plans)
+        return plan
+
+    def _defer_if_stuck(self, trip: Trip, direct: Trajectory, stalled: float, plans: dict[int, MotionPlan]) -> None:
+        now = direct[0][0]
+        if min(stalled, now - self._tried) > STUCK:
+            trip.defer(max([direct[-1][0], *[plan.trajectory[-1][0] for plan in plans.values()]]) + EVERY)
+            self._tried = now
 
     def _travel(
         self,
@@ -159,25 +228,26 @@ class RightOfWay(SystemComponent):
         x, y, z = context.here.numbers
         u, v = planner.paths.nearest_free_point(target).tolist()
         trip, stay = self._trip, self._robot.active_orders.task.stay
+        has_goal = self._robot.components.route() is not None  # from the user's program, which overrides a dock
         is_new = trip is None or math.dist(trip.target, (u, v)) > (MOVED if stay is None else THERE)
         if is_new and not planner.paths.leads(situation.position, np.array((u, v))):
             planner.clear()  # a multirotor crosses above the walls
             self._trip = None
             return None
-        direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation)
+        direct, docks = planner.direct(now, x, y, (u, v), speed), self._docks(situation) and not has_goal
         if trip is None or (is_new and (own or (trip.done and math.hypot(u - x, v - y) > AHEAD))):
             planner.clear()
             trip = self._trip = Trip(self._index, self._rate, (u, v), 0.0 if docks else direct[-1][0])
             self._tried = now
         trip.target, trip.passes = (u, v), not (own or trip.done) and math.hypot(u - x, v - y) > MOVED
         trip.update(now, x, y, math.inf if docks else stay or 0.0)
-        if min(stalled, now - self._tried) > STUCK:
-            trip.defer(max([direct[-1][0], *[plan.trajectory[-1][0] for plan in plans.values()]]) + EVERY)
-            self._tried = now
+        self._defer_if_stuck(trip, direct, stalled, plans)
         altitude = float(target[2]) if len(target) == 3 else z
         others = self._others(context, plans, altitude, stalled)
+        planner.keep_to(None, False)
+        self._plan_end = math.inf, math.inf
         plan = planner.plan(trip, direct, speed, others, displaces=stay is not None or docks)
-        if planner.course is not None and len(situation.position) == 3:
+        if planner.course is not None and len(situation.position) == 3 and not has_goal:
             self._level = self._free_level(context, altitude, planner.blocker, plans)
         if self._level is not None:
             planner.clear()

@@ -17,6 +17,7 @@ import numpy as np
 
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
+from swarm_consensus.systems.right_of_way.plan_field import PlanField
 from swarm_consensus.systems.right_of_way.reservations import NOBODY, Disc, Reservations
 from swarm_consensus.systems.right_of_way.roadmap import DistanceField, Roadmap, Vertex, roadmap_of
 from swarm_consensus.systems.right_of_way.search import Found, Search
@@ -66,6 +67,7 @@ class PrioritisedPlanner:
         self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
         self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
+        self._plan_field: PlanField | None = None  # replaces it while the robot follows a user's plan
         self._found: Found | None = None
         self._elastic = False  # it squeezes past an oncoming robot
         self._planned = -math.inf  # s, time of the last search
@@ -79,6 +81,10 @@ class PrioritisedPlanner:
         """Leave the robot to its behaviour."""
         self.course, self._found, self._escape, self.blocker, self._pinned = None, None, None, NOBODY, math.inf
 
+    def keep_to(self, points: list[list[float]] | None, returns: bool) -> None:
+        """Keep to a user's plan, with the arguments of `PlanField`; without `points`, to the shortest path."""
+        self._plan_field = None if points is None else PlanField(self._roadmap, points, returns)
+
     def direct(self, now: float, x: float, y: float, target: tuple[float, float], speed: float) -> Trajectory:
         """Return the whole trajectory along the shortest path."""
         if math.hypot(target[0] - x, target[1] - y) < THERE:
@@ -88,7 +94,8 @@ class PrioritisedPlanner:
     def plan(self, trip: Trip, direct: Trajectory, speed: float, others: list[Other], displaces: bool) -> MotionPlan:
         """Choose `course`, and return the plan to announce.
 
-        `direct` is the result of that method. A robot that `displaces` asks one that rests on its target to leave.
+        `direct` is the result of that method, or follows the user's plan. A robot that `displaces` asks one that rests
+        on its target to leave.
         """
         now, self._target = direct[0][0], trip.target
         left = (direct[-1][0] - now) * speed
@@ -103,7 +110,8 @@ class PrioritisedPlanner:
         # Hysteresis: a conflict must be real to leave the shortest path, and gone to return to it.
         tolerance = 0.0 if self.course is not None else MARGIN - 0.02 if trip.rank == PARKED else 0.5 * MARGIN
         self.blocker, disc = reserved.first_conflict(direct, stays, tolerance), reserved.first_disc(direct)
-        if self.blocker == NOBODY and (disc is None or _is_at(direct[0], trip.target)):
+        returns = self._plan_field is not None and self._plan_field.returns
+        if self.blocker == NOBODY and not returns and (disc is None or _is_at(direct[0], trip.target)):
             self.clear()
             if not _is_at(direct[0], trip.target):
                 trip.leave(now)
@@ -159,9 +167,11 @@ class PrioritisedPlanner:
 
     def _field_along(self, direct: Trajectory) -> DistanceField:
         """Return the distances to the end of the direct trajectory."""
+        if self._plan_field is not None:
+            return self._plan_field
         field, (_, x, y), (_, u, v) = self._field, direct[0], direct[-1]
         if field is None or math.hypot(field.goal.x - u, field.goal.y - v) > 0.05:
-            field = self._field = DistanceField(self._roadmap, u, v, Vertex(x, y))
+            field = self._field = DistanceField(self._roadmap, self._roadmap.attach(u, v), Vertex(x, y))
         return field
 
     def _reserve(
@@ -204,7 +214,7 @@ class PrioritisedPlanner:
         self._planned, self._elastic = reserved.now, False
         found = Search(roadmap, field, reserved, speed).fastest(stays)
         bound = min(math.inf if found is None else found.cost - _WORTH, 1.15 * alone + 1.0)
-        if bound > 1.05 * alone:  # two robots fit a corridor if both keep to its sides
+        if bound > 1.05 * alone and self._plan_field is None:  # two robots fit a corridor if both keep to its sides
             reserved.elastic = roadmap
             squeezed = Search(roadmap, field, reserved, speed).fastest(stays, bound)
             reserved.elastic = None
@@ -263,7 +273,7 @@ class PrioritisedPlanner:
             reserved = self._reserve((now, other.x, other.y), plan.rank, rest, None)
             reserved.add_trajectory(self._index, trajectory, stays, radius)
             end, x, y = plan.trajectory[-1]
-            field = DistanceField(self._roadmap, x, y, Vertex(other.x, other.y))
+            field = DistanceField(self._roadmap, self._roadmap.attach(x, y), Vertex(other.x, other.y))
             found = Search(self._roadmap, field, reserved, speed).fastest(plan.stays, end - now + saved)
             if found is None or not found.complete:
                 return False

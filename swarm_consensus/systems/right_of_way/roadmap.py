@@ -133,16 +133,35 @@ class DistanceField:
 
     This is Reverse Resumable A* (D. Silver, "Cooperative pathfinding", 2005): a search from the goal towards the
     position `towards`, which resumes whenever a query is about a vertex that it has not reached.
+
+    It also defines the graph on which trajectories to that goal are searched: here, the whole roadmap.
     """
 
-    def __init__(self, roadmap: Roadmap, x: float, y: float, towards: Vertex) -> None:
+    def __init__(self, roadmap: Roadmap, goal: Vertex, towards: Vertex) -> None:
         self._roadmap, self._towards = roadmap, towards
-        self.goal = roadmap.attach(x, y)
+        self.goal = goal
         self._known: dict[Vertex, float] = {self.goal: 0.0}
         self._closed: dict[Vertex, float] = {}
         self._next: dict[Vertex, Vertex] = {}
         self._open: list[tuple[float, int, Vertex]] = [(0.0, 0, self.goal)]
         self._pushed = 0
+
+    def origin(self, x: float, y: float) -> Vertex:
+        """Return the vertex at which a robot at (x, y) starts."""
+        return self._roadmap.attach(x, y)
+
+    def successors(self, vertex: Vertex) -> list[Vertex]:
+        """Return the vertices that a robot can move to."""
+        others = self._roadmap.neighbours(vertex)
+        return [*others, self.goal] if vertex in self._roadmap.neighbours(self.goal) else others
+
+    def toll(self, vertex: Vertex, other: Vertex, duration: float) -> float:
+        """Return the cost of an edge beyond its `duration`, s."""
+        return 0.0
+
+    def may_skip(self, x: float, y: float) -> bool:
+        """Return whether a shortcut may replace a waypoint."""
+        return True
 
     def distance(self, vertex: Vertex) -> float:
         """Return the length of the shortest path from a lattice vertex to the goal; infinite if there is none."""

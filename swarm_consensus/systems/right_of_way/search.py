@@ -65,7 +65,7 @@ class Search:
         self._states: dict[Vertex, list[_State]] = {}
         self._open: list[tuple[float, int, _State]] = []
         self._pushed = 0
-        self._start = roadmap.attach(reserved.x, reserved.y)
+        self._start = field.origin(reserved.x, reserved.y)
 
     def fastest(self, stays: bool, bound: float = math.inf) -> Found | None:
         """Return the cheapest trajectory to the goal; None if the robot has nowhere to go within the cost `bound`, s.
@@ -120,6 +120,7 @@ class Search:
                 last - first > _SKIPPED
                 or (a == c and b == d)  # a stop stays where it is
                 or (c == u and d == v)
+                or not self._field.may_skip(c, d)
                 or not self._roadmap.sees(x, y, u, v)
                 or reserved.first_disc(shortcut) is not None
                 or reserved.first_conflict(shortcut, False, _CUT) != NOBODY
@@ -143,7 +144,7 @@ class Search:
         if vertex is not self._start:
             return self._field.following(vertex)
         best, least = None, math.inf
-        for other in self._roadmap.neighbours(vertex):
+        for other in self._field.successors(vertex):
             length = vertex.distance(other) + self._field.distance(other)
             if length < least:
                 best, least = other, length
@@ -179,13 +180,11 @@ class Search:
         return found
 
     def _expand(self, state: _State, greed: float) -> None:
-        vertex, goal = state.vertex, self._field.goal
-        others = self._roadmap.neighbours(vertex)
-        if vertex in self._roadmap.neighbours(goal):
-            others = [*others, goal]
+        vertex, field = state.vertex, self._field
         discs = self._reserved.discs_near(vertex.x, vertex.y, self._roadmap.longest)
-        for other in others:
-            length, toll = vertex.distance(other), 0.0
+        for other in field.successors(vertex):
+            length = vertex.distance(other)
+            toll = field.toll(vertex, other, length / self._speed)
             for disc in discs:
                 if disc.meets(vertex.x, vertex.y, other.x, other.y):
                     toll += disc.toll * (length + 1e-3)

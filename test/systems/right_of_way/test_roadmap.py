@@ -20,7 +20,7 @@ FENCE = np.array([[-4.0, -4.0], [4.0, -4.0], [4.0, 4.0], [-4.0, 4.0]])
 
 def _length(roadmap: Roadmap, start: tuple[float, float], goal: tuple[float, float]) -> float:
     vertex = roadmap.attach(*start)
-    field = DistanceField(roadmap, *goal, vertex)
+    field = DistanceField(roadmap, roadmap.attach(*goal), vertex)
     return min(vertex.distance(other) + field.distance(other) for other in roadmap.neighbours(vertex))
 
 
@@ -63,7 +63,7 @@ def test_vertex_without_a_path_does_not_flood_a_large_site(monkeypatch: pytest.M
 
 def test_following_leads_to_the_goal() -> None:
     roadmap = Roadmap(shapely.box(0.0, 0.0, 5.0, 5.0), CELL)
-    field = DistanceField(roadmap, 4.0, 4.0, Vertex(1.0, 1.0))
+    field = DistanceField(roadmap, roadmap.attach(4.0, 4.0), Vertex(1.0, 1.0))
     vertex = first = roadmap.neighbours(roadmap.attach(1.0, 1.0))[0]
     length = 0.0
     while (following := field.following(vertex)) is not None:

@@ -28,7 +28,7 @@ def _search(roadmap: Roadmap, start: tuple, goal: tuple, others: list[Trajectory
     reserved = Reservations(0.0, *start)
     for robot, trajectory in enumerate(others):
         reserved.add_trajectory(robot, trajectory, stays, RESERVED)
-    return Search(roadmap, DistanceField(roadmap, *goal, Vertex(*start)), reserved, SPEED).fastest(True)
+    return Search(roadmap, DistanceField(roadmap, roadmap.attach(*goal), Vertex(*start)), reserved, SPEED).fastest(True)
 
 
 def _nearest(one: Trajectory, other: Trajectory) -> float:
