@@ -9,7 +9,7 @@ const LOW = 0.15; // state of charge below which a warning is shown
 // Values of `LifeState` and `Reason` in robot/states.py.
 const ALARM_STATES = ["pilot", "failsafe"], ALARM_REASONS = ["low_battery", "gnss"];
 const PARKED = ["ready", "landed"], UNREADY = ["booting", "preflight"];
-const MISSION_REASONS = ["arrived", "waiting"];
+const MISSION_REASONS = ["arrived", "waiting", "no_input"];
 const ROUTINE_REASONS = ["", "ordered_down", "disarmed", "vehicle"]; // expected during take-off, return and landing
 const get = (id) => document.getElementById(id);
 const make = (name, text, kind) => {
