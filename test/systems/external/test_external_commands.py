@@ -83,7 +83,7 @@ def test_joystick_cannot_ram_a_robot_on_a_mission(behaviour):
 
 
 def test_link_holds_a_robot_that_is_driven_away():
-    scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 10, radio={"range_m": 5, "loss": 0.3})
+    scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 14, radio={"range_m": 5, "loss": 0.3})
     verdict, (robot, *_) = drive(scenario, first(lambda _: twist(1.0)))
     assert verdict.held
     assert (robot.statuses[-1].reason, robot.statuses[-1].detail) == (Reason.BLOCKED, "link r_2")

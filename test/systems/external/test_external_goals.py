@@ -96,7 +96,7 @@ def test_command_interrupts_a_goal_which_then_continues():
 
 
 def test_goal_beyond_the_reach_of_a_link_is_aborted_with_the_reason():
-    scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 14, radio={"range_m": 5}, external={"blocked_s": 5})
+    scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 22, radio={"range_m": 5}, external={"blocked_s": 5})
     robot, progress = sending({1: ExternalInput(goal=Goal(10, 0))}, scenario)
     assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress for 5 s: blocked by link r_2")
     assert robot.statuses[-1].reason is Reason.NO_INPUT
