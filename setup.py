@@ -78,6 +78,7 @@ COMPILED = (
     "robot/vehicle_monitor.py",
     "robot/yield_requests.py",
     "simulation/measuring.py",
+    "systems/right_of_way/plan_field.py",
     "systems/right_of_way/priorities.py",
     "systems/right_of_way/reservations.py",
     "systems/right_of_way/roadmap.py",

@@ -83,7 +83,7 @@ class ExternalControl(SystemComponent):
     def _take(self, received: ExternalInput, context: TickContext) -> None:
         if received.path is not None:
             path = np.asarray(received.path, dtype=float)
-            self._plan = UserPlan(path) if len(path) and np.abs(path).max() <= LARGEST else None
+            self._plan = UserPlan(path, self._plan) if len(path) and np.abs(path).max() <= LARGEST else None
         if received.cancel:
             self._end_trip(GoalState.CANCELED)
         if received.goal is not None:
