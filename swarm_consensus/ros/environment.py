@@ -1,14 +1,20 @@
-"""Environment variables for DDS: domain ID, network interfaces and discovery settings."""
+"""Environment variables for the middleware: domain ID, network interfaces and discovery settings.
+
+Everything that is specific to one middleware is in this module and the XML profiles beside it. Where a setting cannot
+be applied, `multicast_warning` and `simulation_warning` say so.
+"""
 
 from __future__ import annotations
 
 import os
+import re
 import socket
 import sys
 from collections.abc import Iterator, Mapping, MutableMapping
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
+from tempfile import NamedTemporaryFile
 
 from swarm_consensus.errors import SwarmError
 
@@ -17,6 +23,11 @@ AIR = Path(__file__).with_name("air.xml")
 _RANGE = "ROS_AUTOMATIC_DISCOVERY_RANGE"
 _PROFILES = ("FASTRTPS_DEFAULT_PROFILES_FILE", "FASTDDS_DEFAULT_PROFILES_FILE")  # up to Jazzy; from Kilted
 _UNICAST = ("ROS_STATIC_PEERS", "ROS_DISCOVERY_SERVER")
+# rmw_cyclonedds allows 33 processes on a machine by default; a domain has ports for 120.
+_CYCLONE_LOCAL = {
+    "CYCLONEDDS_URI": "<Discovery><MaxAutoParticipantIndex>119</MaxAutoParticipantIndex>"
+    '<Peers><Peer address="localhost"/></Peers></Discovery>'
+}
 _LIBRARY, _FIXED_IN = "libfastdds.so.", (3, 2, 3)
 _KILTED = 9  # rclpy's major version in Kilted
 _LAST_DOMAIN = 101  # higher domains overlap Linux's ephemeral port range
@@ -35,30 +46,53 @@ def _is_new() -> bool:
 PROFILE = Path(__file__).with_name("discovery.xml" if _is_new() else "discovery_jazzy.xml")
 
 
+def middleware(environ: Mapping[str, str] = os.environ) -> str:
+    """Return the name of the middleware in use, such as ``rmw_fastrtps_cpp``, if ROS is installed.
+
+    The default depends on what is installed, so without ``RMW_IMPLEMENTATION`` only rclpy knows it.
+    """
+    if environ.get("RMW_IMPLEMENTATION"):
+        return environ["RMW_IMPLEMENTATION"]
+    try:
+        from rclpy.utilities import get_rmw_implementation_identifier  # noqa: PLC0415 - ROS is optional
+    except ImportError:
+        return "rmw_fastrtps_cpp"  # as the wheels would install
+    return str(get_rmw_implementation_identifier())
+
+
 @contextmanager
-def local_domain(environ: MutableMapping[str, str] = os.environ) -> Iterator[int]:
+def local_domain(environ: MutableMapping[str, str] = os.environ, inputs: bool = False) -> Iterator[int]:
     """Set up the environment for a swarm on this machine within a ``with`` block, and yield the domain ID.
 
     Variables that the user has set are kept; as in ROS, an empty one counts as unset. The defaults are an unused
     domain, so that concurrent runs are isolated, and the transport in discovery.xml, which sends nothing off this
-    machine.
+    machine. Set `inputs` if the user's programs publish to the robots, which that profile otherwise prevents.
 
     Raises `SwarmError` if all domains are in use or the user's domain ID is invalid.
     """
     defaults = _transport(environ)
-    claim = None
-    chosen = environ.get("ROS_DOMAIN_ID")
-    if chosen:
-        domain = _domain(chosen)
-    else:
-        domain, claim = _claim_domain()
-        defaults["ROS_DOMAIN_ID"] = str(domain)
-    try:
+    with ExitStack() as held:
+        chosen = environ.get("ROS_DOMAIN_ID")
+        if chosen:
+            domain = _domain(chosen)
+        else:
+            domain, claim = _claim_domain()
+            held.enter_context(claim)
+            defaults["ROS_DOMAIN_ID"] = str(domain)
+        if inputs and profile_variable() in defaults:
+            defaults[profile_variable()] = held.enter_context(_with_usual_readers(PROFILE))
         with _defaults(environ, defaults):
             yield domain
-    finally:
-        if claim is not None:
-            claim.close()
+
+
+@contextmanager
+def _with_usual_readers(profile: Path) -> Iterator[str]:
+    """Yield the path of a temporary copy of a profile, with readers that match a writer with default settings."""
+    text = profile.read_text(encoding="utf-8")
+    with NamedTemporaryFile("w", encoding="utf-8", prefix="swarm_consensus_", suffix=".xml") as copy:
+        copy.write(re.sub(r'<data_reader profile_name="quiet_reader".*?</data_reader>', "", text, flags=re.DOTALL))
+        copy.flush()
+        yield copy.name
 
 
 @contextmanager
@@ -71,8 +105,9 @@ def client_environment(environ: MutableMapping[str, str] = os.environ) -> Iterat
         _domain(environ["ROS_DOMAIN_ID"])
     reach = environ.get(_RANGE)
     stays = reach == "LOCALHOST" or environ.get("ROS_LOCALHOST_ONLY") == "1"
-    joins = _reads_profiles(environ) and reach != "OFF"
-    with _defaults(environ, {profile_variable(): str(LOCAL_VISITOR if stays else VISITOR)} if joins else {}):
+    profile = {profile_variable(): str(LOCAL_VISITOR if stays else VISITOR)}
+    settings = profile if _reads_profiles(environ) else _cyclone(environ)
+    with _defaults(environ, {} if reach == "OFF" else settings):
         yield
 
 
@@ -80,12 +115,43 @@ def client_environment(environ: MutableMapping[str, str] = os.environ) -> Iterat
 def robot_environment(environ: MutableMapping[str, str] = os.environ) -> Iterator[None]:
     """Set up the environment for a robot node, so that each frame is sent as one multicast datagram.
 
-    Nothing changes if the user has a profile, or has set static peers or a discovery server, which implies a network
-    without multicast. Nor does it with a Fast DDS version that would multicast one copy per subscriber.
+    Nothing changes in the cases that `multicast_warning` reports.
     """
-    shared = _reads_profiles(environ) and not any(map(environ.get, _UNICAST)) and sends_once(environ)
-    with _defaults(environ, {profile_variable(): str(AIR)} if shared else {}):
+    with _defaults(environ, {} if multicast_warning(environ) else {profile_variable(): str(AIR)}):
         yield
+
+
+def multicast_warning(environ: Mapping[str, str] = os.environ) -> str:
+    """Return why a robot node does not configure one multicast datagram per frame, and the repair, or '' if it does."""
+    name = middleware(environ)
+    own = [variable for variable in _PROFILES if environ.get(variable) not in (None, "", str(AIR))]
+    peers = [variable for variable in _UNICAST if environ.get(variable)]
+    if "zenoh" in name:
+        why = f"{name} sends through routers; run one on each robot, or its failure cuts off all of them"
+    elif "cyclonedds" in name:
+        why = f"{name} multicasts only if General/AllowMulticast in CYCLONEDDS_URI permits it; on Wi-Fi set it to true"
+    elif "fastrtps" not in name:
+        why = f"configure multicast for /swarm/air in {name}, if it has such a setting"
+    elif peers:
+        why = f"{peers[0]} is set, which implies a network without multicast"
+    elif own:
+        why = f"{own[0]} is set; add the reader of {AIR} to that profile"
+    elif not sends_once(environ):
+        why = "the installed Fast DDS is not known to be 3.2.3 or later; update it"
+    else:
+        return ""
+    return f"each frame may be sent once per subscriber, which limits the size of the swarm: {why}"
+
+
+def simulation_warning(environ: Mapping[str, str] = os.environ) -> str:
+    """Return a warning if `local_domain` cannot set up discovery and isolation for the middleware in use, or ''."""
+    name = middleware(environ)
+    if "zenoh" not in name:
+        return ""
+    return (
+        f"{name} needs a running router (ros2 run rmw_zenoh_cpp rmw_zenohd), and ignores {_RANGE}:"
+        " the simulated robots reach every machine that the router reaches, so choose an unused ROS_DOMAIN_ID"
+    )
 
 
 def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
@@ -96,7 +162,8 @@ def sends_once(environ: Mapping[str, str] = os.environ) -> bool:
     if not _is_new():
         return True
     prefixes = [*filter(None, environ.get("AMENT_PREFIX_PATH", "").split(os.pathsep)), sys.prefix]
-    names = [path.name for prefix in prefixes for path in Path(prefix, "lib").glob(f"{_LIBRARY}*.*.*")]
+    patterns = (f"lib/{_LIBRARY}*.*.*", f"lib/*-linux-gnu/{_LIBRARY}*.*.*")
+    names = [path.name for prefix in prefixes for each in patterns for path in Path(prefix).glob(each)]
     found = [tuple(map(int, name.removeprefix(_LIBRARY).split("."))) for name in names]
     return bool(found) and min(found) >= _FIXED_IN
 
@@ -118,15 +185,19 @@ def _defaults(environ: MutableMapping[str, str], values: Mapping[str, str]) -> I
 def _transport(environ: Mapping[str, str]) -> dict[str, str]:
     """Return our profile, if it will be read, and a discovery range that stays on this machine in either case."""
     if not _reads_profiles(environ):
-        return {_RANGE: "LOCALHOST"}
+        return {_RANGE: "LOCALHOST", **_cyclone(environ)}
     # LOCALHOST would replace the profile's transport; SYSTEM_DEFAULT leaves it to the profile.
     return {_RANGE: "SYSTEM_DEFAULT", profile_variable(): str(PROFILE)}
 
 
+def _cyclone(environ: Mapping[str, str]) -> dict[str, str]:
+    """Return the settings with which Cyclone DDS finds all local processes; none for another middleware."""
+    return _CYCLONE_LOCAL if "cyclonedds" in middleware(environ) else {}
+
+
 def _reads_profiles(environ: Mapping[str, str]) -> bool:
     """Return whether our profile will be read: the middleware is Fast DDS, and the user has set no profile."""
-    fast_dds = "fastrtps" in (environ.get("RMW_IMPLEMENTATION") or "rmw_fastrtps_cpp")
-    return fast_dds and not any(environ.get(name) for name in _PROFILES)
+    return "fastrtps" in middleware(environ) and not any(environ.get(name) for name in _PROFILES)
 
 
 def profile_variable() -> str:

@@ -20,9 +20,10 @@ WORLD_FRAME = "map"  # ENU, common to all robots
 WORLDS = (WORLD_FRAME, "world")  # accepted names of the world frame
 _SECOND = 1_000_000_000  # ns
 _OWN = b"\0\1\0\0" if sys.byteorder == "little" else b"\0\0\0\0"  # CDR header that rclpy writes on this machine
+_ENCODING = _OWN[:2]  # the other two bytes are options, in which a sender may count the padding at the end
 _HEAD = len(_OWN)  # alignment is relative to the end of the header
 _STAMP, _SIZE = Struct("=iI"), Struct("=I")
-_ARRAY = Struct("=4sIII")  # header; dimension count and data offset, both 0; data length
+_ARRAY = Struct("=2s2xIII")  # header; dimension count and data offset, both 0; data length
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,8 +62,7 @@ def write_numbers(head: bytes, numbers: Iterable[float], layout: Layout) -> byte
 def read_numbers(data: bytes, layout: Layout) -> tuple[int, tuple[float, ...]]:
     """Return a message's stamp in ns and its numbers. Invalid data gives -1 and NaNs."""
     try:
-        if data[:_HEAD] != _OWN:  # another byte order or CDR version
-            data = serialize_message(deserialize_message(data, layout.kind))
+        data = _native(data, layout.kind)
         seconds, nanoseconds = _STAMP.unpack_from(data, _HEAD)
         end = _HEAD + _STAMP.size
         for _ in range(layout.texts):
@@ -73,9 +73,19 @@ def read_numbers(data: bytes, layout: Layout) -> tuple[int, tuple[float, ...]]:
         return -1, layout.numbers.unpack(b"\xff" * layout.numbers.size)  # all bits set: nan
 
 
-def first_text(data: bytes) -> str:
+def _native(data: bytes, kind: type) -> bytes:
+    """Return a message in this machine's byte order and CDR version. Raises `RuntimeError` if it cannot be read."""
+    if data.startswith(_ENCODING) or len(data) < _HEAD:  # rmw_cyclonedds reads past the end of an incomplete header
+        return data
+    converted: bytes = serialize_message(deserialize_message(data, kind))
+    return converted
+
+
+def first_text(data: bytes, layout: Layout = ODOMETRY) -> str:
     """Return the first string after a message's stamp, which is its `frame_id`, or '' if there is none."""
-    if data[:_HEAD] != _OWN:
+    try:
+        data = _native(data, layout.kind)
+    except RuntimeError:
         return ""
     start = _HEAD + _STAMP.size + _SIZE.size
     size = int.from_bytes(data[start - _SIZE.size : start], sys.byteorder)
@@ -84,16 +94,15 @@ def first_text(data: bytes) -> str:
 
 def frame_to_ros(frame: bytes) -> bytes:
     """Serialise a frame or bundle as a std_msgs/UInt8MultiArray with an empty layout."""
-    return _ARRAY.pack(_OWN, 0, 0, len(frame)) + frame
+    return _ARRAY.pack(_ENCODING, 0, 0, len(frame)) + frame
 
 
 def frame_from_ros(data: bytes) -> bytes:
     """Return the payload of a serialised std_msgs/UInt8MultiArray, or b'' if the data is invalid."""
     try:
         own, dimensions, _, size = _ARRAY.unpack_from(data)
-        if own == _OWN and not dimensions:
+        if own == _ENCODING and not dimensions:
             return data[_ARRAY.size : _ARRAY.size + size]
-        frame: bytes = deserialize_message(data, UInt8MultiArray).data.tobytes()
-        return frame
+        return bytes(deserialize_message(data, UInt8MultiArray).data)
     except (error, RuntimeError):
         return b""

@@ -11,7 +11,14 @@ from contextlib import ExitStack
 
 import pytest
 
-from swarm_consensus.ros.environment import LOCAL_VISITOR, VISITOR, local_domain, profile_variable
+from swarm_consensus.ros.environment import (
+    LOCAL_VISITOR,
+    VISITOR,
+    client_environment,
+    local_domain,
+    middleware,
+    profile_variable,
+)
 
 PATIENCE_S = 30.0  # of wall time, for what takes a second or two
 ROBOT = """
@@ -36,6 +43,24 @@ assert client.wait_for_service(timeout_sec={PATIENCE_S}), "no such service"
 future = client.call_async(Trigger.Request())
 rclpy.spin_until_future_complete(node, future, timeout_sec={PATIENCE_S})
 print(future.result().success)
+"""
+JOYSTICK = """
+import rclpy
+from geometry_msgs.msg import Twist
+rclpy.init(signal_handler_options=rclpy.SignalHandlerOptions.NO)
+node = rclpy.create_node("joystick")
+commands = node.create_publisher(Twist, "/rover_1/cmd_vel_in", 1)
+node.create_timer(0.1, lambda: commands.publish(Twist()))
+rclpy.spin(node)
+"""
+DRIVEN = f"""
+import rclpy
+from geometry_msgs.msg import Twist
+rclpy.init()
+node, heard = rclpy.create_node("robot"), rclpy.Future()
+node.create_subscription(Twist, "/rover_1/cmd_vel_in", heard.set_result, 1)
+rclpy.spin_until_future_complete(node, heard, timeout_sec={PATIENCE_S})
+print(heard.done())
 """
 
 
@@ -62,6 +87,7 @@ def places(domain: int, count: int) -> ExitStack:
     return taken
 
 
+@pytest.mark.skipif("fastrtps" not in middleware(), reason="the profiles are for Fast DDS")
 @pytest.mark.parametrize(
     ("reach", "profile", "robots"),
     [("SUBNET", "", 0), ("SUBNET", str(VISITOR), 60), ("LOCALHOST", str(LOCAL_VISITOR), 60)],
@@ -76,3 +102,28 @@ def test_any_client_can_halt_a_robot(robot: int, reach: str, profile: str, robot
             [sys.executable, "-c", CALLER], env=environment, capture_output=True, text=True, check=False
         )
     assert called.stdout == "True\n", called.stderr
+
+
+def test_our_client_finds_a_robot_among_many_with_any_dds(robot: int) -> None:
+    environment = {
+        name: value for name, value in os.environ.items() if name not in (profile_variable(), "CYCLONEDDS_URI")
+    }
+    environment["ROS_AUTOMATIC_DISCOVERY_RANGE"] = "LOCALHOST"
+    with places(robot, 60), client_environment(environment):
+        called = subprocess.run(
+            [sys.executable, "-c", CALLER], env=environment, capture_output=True, text=True, check=False
+        )
+    assert called.stdout == "True\n", called.stderr
+
+
+@pytest.mark.slow
+def test_publisher_with_default_settings_reaches_a_robot_that_takes_inputs() -> None:
+    with local_domain(inputs=True) as domain:
+        environment = {name: value for name, value in os.environ.items() if name != profile_variable()}
+        environment |= {"ROS_DOMAIN_ID": str(domain), "ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
+        with subprocess.Popen([sys.executable, "-c", JOYSTICK], env=environment) as joystick:
+            try:
+                heard = subprocess.run([sys.executable, "-c", DRIVEN], capture_output=True, text=True, check=False)
+            finally:
+                joystick.terminate()
+    assert heard.stdout == "True\n", heard.stderr

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from swarm_consensus.network.frame import ROOM, SEAL
-from swarm_consensus.ros.environment import AIR, PROFILE, local_domain, profile_variable, sends_once
+from swarm_consensus.ros.environment import AIR, PROFILE, local_domain, middleware, profile_variable, sends_once
 
 LISTENERS, FRAMES = 3, 20
 PATIENCE_S = 60.0
@@ -50,6 +50,8 @@ for size in sys.stdin:
 @pytest.mark.parametrize(("profile", "copies"), [(AIR, 1), (PROFILE, LISTENERS)])
 def test_frame_is_one_datagram_for_all_subscribers(profile: Path, copies: int) -> None:
     """The second profile, for simulated swarms, shows Fast DDS's default behaviour."""
+    if "fastrtps" not in middleware():
+        pytest.skip("the profiles are for Fast DDS")
     if profile is AIR and not sends_once():
         pytest.skip("this Fast DDS sends a copy for each listener also to a multicast address")
     try:

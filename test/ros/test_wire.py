@@ -14,9 +14,11 @@ from nav_msgs.msg import Odometry
 from rclpy.serialization import deserialize_message, serialize_message
 from std_msgs.msg import MultiArrayDimension, UInt8MultiArray
 
+from swarm_consensus.ros import wire
 from swarm_consensus.ros.wire import (
     ODOMETRY,
     TWIST,
+    first_text,
     frame_from_ros,
     frame_to_ros,
     pack_stamp,
@@ -74,6 +76,28 @@ def test_the_other_byte_order_is_read_too() -> None:
     # CDR, big-endian: 1 s and 2 ns, an empty text of one zero byte, then six numbers at the next multiple of eight
     data = b"\0\0\0\0" + struct.pack(">iII4x6d", 1, 2, 1, *range(6))
     assert read_numbers(data, TWIST) == (1_000_000_002, (0.0, 1.0, 2.0, 3.0, 4.0, 5.0))
+
+
+def test_frame_id_is_read_in_the_other_byte_order() -> None:
+    """An empty frame ID would count as the world frame."""
+    data = b"\0\0\0\0" + struct.pack(">iII5s7x6d", 1, 2, 5, b"odom", *range(6))
+    assert first_text(data, TWIST) == "odom"
+
+
+def test_header_options_do_not_change_what_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    """DDS-XTypes lets a sender pad to four bytes, and count the padding in the last two bits of the header."""
+    monkeypatch.delattr(wire, "deserialize_message")  # nor do they need the slow path
+    assert frame_from_ros(b"\0\1\0\3" + frame_to_ros(b"frame")[4:] + bytes(3)) == b"frame"
+    data = b"\0\1\0\3" + write_numbers(pack_stamp(7) + pack_texts("odom"), range(6), TWIST)[4:]
+    assert (first_text(data, TWIST), read_numbers(data, TWIST)[0]) == ("odom", 7)
+
+
+@pytest.mark.parametrize("size", range(4))
+def test_incomplete_header_never_reaches_the_middleware(monkeypatch: pytest.MonkeyPatch, size: int) -> None:
+    """rmw_cyclonedds 2.2.2 reads beyond such a buffer, and returns what it finds there as a message."""
+    monkeypatch.delattr(wire, "deserialize_message")
+    data = b"\0\0\0"[:size]
+    assert (read_numbers(data, TWIST)[0], first_text(data, TWIST), frame_from_ros(data)) == (-1, "", b"")
 
 
 @pytest.mark.parametrize("size", [0, 1, 3, 4, 15, 40, -1])

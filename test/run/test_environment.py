@@ -21,9 +21,11 @@ from swarm_consensus.ros.environment import (
     VISITOR,
     client_environment,
     local_domain,
+    multicast_warning,
     profile_variable,
     robot_environment,
     sends_once,
+    simulation_warning,
 )
 from swarm_consensus.ros.processes import single_instance
 
@@ -77,6 +79,44 @@ def test_other_middleware_is_limited_to_localhost_without_our_profile() -> None:
         assert PROFILES not in environ
 
 
+def test_default_middleware_is_not_assumed_to_be_fast_dds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """With SYSTEM_DEFAULT and no profile, Cyclone DDS would announce the simulated robots to the whole network."""
+    utilities = pytest.importorskip("rclpy.utilities")
+    monkeypatch.setattr(utilities, "get_rmw_implementation_identifier", lambda: "rmw_cyclonedds_cpp")
+    environ: dict[str, str] = {}
+    with local_domain(environ):
+        assert environ[RANGE] == "LOCALHOST"
+        assert PROFILES not in environ
+
+
+@pytest.mark.parametrize("enter", [local_domain, client_environment])
+def test_cyclone_may_use_all_ports_of_a_domain_unless_the_user_configures_it(enter: Any) -> None:
+    for mine, used in (("", "<MaxAutoParticipantIndex>119<"), ("/mine.xml", "/mine.xml")):
+        environ = {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp", "CYCLONEDDS_URI": mine}
+        with enter(environ):
+            assert used in environ["CYCLONEDDS_URI"]
+
+
+@pytest.mark.parametrize(
+    ("environ", "cause"),
+    [
+        ({"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, "AllowMulticast"),
+        ({"RMW_IMPLEMENTATION": "rmw_zenoh_cpp"}, "routers"),
+        ({"RMW_IMPLEMENTATION": "rmw_connextdds"}, "rmw_connextdds"),
+        ({"RMW_IMPLEMENTATION": "rmw_fastrtps_cpp", PROFILES: "/mine.xml"}, "air.xml"),
+        ({"RMW_IMPLEMENTATION": "rmw_fastrtps_cpp", "ROS_STATIC_PEERS": "10.0.0.2"}, "ROS_STATIC_PEERS"),
+    ],
+)
+def test_robot_is_told_why_its_frames_are_not_multicast(environ: dict[str, str], cause: str) -> None:
+    with robot_environment(environ):
+        assert cause in multicast_warning(environ)
+
+
+def test_simulation_over_zenoh_warns_that_it_is_not_isolated() -> None:
+    assert RANGE in simulation_warning({"RMW_IMPLEMENTATION": "rmw_zenoh_cpp"})
+    assert simulation_warning({"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}) == ""
+
+
 def test_empty_variable_counts_as_unset_and_is_restored() -> None:
     empty = {"ROS_DOMAIN_ID": "", PROFILES: "", "RMW_IMPLEMENTATION": ""}
     environ = dict(empty)
@@ -91,7 +131,7 @@ def test_client_uses_the_users_domain_and_our_profile_unless_one_is_set() -> Non
     with client_environment(environ):
         assert environ == {"ROS_DOMAIN_ID": "42", PROFILES: str(VISITOR)}
     assert environ == {"ROS_DOMAIN_ID": "42"}
-    for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}):
+    for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_zenoh_cpp"}):
         environ = dict(mine)
         with client_environment(environ):
             assert environ == mine
@@ -115,6 +155,7 @@ def test_a_robot_sends_one_datagram_for_all_unless_the_user_has_a_profile() -> N
     environ: dict[str, str] = {}
     with robot_environment(environ):
         assert environ == {PROFILES: str(AIR)}
+        assert multicast_warning(environ) == ""
     assert environ == {}
     peers = {"ROS_STATIC_PEERS": "10.0.0.2"}  # as on a network without multicast
     for mine in ({PROFILES: "/mine.xml"}, {"RMW_IMPLEMENTATION": "rmw_cyclonedds_cpp"}, peers):

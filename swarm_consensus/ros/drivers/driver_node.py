@@ -101,7 +101,7 @@ class DriverNode(Node):
         raise NotImplementedError
 
     def _on_command(self, data: bytes) -> None:
-        if first_text(data) in WORLDS:
+        if first_text(data, TWIST) in WORLDS:
             words = "cmd_vel is east, north, up, but this driver expects forward, left, up: unset cmd_vel_frame"
             self.get_logger().error(words, throttle_duration_sec=5.0)
             return

@@ -66,7 +66,6 @@ PARAMETERS = {
     "mtu": (int, "MTU of the network that carries frames, bytes"),
     "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
 }
-TYPES = PARAMETERS
 
 
 def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameters:

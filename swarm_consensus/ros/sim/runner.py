@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import importlib.util
 import logging
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.installed import outdated_rclpy
-from swarm_consensus.ros.environment import local_domain
+from swarm_consensus.ros.environment import local_domain, middleware, simulation_warning
 from swarm_consensus.run.options import Pace, Processes
 
 if TYPE_CHECKING:
@@ -80,7 +81,14 @@ def run_dds(
     from swarm_consensus.run.disks import Disks  # noqa: PLC0415
     from swarm_consensus.scenario.systems import brings_code  # noqa: PLC0415
 
-    with local_domain() as domain:
+    scenario = simulation.scenario
+    takes_inputs = (
+        bool(scenario.external.robots or scenario.external.takeover) or scenario.mission.behaviour == "external"
+    )
+    with local_domain(inputs=takes_inputs) as domain:
+        _LOG.info("the middleware is %s", middleware())
+        if warning := simulation_warning():
+            sys.stderr.write(f"warning: {warning}\n")
         _LOG.info("ROS_DOMAIN_ID is %d: set the same value for commands such as 'swarm log ROBOT --live'", domain)
         try:
             from swarm_consensus.ros.executor import session  # noqa: PLC0415
@@ -97,7 +105,7 @@ def run_dds(
                 return host(
                     simulation, lambda loop: Composed(simulation, loop, robots_pace, make), pace, parameters=used
                 )
-            ours = not brings_code(simulation.scenario)
+            ours = not brings_code(scenario)
             return host(simulation, lambda _: Children(world_file, names, robots_pace, ours), pace, parameters=used)
 
 
