@@ -25,6 +25,7 @@ from rosgraph_msgs.msg import Clock
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import EventLoop, run_main, session
+from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
@@ -34,6 +35,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 
 NAME = "gazebo_bridge"
+PARAMETERS = {"scenario": (str, "World file, for the names of the robots")}
 
 
 class GazeboBridge(Node):
@@ -73,7 +75,7 @@ def _stamp(nanoseconds: int) -> Time:
 def run(arguments: list[str]) -> None:
     """Run the node until a signal arrives."""
     with session(arguments):
-        given, _ = read_parameters(arguments, NAME, {"scenario": str})
+        given, _ = read_parameters(arguments, NAME, PARAMETERS)
         if not given.get("scenario"):
             raise SwarmError("parameter scenario is missing")
         robots = [robot.name for robot in place(load(given["scenario"]), np.random.default_rng(0))]
@@ -82,7 +84,9 @@ def run(arguments: list[str]) -> None:
         except OSError as error:
             raise SwarmError(str(error)) from error
         with closing(EventLoop()) as loop, closing(gazebo):
-            loop.add(GazeboBridge(gazebo, robots))
+            node = GazeboBridge(gazebo, robots)
+            offer_parameters(node, PARAMETERS, given)
+            loop.add(node)
             loop.run()
 
 
