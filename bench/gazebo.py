@@ -1,8 +1,14 @@
-"""Ground robots pass a door in Gazebo, with localisation error; judged by Gazebo's true poses and contacts.
+"""Ground robots in Gazebo, on missions and driven by a user's program; judged by Gazebo's true poses and contacts.
 
-Gazebo and the robots' agents run in lockstep, without ROS. It needs Gazebo Harmonic with its Python module, and
-$SWARM_GAZEBO (docs/tutorials/gazebo.md). The chassis are simple shapes with the makers' dimensions and limits. The
-localiser is a model of a particle filter, not AMCL itself.
+It needs Gazebo Harmonic with its Python module, and $SWARM_GAZEBO (docs/tutorials/gazebo.md). The chassis are simple
+shapes with the makers' dimensions and limits.
+
+In the missions, Gazebo and the robots' agents run in lockstep, without ROS. The localiser is a model of a particle
+filter, not AMCL itself.
+
+The cases swap, passthrough, joystick and goal (gazebo_ros.py) run the real nodes in real time, with true poses as
+odometry. They need ``ros2 launch`` and ``unshare``, and goal needs nav2_msgs. In swap, the command $SWARM_FOLLOWER
+replaces the pure-pursuit follower; it gets the arguments WORLD ROBOT X Y.
 """
 
 from __future__ import annotations
@@ -11,11 +17,13 @@ import argparse
 import json
 import math
 import os
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
+from importlib.util import find_spec
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -68,6 +76,28 @@ CASES = {
     "go_to": Case("turtlebot", 4, 1.4, 0.1, 0.3, 0.2, duration=150.0),
     "rendezvous": Case("turtlebot", 4, 1.4, 0.1, 0.3, 0.2, "rendezvous", 150.0),
 }
+
+
+@dataclass(frozen=True)
+class Trial:
+    """A run of gazebo_ros.py."""
+
+    kind: str
+    vehicle: str
+    door: float  # m, width
+    seed: int = 0
+    factor: float = 1.0  # Gazebo's real-time factor
+    unfiltered: bool = False
+    folder: str = ""  # for its files
+
+
+TRIALS = {
+    f"{kind}-{vehicle}": Trial(kind, vehicle, door)
+    for kind in ("swap", "passthrough", "joystick", "goal")
+    for vehicle, door in (("turtlebot", 1.0), ("jackal", 1.3))
+}
+# A network with only loopback, and its own shared memory, through which Fast DDS would reach other nodes.
+ALONE = ["unshare", "-nm", "sh", "-c", 'ip link set lo up && mount -t tmpfs tmpfs /dev/shm && exec "$@"', "sh"]
 
 
 def world_of(case: Case, rng: np.random.Generator) -> Scenario:
@@ -257,31 +287,66 @@ def _line(time: float, robot: str, vectors: dict[str, Any], status: Status) -> s
     return json.dumps({"time": round(time, 2), "robot": robot, **numbers, **told}) + "\n"
 
 
+def mission(case: Case, seed: int, trace: Path | None) -> tuple[bool, str]:
+    """Return whether all robots of a case arrived without contact, and the measurements."""
+    run = drive(case, seed, trace and trace.with_suffix(".jsonl"))
+    return run.arrived is not None and not run.contacts, str(run)
+
+
+def launch(trial: Trial, seed: int, trace: Path | None) -> tuple[bool, str]:
+    """Return whether a trial met its targets, and the measurements. Its files are copied to the folder `trace`."""
+    with TemporaryDirectory() as folder:
+        own = {"GZ_IP": "127.0.0.1", "HOME": folder, "ROS_AUTOMATIC_DISCOVERY_RANGE": "LOCALHOST"}
+        environment = os.environ | transport.client_environment() | own
+        given = json.dumps(asdict(replace(trial, seed=seed, folder=folder)))
+        command = [*ALONE, sys.executable, str(Path(__file__).with_name("gazebo_ros.py")), given]
+        done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True, check=False)
+        if trace is not None:
+            shutil.copytree(folder, trace, ignore=shutil.ignore_patterns(".*"), dirs_exist_ok=True)
+    return done.returncode == 0, done.stdout.strip()
+
+
+def missing(trial: Trial) -> str:
+    """Return what this computer lacks for a trial; '' if it can run."""
+    if shutil.which("ros2") is None:
+        return "ros2 is not on the PATH"
+    if shutil.which("unshare") is None or subprocess.run([*ALONE, "true"], check=False).returncode:
+        return "no namespace can be made (unshare -nm)"
+    return "nav2_msgs is not installed" if trial.kind == "goal" and find_spec("nav2_msgs") is None else ""
+
+
 def main() -> int:
-    """Print each run, and each case's count of runs in which all robots arrived without contact."""
+    """Print each run, and each case's count of runs that met all targets without contact."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--case", action="append", choices=CASES, help="(all)")
-    parser.add_argument("--seeds", type=seeds, default=range(10), metavar="A..B", help="(0..9)")
+    parser.add_argument("--case", action="append", choices=[*CASES, *TRIALS], help="(all)")
+    parser.add_argument("--seeds", type=seeds, metavar="A..B", help="(0..9; with ROS 0..2)")
     parser.add_argument("--jobs", type=whole(1), default=1, metavar="N", help="parallel runs (1)")
     parser.add_argument("--door", type=float, metavar="M", help="another width of the door")
-    parser.add_argument("--traces", type=Path, metavar="DIR", help="existing folder for each run's states, as JSON")
+    parser.add_argument("--traces", type=Path, metavar="DIR", help="existing folder for each run's states and logs")
+    parser.add_argument("--slower", type=whole(1), default=1, metavar="N", help="with ROS: 1/N of real time (1)")
+    parser.add_argument("--unfiltered", action="store_true", help="with ROS: cmd_vel_in drives the base, as a baseline")
     given, missed = parser.parse_args(), False
     try:
         transport.prefix()
     except OSError as error:
         print(f"skipped: {error}")
         return 0
-    for name in given.case or CASES:
-        case, passed = replace(CASES[name], door=given.door or CASES[name].door), 0
-        calls = (delayed(drive)(case, s, given.traces and given.traces / f"{name}-{s}.jsonl") for s in given.seeds)
+    for name in given.case or [*CASES, *TRIALS]:
+        case: Any = CASES.get(name) or replace(TRIALS[name], factor=1.0 / given.slower, unfiltered=given.unfiltered)
+        if name in TRIALS and (reason := missing(case)):
+            print(f"{name}: skipped: {reason}")
+            continue
+        run, chosen = (mission, given.seeds or range(10)) if name in CASES else (launch, given.seeds or range(3))
+        case, passed = replace(case, door=given.door or case.door), 0
+        calls = (delayed(run)(case, seed, given.traces and given.traces / f"{name}-{seed}") for seed in chosen)
         try:
-            for seed, run in zip(given.seeds, Parallel(given.jobs, return_as="generator")(calls), strict=True):
-                passed += run.arrived is not None and not run.contacts
-                print(f"{name}, seed {seed}: {run}", flush=True)
+            for seed, (met, text) in zip(chosen, Parallel(given.jobs, return_as="generator")(calls), strict=True):
+                passed += met
+                print(f"{name}, seed {seed}: {text}", flush=True)
         except SwarmError as error:
             print(f"{name}: {error}")
-        print(f"{name}, door {case.door:.2f} m: {passed} of {len(given.seeds)} arrived without contact", flush=True)
-        missed |= passed < len(given.seeds)
+        print(f"{name}, door {case.door:.2f} m: {passed} of {len(chosen)} passed", flush=True)
+        missed |= passed < len(chosen)
     return int(missed)
 
 
