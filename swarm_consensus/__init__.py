@@ -33,9 +33,11 @@ _PUBLIC = {
     "Simulation": "api.simulation.Simulation",
     "Situation": "motion.behaviour.Situation",
     "System": "robot.system.System",
+    "as_behaviour": "rl.policy.as_behaviour",
     "behaviour": "motion.behaviour.behaviour",
     "law": "motion.behaviour.law",
     "load_run": "run.run_record.load_run",
+    "parallel_env": "rl.factory.parallel_env",
     "run_world": "runner.run",
 }
 
