@@ -42,6 +42,7 @@ COMPILED = (
     "network/frame_writer.py",
     "network/inbox.py",
     "network/decoded_frame.py",
+    "rl/observation.py",
     "robot/agent.py",
     "robot/airspace.py",
     "robot/arbiter.py",

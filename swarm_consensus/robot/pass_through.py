@@ -61,6 +61,7 @@ class PassThrough:
         self._patience: int = round(_PATIENCE_S * config.rate)
         self._stopped = 0  # rises in ticks in which a rover has stopped on its arc, and falls in the others
         self._steers = False
+        self._corrects = False  # the tracking controller is closing the gap between stopping point and setpoint
         self._tick = -1
         self._constraints = Constraints(2, 0.0)
         self.active: list[Limit] = []
@@ -75,7 +76,7 @@ class PassThrough:
         """Set the setpoint `reference` and the stopping point `rests`, m, and the speed limit, m/s."""
         traits = self._traits
         if tick != self._tick + 1:
-            self._stopped, self._steers = 0, False
+            self._stopped, self._steers, self._corrects = 0, False, False
         self._tick, self._heading, self._reference = tick, pose.heading, reference
         self._rests = rests if traits.flies else (rests[0], rests[1], reference[2])
         self._speed = speed if margin is None else min(speed, margin.speed)
@@ -103,8 +104,7 @@ class PassThrough:
         moves = _rotated(x, y, z, self._heading)
         velocity, is_held = self._chase(moves)
         # beside a constraint, the rest of the bound is needed against wind
-        if self._error(moves, velocity) > (2.0 * _NOISE if is_held else _LEASH) * self._bound:
-            self._note(_TRACKING)
+        if self._needs_correction(moves, velocity, 2.0 * _NOISE if is_held else _LEASH):
             return None
         return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity)
 
@@ -125,9 +125,8 @@ class PassThrough:
         moves = _rotated(forward, self._lever * turn, 0.0, self._heading)
         velocity, _ = self._chase(moves)
         command = VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
-        if self._error(moves, velocity) > _LEASH * self._bound:
+        if self._needs_correction(moves, velocity, _LEASH):
             command = self._corrected(forward, turn, velocity)
-            self._note(_TRACKING)
         return Passed(command, velocity)
 
     def _evasive_turn(self, forward: float, turn: float) -> float:
@@ -194,11 +193,19 @@ class PassThrough:
         result = self._constraints.nearest(u, v, w)
         return (result.x, result.y, result.z), bool(result.rows) or not result.feasible
 
-    def _error(self, moves: Vector, velocity: Vector) -> float:
-        """Return the distance from the stopping point to the setpoint at the end of the period, m."""
+    def _needs_correction(self, moves: Vector, velocity: Vector, share: float) -> bool:
+        """Return whether the stopping point would end the period more than a `share` of the bound from the setpoint.
+
+        A correction lasts until half of that is left. At the speed limit the setpoint cannot close the gap itself, and
+        noise would trigger one correction after another.
+        """
         (a, b, c), (p, q, r), period = self._reference, self._rests, self._period
         x, y, z = velocity[0] - moves[0], velocity[1] - moves[1], velocity[2] - moves[2]
-        return norm(a - p + period * x, b - q + period * y, c - r + period * z)
+        error = norm(a - p + period * x, b - q + period * y, c - r + period * z)
+        self._corrects = error > (0.5 * share if self._corrects else share) * self._bound
+        if self._corrects:
+            self._note(_TRACKING)
+        return self._corrects
 
     def _note(self, limit: Limit) -> None:
         if limit not in self.active:
