@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import runpy
 import subprocess
 import sys
@@ -258,3 +259,11 @@ def test_the_example_learns(monkeypatch: pytest.MonkeyPatch) -> None:
     env, straight = sc.parallel_env(learn["WORLD"]), np.array([1.0, 0, 0, 0, 0, 0])
     learned = learn["train"](generations=2, population=8)
     assert learn["score"](env, learned, seed=99) > max(learn["score"](env, straight, seed=99), 0.0) + 1.0
+
+
+def test_the_code_of_the_manual_runs() -> None:
+    page = (EXAMPLES.parent / "docs" / "how-to" / "learning.md").read_text()
+    names: dict[str, Any] = {}
+    exec("\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)), names)
+    assert all(names["truncated"].values())
+    assert sum(names["rewards"].values()) != 0.0
