@@ -203,6 +203,8 @@ class RightOfWay(SystemComponent):
         planner.keep_to(stretch.points, stretch.returns)
         plan = planner.plan(trip, direct, speed, self._others(context, plans, z, stalled), displaces=False)
         handover.decide(planner.course, direct, stretch.returns)
+        if not handover.steers:
+            planner.forget()
         if planner.blocker != NOBODY or not handover.steers:
             self._yields_to = planner.blocker
         self._keeps_course = self._is_coordinated(stalled, plans)

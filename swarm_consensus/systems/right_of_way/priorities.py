@@ -85,6 +85,10 @@ class PrioritisedPlanner:
         """Keep to a user's plan, with the arguments of `PlanField`; without `points`, to the shortest path."""
         self._plan_field = None if points is None else PlanField(self._roadmap, points, returns)
 
+    def forget(self) -> None:
+        """Search anew at the next decision, since the robot does not follow `course`."""
+        self._found = None
+
     def direct(self, now: float, x: float, y: float, target: tuple[float, float], speed: float) -> Trajectory:
         """Return the whole trajectory along the shortest path."""
         if math.hypot(target[0] - x, target[1] - y) < THERE:
@@ -238,7 +242,9 @@ class PrioritisedPlanner:
         This forms platoons in long aisles, and fills a dead end from its far end.
         """
         now = direct[0][0]
-        lost = found.cost - (direct[-1][0] - now)
+        # The estimate for other robots has no toll for leaving a plan, so this robot's does not count either.
+        cost = found.trajectory[-1][0] - now if self._plan_field is not None and found.complete else found.cost
+        lost = cost - (direct[-1][0] - now)
         if lost < 1.5 * _GAIN:
             return found
         reserved = self._reserve(direct[0], trip.rank, others, shared)
@@ -247,10 +253,10 @@ class PrioritisedPlanner:
         field = self._field_along(direct)
         for rank in [rank for rank in sorted(ranks, reverse=True) if trip.may_overtake(rank)][:3]:
             reserved = self._reserve(direct[0], rank - 1, others, shared)
-            better = Search(self._roadmap, field, reserved, speed).fastest(stays, found.cost - _GAIN)
+            better = Search(self._roadmap, field, reserved, speed).fastest(stays, cost - _GAIN)
             if better is not None and better.complete:
                 behind = [other for other in others if other.plan is not None and rank <= other.plan.rank < trip.rank]
-                if self._is_worth(found.cost - better.cost - _GAIN, better.trajectory, stays, behind, others, speed):
+                if self._is_worth(cost - better.cost - _GAIN, better.trajectory, stays, behind, others, speed):
                     trip.overtake(rank)
                     self._elastic = False
                     return better
