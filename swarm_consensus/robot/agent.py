@@ -245,6 +245,11 @@ class Agent:
         return "" if self.sensed is not None else self._blind
 
     @property
+    def takes_commands(self) -> bool:
+        """Whether the world file lets the user's program drive this robot."""
+        return self._pass_through is not None
+
+    @property
     def answers(self) -> bool:
         """Whether the robot answers queries."""
         return self._components.answers
