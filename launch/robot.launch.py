@@ -66,6 +66,12 @@ def generate_launch_description() -> LaunchDescription:
                 choices=["", "true", "false", "True", "False"],  # an including launch file passes on its own value
                 description="true: all nodes use simulated time from /clock",
             ),
+            DeclareLaunchArgument(
+                "goals",
+                default_value="",
+                choices=["", "true", "false"],
+                description="false: leave goal_pose and navigate_to_pose to Nav2",
+            ),
             DeclareLaunchArgument("seal", default_value="", description="identity (default), group, none, simulated"),
             DeclareLaunchArgument("keys", default_value="", description="key directory ($SWARM_KEYS or ~/.swarm/keys)"),
             DeclareLaunchArgument(
@@ -122,8 +128,7 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     texts = {"scenario": str(scenario), "robot": robot}
     texts |= {name: argument(name) for name in ("seal", "keys") if argument(name)}  # these override params_file
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
-    if argument("rejoin"):
-        own["rejoin"] = argument("rejoin") == "true"
+    own |= {name: argument(name) == "true" for name in ("rejoin", "goals") if argument(name)}
     clock = [{"use_sim_time": argument("use_sim_time").lower() == "true"}] if argument("use_sim_time") else []
     failed: list[str] = []  # one message per node that exited unexpectedly
 

@@ -30,6 +30,9 @@
             <topic>battery</topic>
             <topic>vehicle</topic>
             <topic>asked</topic>
+            <topic>cmd_vel_in</topic>
+            <topic>plan</topic>
+            <topic>goal_pose</topic>
             <topic>/clock</topic>
             <topic>/parameter_events</topic>
           </topics>
@@ -40,6 +43,7 @@
             <service>disarm</service>
             <service>land</service>
             <service>home</service>
+            <service>bt_navigator/get_state</service>
             <service>~/describe_parameters</service>
             <service>~/get_parameter_types</service>
             <service>~/get_parameters</service>
@@ -48,6 +52,9 @@
             <service>~/set_parameters</service>
             <service>~/set_parameters_atomically</service>
           </services>
+          <actions execute="ALLOW">
+            <action>navigate_to_pose</action>
+          </actions>
         </profile>
       </profiles>
     </enclave>

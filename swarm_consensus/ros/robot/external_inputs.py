@@ -31,24 +31,34 @@ LOOK_S = 0.25  # s, between two queries of the ROS graph
 
 
 class ExternalInputs:
-    """Collects the user's inputs between ticks. `frame` is the `frame_id` of ``cmd_vel``."""
+    """Collects the user's inputs between ticks.
 
-    def __init__(self, node: Node, agent: Agent, control: ExternalControl, frames: WorldFrames, frame: str) -> None:
-        self._node, self._agent = node, agent
+    `frame` is the `frame_id` of ``cmd_vel``. Without `goals`, the node never serves goals.
+    """
+
+    def __init__(
+        self, node: Node, agent: Agent, control: ExternalControl, frames: WorldFrames, frame: str, goals: bool
+    ) -> None:
+        self._node, self._agent, self._takes_goals = node, agent, goals
         config = agent.config
         self._velocity = VelocityInput(node, config.roster[config.index].name, frame, frames.worlds)
         self._plan = PlanInput(node, frames)
         self._goals = GoalInput(node, control, frames)
-        self._action = action_type()
+        self._action = action_type() if goals else None
         self._server: NavigateServer | None = None
-        if self._action is None:
+        if goals and self._action is None:
             node.get_logger().info(f"{ACTION} is not offered: install nav2_msgs (ros-$ROS_DISTRO-nav2-msgs)")
+        self._choose_navigator()
         node.create_timer(LOOK_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _look(self) -> None:
         self._velocity.look()
+        self._choose_navigator()
+
+    def _choose_navigator(self) -> None:
+        """Serve goals, or leave them to another node."""
         node, goals = self._node, self._goals
-        navigator = other_navigator(node)
+        navigator = other_navigator(node) if self._takes_goals else "another node (goals:=false)"
         if navigator and not goals.navigator:
             node.get_logger().info(f"leaves goal_pose and {ACTION} to {navigator}")
             goals.end(GoalState.ABORTED, f"{navigator} has taken over this robot's goals")

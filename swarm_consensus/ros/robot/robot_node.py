@@ -124,6 +124,8 @@ class RobotNode(Node):
         The ``frame_id`` of ``cmd_vel``; '' for the robot's body frame.
     drivers
         Settings that describe the vehicle's drivers.
+    goals
+        False: leave ``goal_pose`` and ``navigate_to_pose`` to another node, whether or not it is running.
     node
         Further arguments of rclpy's Node.
     """
@@ -135,6 +137,7 @@ class RobotNode(Node):
         stamped: bool | None = True,
         cmd_vel_frame: str = "",
         drivers: DriverSettings = DEFAULT_DRIVERS,
+        goals: bool = True,
         **node: Any,
     ) -> None:
         super().__init__("robot", start_parameter_services=False, **node)
@@ -164,7 +167,7 @@ class RobotNode(Node):
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
         self.stopwatch = Stopwatch.of(self)
         self._inputs = self._source(qualities)
-        self._external = self._external_inputs(frame)
+        self._external = self._external_inputs(frame, goals)
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
         self._logged_causes: set[str] = set()  # rejection causes already logged
@@ -180,7 +183,7 @@ class RobotNode(Node):
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
         return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, drivers=self._drivers, **needs)
 
-    def _external_inputs(self, frame: str) -> ExternalInputs | None:
+    def _external_inputs(self, frame: str, goals: bool) -> ExternalInputs | None:
         """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
         control = self._agent.part(ExternalControl)
         if control is None:
@@ -189,7 +192,7 @@ class RobotNode(Node):
             frames = self._inputs.frames
         else:
             frames = WorldFrames(self.stopwatch, partial(listen, self), self._drivers.world_frame)
-        return ExternalInputs(self, self._agent, control, frames, frame)
+        return ExternalInputs(self, self._agent, control, frames, frame, goals)
 
     def _wants(self, publisher: Any) -> bool:
         """Return whether to publish on a topic. A subclass may skip topics that have no subscriber."""
@@ -358,7 +361,9 @@ def _serve(orders: RobotParameters) -> None:
     model = agent.config.vehicle
     simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
     drivers = DriverSettings(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
-    node = RobotNode(agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers=drivers, namespace=orders.robot)
+    node = RobotNode(
+        agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers, orders.goals, namespace=orders.robot
+    )
     used = values_in_force(orders, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=orders.seal == "simulated")
     if orders.pace == "clock" and orders.seal != "simulated":

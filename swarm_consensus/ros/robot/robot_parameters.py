@@ -49,6 +49,7 @@ class RobotParameters:
     keys: Path | None = None
     mtu: int = 1500
     swarm: str = ""
+    goals: bool = True
 
 
 PARAMETERS = {
@@ -65,6 +66,7 @@ PARAMETERS = {
     "keys": (str, "Key folder; default: $SWARM_KEYS, or ~/.swarm/keys"),
     "mtu": (int, "MTU of the network that carries frames, bytes"),
     "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
+    "goals": (bool, "Whether to serve goal_pose and navigate_to_pose while no other node does; false with Nav2"),
 }
 
 
@@ -110,6 +112,7 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         keys=Path(given["keys"]) if given.get("keys") else None,
         mtu=packet,
         swarm=given.get("swarm", ""),
+        goals=given.get("goals", True),
     )
 
 

@@ -44,7 +44,7 @@ def pose_at(x: float, y: float, heading: float = 0.0, frame: str = "map") -> Pos
 class Rig:
     """One rover, ``r0``, at the origin. Time advances only in `step`. Create it inside a ROS session."""
 
-    def __init__(self) -> None:
+    def __init__(self, goals: bool = True) -> None:
         scenario = Scenario(
             file_version=1,
             name="yard",
@@ -60,7 +60,7 @@ class Rig:
         self.simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
         self.agent = Agent(agent_configs(scenario, robots)[0])
         self.control = self.agent.part(ExternalControl)
-        self.robot = RobotNode(self.agent, "lockstep", namespace="r0", enable_rosout=False)
+        self.robot = RobotNode(self.agent, "lockstep", goals=goals, namespace="r0", enable_rosout=False)
         self._world = Node("world", enable_rosout=False, start_parameter_services=False)
         self._woken = Future()
         self._port = Port(self._world, "r0", RATE, LOCKSTEP, self._wake)

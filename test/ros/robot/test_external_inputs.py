@@ -278,3 +278,11 @@ def test_goals_are_left_to_another_server_of_the_action(rig: Rig) -> None:
     rig.until(lambda: not goals.navigator)
     goals._on_goal(pose_at(2.0, 0.0))
     assert rig.step(5)[0] > 0.01
+
+
+def test_with_the_parameter_goals_off_a_goal_pose_is_ignored(ros: int) -> None:
+    rig = Rig(goals=False)
+    rig.robot._external._goals._on_goal(pose_at(2.0, 0.0))
+    rig.step(2)
+    rig.close()
+    assert rig.control.progress is None

@@ -1,0 +1,25 @@
+"""Nav2's Python packages, which have no wheels: from a sourced ROS distribution, or from the prefix ``SWARM_NAV2``."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+from importlib import import_module
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+
+def import_nav2(module: str, monkeypatch: pytest.MonkeyPatch) -> ModuleType:
+    """Import a module of Nav2 and make it available to child processes, or skip the test."""
+    if prefix := os.environ.get("SWARM_NAV2"):
+        libraries = Path(prefix, "lib")
+        (packages,) = libraries.glob("python3*/*-packages")
+        monkeypatch.syspath_prepend(packages)
+        monkeypatch.setenv("PYTHONPATH", str(packages), prepend=os.pathsep)
+        monkeypatch.setenv("LD_LIBRARY_PATH", str(libraries), prepend=os.pathsep)
+        for library in sorted(libraries.glob("lib*_msgs__rosidl_*.so")):  # this process has read LD_LIBRARY_PATH
+            ctypes.CDLL(str(library))
+        return import_module(module)
+    return pytest.importorskip(module, reason=f"{module} is not installed: set SWARM_NAV2 to its install prefix")
