@@ -38,7 +38,7 @@ import math
 import sys
 import time
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from diagnostic_msgs.msg import DiagnosticArray, KeyValue
 from geometry_msgs.msg import Twist, TwistStamped
@@ -56,7 +56,7 @@ from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.ros.conversions import status_to_ros
-from swarm_consensus.ros.environment import robot_environment
+from swarm_consensus.ros.environment import multicast_warning, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
 from swarm_consensus.ros.markers import body_markers, link_markers, motion_markers
 from swarm_consensus.ros.parameter_services import offer_parameters
@@ -64,7 +64,6 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.qos import CLOCK, LOCKSTEP, QUERIES, QosProfiles
 from swarm_consensus.ros.robot.commands import CommandPublisher
-from swarm_consensus.ros.robot.external_inputs import ExternalInputs
 from swarm_consensus.ros.robot.inputs import (
     DEFAULT_DRIVERS,
     DriverSettings,
@@ -92,7 +91,9 @@ from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
-from swarm_consensus.systems.external.component import ExternalControl
+
+if TYPE_CHECKING:
+    from swarm_consensus.ros.robot.external_inputs import ExternalInputs
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
 REPORTS_HZ = 2  # Hz, of status and markers
@@ -185,8 +186,13 @@ class RobotNode(Node):
 
     def _external_inputs(self, frame: str, goals: bool) -> ExternalInputs | None:
         """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
+        if not self._agent.takes_commands:
+            return None
+        from swarm_consensus.ros.robot.external_inputs import ExternalInputs  # noqa: PLC0415 - few robots have them
+        from swarm_consensus.systems.external.component import ExternalControl  # noqa: PLC0415
+
         control = self._agent.part(ExternalControl)
-        if control is None:
+        if control is None:  # the commands come from a behaviour or a user's system
             return None
         if isinstance(self._inputs, FromClock):  # odometry may have filled a tf buffer already
             frames = self._inputs.frames
@@ -389,8 +395,10 @@ def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
 
 
 def notes(orders: RobotParameters, config: AgentConfig) -> list[str]:
-    """Return the start-up warnings, about weak authentication and an even number of voters."""
+    """Return the start-up warnings, about weak authentication, multicast and an even number of voters."""
     words = [warning(orders)]
+    if orders.pace == "clock" and orders.seal != "simulated":
+        words.append(multicast_warning())
     if config.founders is not None:
         from swarm_consensus.agreement.raft.membership import advice  # noqa: PLC0415 - not all robots share a log
 

@@ -71,12 +71,13 @@ class VelocityInput:
         node = self._node
         offered = {each.topic_type for each in node.get_publishers_info_by_topic(self._topic)}
         usable = {commands.STAMPED[kind] for kind in offered if kind in commands.STAMPED}
-        if usable == {not self._stamped}:
-            if self._subscription is not None:
-                node.destroy_subscription(self._subscription)
-            self._subscription, self._stamped = None, not self._stamped
+        switches = usable == {not self._stamped}
+        self._stamped ^= switches
         if self._subscription is None:
             self._subscribe()
+        elif switches:  # subscribe at the next call: the executor releases the old type only after this callback
+            node.destroy_subscription(self._subscription)
+            self._subscription = None
         for kind in offered:
             if commands.STAMPED.get(kind) != self._stamped:
                 own = commands.TYPES[self._stamped].__name__
@@ -88,7 +89,7 @@ class VelocityInput:
         kind = commands.TYPES[self._stamped]
         try:  # best effort, which matches reliable publishers too
             self._subscription = self._node.create_subscription(kind, TOPIC, self._on_message, CLOCK.control)
-        except RuntimeError:  # the executor releases the old subscription only after the current callback
+        except RuntimeError:  # Fast DDS: another node of this process uses the topic with the other type
             self._subscription = None
 
     def _warn(self, text: str) -> None:
