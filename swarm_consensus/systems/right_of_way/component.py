@@ -2,7 +2,7 @@
 
 A robot that travels to a goal of its own, or to a dock, always announces its trajectory. Any other robot follows its
 behaviour and stays silent until robots block it or it is in an announced path. No robot waits for a reply. A robot that
-a user's program drives announces that program's plan (`handover`).
+a user's program drives announces that program's plan (`shared_control`).
 
 This changes only the preferred velocity, so no guarantee depends on it.
 """
@@ -25,11 +25,11 @@ from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.tick_context import TickContext
-from swarm_consensus.systems.right_of_way.handover import Handover
 from swarm_consensus.systems.right_of_way.levels import Height, climbing, free_level
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, TOPIC, MotionPlan, decode, encode
 from swarm_consensus.systems.right_of_way.priorities import MARGIN, Other, PrioritisedPlanner
 from swarm_consensus.systems.right_of_way.reservations import NOBODY
+from swarm_consensus.systems.right_of_way.shared_control import SharedControl
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, timed
 from swarm_consensus.systems.right_of_way.trip import MOVED, THERE, Trip
 
@@ -59,7 +59,7 @@ class RightOfWay(SystemComponent):
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance)
         self._trip: Trip | None = None
-        self._handover = Handover(config.period)
+        self._control = SharedControl(config.period)
         self._has_plan = False  # a user's program with a plan drove the robot at the last decision
         self._plan_end = math.inf, math.inf  # m
         self._yields_to = NOBODY  # the robot because of which that program does not have control
@@ -121,12 +121,12 @@ class RightOfWay(SystemComponent):
 
     def _share_control(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
         """Leave the robot to the user's program, or follow the planned course at that program's speed."""
-        handover, here, velocity = self._handover, situation.position, preferred.velocity.copy()
-        handover.note_command(math.hypot(velocity[0], velocity[1]))
-        if not handover.steers:
+        control, here, velocity = self._control, situation.position, preferred.velocity.copy()
+        control.note_command(math.hypot(velocity[0], velocity[1]))
+        if not control.steers:
             return preferred
         course = self._planner.velocity(self._tick / self._rate, float(here[0]), float(here[1]), _LEAD)
-        velocity[:2] = saturate(np.array(course), handover.speed(situation.speed))
+        velocity[:2] = saturate(np.array(course), control.speed(situation.speed))
         return PreferredVelocity(
             saturate(velocity, situation.speed),
             arrived=False,
@@ -173,7 +173,7 @@ class RightOfWay(SystemComponent):
         """Return the plan of a robot that right of way may not move: halted, docked, called away or driven by hand."""
         now, (x, y, _) = context.tick / self._rate, context.here.numbers
         self._planner.clear()
-        self._progress, self._handover.steers = (now, x, y), False
+        self._progress, self._control.steers = (now, x, y), False
         if not self._steered or math.hypot(context.moves[0], context.moves[1]) > _SLOW:
             self._steered = now
         return MotionPlan(FIXED, [(now, x, y)], True, (x, y)) if now - self._steered > HELD else None
@@ -184,28 +184,28 @@ class RightOfWay(SystemComponent):
 
     def _follow_plan(self, context: TickContext, route: Array, preferred: PreferredVelocity) -> MotionPlan | None:
         """Plan the trip along a user's plan, (k, 2) m, and decide who steers."""
-        planner, handover, now = self._planner, self._handover, context.tick / self._rate
-        stretch = handover.stretch(route, planner.paths, self._robot.clearance)
-        if stretch is None:
+        planner, control, now = self._planner, self._control, context.tick / self._rate
+        ahead = control.ahead(route, planner.paths, self._robot.clearance)
+        if ahead is None:
             return self._stand(context)
         x, y, z = context.here.numbers
-        speed = max(handover.speed(self._robot.situation(context).speed), _SLOW)
-        direct = timed([[x, y], *stretch.points], now, speed, math.inf)
+        speed = max(control.speed(self._robot.situation(context).speed), _SLOW)
+        direct = timed([[x, y], *ahead.points], now, speed, math.inf)
         trip, end, target = self._trip, (float(route[-1, 0]), float(route[-1, 1])), direct[-1][1:]
         if trip is None or math.dist(end, self._plan_end) > MOVED:  # a new plan to the same place is the same trip
             planner.clear()
             length = float(np.linalg.norm(np.diff(route, axis=0), axis=1).sum())
             trip = self._trip = Trip(self._index, self._rate, target, now + min(length / speed, _LONGEST))
             self._tried = now
-        self._steered, self._plan_end, trip.target, trip.passes = now, end, target, not stretch.ends
+        self._steered, self._plan_end, trip.target, trip.passes = now, end, target, not ahead.ends
         stalled, plans = self._stalled(now, x, y, preferred), self._plans(context.tick)
         self._defer_if_stuck(trip, direct, stalled, plans)
-        planner.keep_to(stretch.points, stretch.returns)
+        planner.keep_to(ahead.points, ahead.returns)
         plan = planner.plan(trip, direct, speed, self._others(context, plans, z, stalled), displaces=False)
-        handover.decide(planner.course, direct, stretch.returns)
-        if not handover.steers:
+        control.decide(planner.course, direct, ahead.returns)
+        if not control.steers:
             planner.forget()
-        if planner.blocker != NOBODY or not handover.steers:
+        if planner.blocker != NOBODY or not control.steers:
             self._yields_to = planner.blocker
         self._keeps_course = self._is_coordinated(stalled, plans)
         return plan

@@ -29,7 +29,7 @@ _SLOWEST: Final = 0.1  # m/s; a slower command is part of a start, a stop or a t
 _RISES, _FALLS = 0.3, 3.0  # s, time constants of the speed estimate
 
 
-class Stretch(NamedTuple):
+class PlanAhead(NamedTuple):
     """The part of a plan that lies ahead of the robot."""
 
     points: list[list[float]]  # m, about `SPACING` apart, in the free space
@@ -37,7 +37,7 @@ class Stretch(NamedTuple):
     returns: bool  # right of way has moved the robot off the plan
 
 
-class Handover:
+class SharedControl:
     """The state of one robot whose control period is `period`, s."""
 
     def __init__(self, period: float) -> None:
@@ -56,7 +56,7 @@ class Handover:
         """Return the speed at which the program drives, m/s; half of the `limit` until it has driven."""
         return min(self._speed, limit) or 0.5 * limit
 
-    def stretch(self, route: Array, paths: ShortestPaths, clearance: float) -> Stretch | None:
+    def ahead(self, route: Array, paths: ShortestPaths, clearance: float) -> PlanAhead | None:
         """Return the part of a `SystemComponent.route` to announce, up to the first wall that it crosses.
 
         None if the robot is at the end of that, or if its program has left the plan.
@@ -73,9 +73,9 @@ class Handover:
         for number in np.flatnonzero(~shapely.intersects_xy(paths.free, *points.T)).tolist():
             free = paths.nearest_free_point(points[number].copy())
             if math.dist(free, points[number]) > _IN_WALL * clearance:
-                return Stretch(points[:number].tolist(), True, returns) if number else None
+                return PlanAhead(points[:number].tolist(), True, returns) if number else None
             points[number] = free
-        return Stretch(points.tolist(), bool(along[-1] <= _LENGTH), returns)
+        return PlanAhead(points.tolist(), bool(along[-1] <= _LENGTH), returns)
 
     def decide(self, course: Trajectory | None, direct: Trajectory, returns: bool) -> None:
         """Set `steers`, given the planner's `course` and the `direct` trajectory along the plan."""
