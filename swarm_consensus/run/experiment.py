@@ -38,7 +38,13 @@ Drive = Callable[[Options, Engine, Path], tuple[str, ...]]
 
 
 def execute(
-    options: Options, scenario: Scenario, console: Console, drive: Drive, disks: Disks, *, overwrite: bool = False
+    options: Options,
+    scenario: Scenario,
+    console: Console,
+    drive: Drive,
+    disks: Disks,
+    *,
+    overwrite: bool | None = False,
 ) -> Run:
     """Place the robots, let `drive` run the simulation, evaluate it and write the run folder (see `create_folder`)."""
     simulation = make_engine(options, scenario)

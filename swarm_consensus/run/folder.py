@@ -19,23 +19,27 @@ logger = logging.getLogger("swarm_consensus")
 _FIRST = {"world.yaml", "log.txt"}  # written before the first tick
 _FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yaml", "report.html"}
 _FILES |= {"world.png", "video.mp4"}
+_created: set[Path] = set()  # the named folders of this process's runs
 
 
-def create_folder(out: str | Path | None, name: str, seed: int, *, overwrite: bool = False) -> Path:
+def create_folder(out: str | Path | None, name: str, seed: int, *, overwrite: bool | None = False) -> Path:
     """Create an empty run folder, or raise `InputError` if it is not empty or not writable.
 
     If `out` is None, the folder is ``runs/<name>-seed<seed>``, with a numeric suffix if that exists. With
-    `overwrite`, `out` may hold an earlier run: the files of that run are deleted, and any others stay.
+    `overwrite`, `out` may hold an earlier run: the files of that run are deleted, and any others stay. None
+    allows that only for a run of this process, so that a notebook cell can run twice and older results are safe.
     """
     try:
         if out is None:
             return _claim(Path("runs"), f"{name}-seed{seed}")
         folder = Path(out)
-        if overwrite and _holds_a_run(folder):
+        if (folder.resolve() in _created if overwrite is None else overwrite) and _holds_a_run(folder):
             _clear(folder)
         elif folder.is_dir() and any(folder.iterdir()):
-            raise InputError([f"--out {folder}: the folder is not empty; name another one"])
+            other = ", or pass overwrite=True" if overwrite is None and _holds_a_run(folder) else ""
+            raise InputError([f"--out {folder}: the folder is not empty; name another one{other}"])
         folder.mkdir(parents=True, exist_ok=True)
+        _created.add(folder.resolve())
     except OSError as error:
         place = "runs" if out is None else f"--out {out}"
         raise InputError([f"{place}: {(error.strerror or str(error)).lower()}"]) from None

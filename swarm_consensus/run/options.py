@@ -27,7 +27,8 @@ _TYPES: dict[str, tuple[Any, str]] = {
     "duration": (Real | None, "a number of seconds or None"),
     "out": (str | PathLike | None, "a path or None"),
     "vehicle": (str | None, "the name of a vehicle or None"),
-    **dict.fromkeys(("gui", "video", "overwrite"), (bool, "True or False")),
+    "overwrite": (bool | None, "True, False or None"),
+    **dict.fromkeys(("gui", "video"), (bool, "True or False")),
 }
 
 
@@ -47,7 +48,7 @@ class Options:
     gui: bool = False
     video: bool = False
     vehicle: str | None = None  # replaces the vehicle of all robots of its kind; the world is scaled to fit
-    overwrite: bool = True  # replace an earlier run in `out`; the command line refuses such a folder
+    overwrite: bool | None = None  # replace an earlier run in `out`; None: only one of this process
 
     def __post_init__(self) -> None:
         """Check the values, and convert numpy's numbers. Bounds that depend on the world are checked with it."""
@@ -59,9 +60,9 @@ class Options:
                 problems.append(f"{name} is {reprlib.repr(value)}, must be {expected}")
         for name, (kinds, expected) in _TYPES.items():
             value = getattr(self, name)
-            if not isinstance(value, kinds) or (isinstance(value, bool) and kinds is not bool):
+            if not isinstance(value, kinds) or (isinstance(value, bool) and bool not in (kinds, *get_args(kinds))):
                 problems.append(f"{name} is {reprlib.repr(value)}, must be {expected}")
-            elif isinstance(value, Real) and kinds is not bool:
+            elif isinstance(value, Real) and not isinstance(value, bool):
                 object.__setattr__(self, name, int(value) if isinstance(value, Integral) else float(value))
         if not _is_world(self.world):
             problems.append(f"world is {reprlib.repr(self.world)}, must be a name, a path, a dictionary or a Scenario")

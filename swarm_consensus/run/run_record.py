@@ -39,16 +39,20 @@ class Run:
 
     verdict: Verdict
     folder: Path
-    sheets: tuple[Sheet, ...]  # additional tables from the systems
-    scenario: Scenario  # with every robot at its start position
-    series: Mapping[str, NDArray[Any]] = field(compare=False)  # arrays over time; docs/report.md lists the names
+    sheets: tuple[Sheet, ...] = ()  # additional tables from the systems
+    scenario: Scenario | None = None  # with every robot at its start position; None only if constructed by hand
+    # arrays over time; docs/report.md lists the names
+    series: Mapping[str, NDArray[Any]] = field(default_factory=dict, compare=False)
 
     def plot(self, axes: Axes | None = None) -> Axes:
         """Draw the map with the paths on matplotlib axes, by default those of a new pyplot figure."""
-        return picture.plot(self.scenario, self.series, axes)
+        return picture.plot(*self._shown(), axes)
 
     def _repr_png_(self) -> bytes:
-        return picture.png(self.scenario, self.series)
+        return picture.png(*self._shown())
+
+    def _shown(self) -> tuple[Scenario, Mapping[str, NDArray[Any]]]:
+        return load_run(self.folder)._shown() if self.scenario is None else (self.scenario, self.series)
 
     def __repr__(self) -> str:
         """Summarise the run in one line."""

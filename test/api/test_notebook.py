@@ -116,6 +116,14 @@ def test_only_a_run_folder_is_overwritten(files: list[str]) -> None:
     assert all(Path(name).exists() for name in files)
 
 
+def test_a_run_of_another_process_is_replaced_only_on_request() -> None:
+    world = small_world(duration_s=1)
+    sc.run_world(sc.Options(world, out="first")).folder.rename("older")
+    with pytest.raises(InputError, match="not empty; name another one, or pass overwrite=True"):
+        sc.run_world(sc.Options(world, out="older"))
+    assert sc.run_world(sc.Options(world, seed=1, out="older", overwrite=True)).verdict.seed == 1
+
+
 def test_no_file_of_the_earlier_run_is_left() -> None:
     Path("facts").mkdir()
     for name in ("world.yaml", "log.txt", "video.mp4", "facts/rover.sqlite"):

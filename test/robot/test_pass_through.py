@@ -7,9 +7,9 @@ import math
 import hostile
 import numpy as np
 import pytest
-from driven import drive, first, twist, world
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from user_program import drive, first, twist, world
 
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit

@@ -13,9 +13,11 @@ from msgspec.structs import replace
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.component import Override
 from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.lazy_situation import whole
+from swarm_consensus.robot.progress_monitor import blocker
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.state import Goal, VelocityCommand
 from swarm_consensus.robot.tick_context import TickContext
@@ -25,6 +27,7 @@ HEADING_TOLERANCE = 0.05  # rad
 _THERE = 0.03  # m, from the setpoint to its target
 _SETTLES_S = 3.0  # s without progress after which a robot within the tolerance has arrived
 _STEP = 0.1  # m or rad of progress
+_WAITING = 0.25  # weight of the time for which a robot waits for right of way, which usually ends by itself
 _TURN_GAIN = 2.0  # 1/s
 
 
@@ -80,7 +83,8 @@ class GoalTrip:
         self.place = _place(progress.goal, context.reference, robot)[: robot.config.vehicle.dims]
         self.turns = False  # it has reached the position
         self._mark: Array = self.place + math.inf  # the position or the heading at the last progress
-        self._idle = 0  # ticks since then
+        self._idle = 0.0  # ticks since then
+        self._blocker = ""  # what has held it up since then
 
     def override(self, context: TickContext, situation: Situation) -> Override | None:
         """Return how to move; None once the trip has ended."""
@@ -92,12 +96,10 @@ class GoalTrip:
         is_near = off <= TOLERANCE + robot.config.vehicle.offset
         settles = is_near and self._idle > _SETTLES_S * robot.config.rate
         if not self.turns and (settles or (is_near and math.dist(here, target) <= _THERE)):
-            self.turns, self._idle = True, 0
-        self._watch(np.array([pose.heading]) if self.turns else here, robot.progress.waits)
+            self.turns, self._idle = True, 0.0
+        self._watch(np.array([pose.heading]) if self.turns else here, context.active)
         if self._idle > self._patience:
-            held = ", ".join([limit.words(robot.config.names) for limit in context.active])
-            seconds = self._patience / robot.config.rate
-            self.end(GoalState.ABORTED, f"no progress for {seconds:g} s" + (f": blocked by {held}" if held else ""))
+            self.end(GoalState.ABORTED, f"no progress: blocked by {self._blocker}" if self._blocker else "no progress")
             return None
         if self.turns:
             self.progress.remaining = off
@@ -111,11 +113,16 @@ class GoalTrip:
     def end(self, state: GoalState, reason: str = "") -> None:
         self.progress.state, self.progress.reason = state, reason
 
-    def _watch(self, state: Array, waits: bool) -> None:
+    def _watch(self, state: Array, active: tuple[Limit, ...]) -> None:
         moved = len(state) != len(self._mark) or math.dist(state, self._mark) > _STEP
-        self._idle = 0 if moved or waits else self._idle + 1
+        progress = self._robot.progress
+        self._idle += _WAITING if progress.waits else 1.0
         if moved:
-            self._mark = state
+            self._mark, self._idle, self._blocker = state, 0.0, ""
+        elif progress.waits:
+            self._blocker = progress.report()[1]
+        elif not self._blocker or any(limit.robot is not None for limit in active):  # a robot explains more than a wall
+            self._blocker = blocker(active, self._robot.config.names)
 
     def _turn(self, pose: VehiclePose, dims: int) -> Override | None:
         vehicle, heading = self._robot.config.vehicle, self.progress.goal.heading

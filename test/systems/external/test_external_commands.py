@@ -6,7 +6,7 @@ import math
 
 import numpy as np
 import pytest
-from driven import drive, first, twist, world
+from user_program import drive, first, twist, world
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.robot.state import ExternalInput, Goal

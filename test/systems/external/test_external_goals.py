@@ -6,7 +6,7 @@ import math
 
 import numpy as np
 import pytest
-from driven import drive, first, twist, world
+from user_program import drive, first, twist, world
 
 from swarm_consensus.robot.state import ExternalInput, Goal
 from swarm_consensus.robot.states import Reason
@@ -98,8 +98,15 @@ def test_command_interrupts_a_goal_which_then_continues():
 def test_goal_beyond_the_reach_of_a_link_is_aborted_with_the_reason():
     scenario = world("jackal", [(0, 0), (-2, 0), (-4, 0)], 22, radio={"range_m": 5}, external={"blocked_s": 5})
     robot, progress = sending({1: ExternalInput(goal=Goal(10, 0))}, scenario)
-    assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress for 5 s: blocked by link r_2")
+    assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by link r_2")
     assert robot.statuses[-1].reason is Reason.NO_INPUT
+
+
+def test_goal_behind_a_robot_that_stays_in_the_only_door_is_aborted():
+    walls = [box(2, -12, 2.2, -0.6), box(2, 0.6, 2.2, 12)]
+    scenario = world("rover", [(0, 0), (2.1, 0), (-3, 0)], 28, obstacles=walls, external={"blocked_s": 5})
+    _, progress = sending({1: ExternalInput(goal=Goal(5, 0))}, scenario)
+    assert (progress.state, progress.reason) == (GoalState.ABORTED, "no progress: blocked by r_2")
 
 
 def test_halt_aborts_a_goal_so_that_resuming_does_not_start_the_robot():
