@@ -56,11 +56,15 @@ nav:
       - tutorials/first-run.md
       - tutorials/your-world.md
       - tutorials/your-behaviour.md
+      - tutorials/python.md
       - tutorials/your-robot.md
+      - tutorials/nav2.md
       - tutorials/radio.md
       - tutorials/gazebo.md
   - How-to:
       - fleet.md
+      - how-to/external.md
+      - how-to/learning.md
       - how-to/docks.md
       - how-to/jobs.md
       - how-to/operators.md
