@@ -8,6 +8,7 @@ import struct
 import subprocess
 import sys
 from pathlib import Path
+from threading import Event
 from xml.etree import ElementTree as ET
 
 import numpy as np
@@ -20,6 +21,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run.gazebo import transport
 from swarm_consensus.run.gazebo.export import export
 from swarm_consensus.run.gazebo.messages import read_clock, read_odometry, write_twist
+from swarm_consensus.run.gazebo.relay import Relay
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
@@ -123,3 +125,22 @@ def test_exported_wall_stops_a_robot_and_the_benchmark_sees_the_contact() -> Non
         assert float(true) == pytest.approx(-half_length, abs=0.005)
         assert float(rolled) > 1.3  # the wheels spin on
         assert touched == "obstacle-1"
+
+
+def test_busy_relay_delivers_only_the_newest_message_of_each_topic() -> None:
+    relay, busy, free = Relay(), Event(), Event()
+    clocks: list[bytes] = []
+    poses: list[bytes] = []
+
+    def stall(_: bytes) -> None:
+        busy.set()
+        free.wait()
+
+    relay.put(stall, b"")
+    busy.wait()
+    for data in (b"old", b"new"):
+        relay.put(clocks.append, data)
+        relay.put(poses.append, data)
+    free.set()
+    relay.close()
+    assert clocks == poses == [b"new"]

@@ -30,6 +30,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.run.gazebo.messages import TWIST, read_clock, read_odometry, write_twist
+from swarm_consensus.run.gazebo.relay import Relay
 from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
@@ -41,19 +42,22 @@ PARAMETERS = {"scenario": (str, "World file, for the names of the robots")}
 class GazeboBridge(Node):
     """Forwards the clock, and the odometry and commands of the named robots."""
 
-    def __init__(self, gazebo: GazeboNode, robots: Sequence[str]) -> None:
+    def __init__(self, gazebo: GazeboNode, relay: Relay, robots: Sequence[str]) -> None:
         super().__init__(NAME, start_parameter_services=False)
-        clock = self.create_publisher(Clock, "/clock", 1)
-        gazebo.subscribe("/clock", lambda data: clock.publish(Clock(clock=_stamp(read_clock(data)))))
+        gazebo.subscribe("/clock", partial(relay.put, partial(_on_clock, self.create_publisher(Clock, "/clock", 1))))
         for robot in robots:
             odom, cmd_vel = f"/{robot}/odom", f"/{robot}/cmd_vel"
-            gazebo.subscribe(odom, partial(_on_odometry, self.create_publisher(Odometry, odom, 1)))
+            gazebo.subscribe(odom, partial(relay.put, partial(_on_odometry, self.create_publisher(Odometry, odom, 1))))
             drive = partial(_on_command, gazebo.advertise(cmd_vel, TWIST))
             self.create_subscription(TwistStamped, cmd_vel, drive, CLOCK.command)
 
 
 def _on_command(publish: Callable[[bytes], None], message: TwistStamped) -> None:
     publish(write_twist(message.twist.linear.x, message.twist.angular.z))
+
+
+def _on_clock(publisher: Any, data: bytes) -> None:
+    publisher.publish(Clock(clock=_stamp(read_clock(data))))
 
 
 def _on_odometry(publisher: Any, data: bytes) -> None:
@@ -83,8 +87,8 @@ def run(arguments: list[str]) -> None:
             gazebo = GazeboNode()
         except OSError as error:
             raise SwarmError(str(error)) from error
-        with closing(EventLoop()) as loop, closing(gazebo):
-            node = GazeboBridge(gazebo, robots)
+        with closing(EventLoop()) as loop, closing(Relay()) as relay, closing(gazebo):
+            node = GazeboBridge(gazebo, relay, robots)
             offer_parameters(node, PARAMETERS, given)
             loop.add(node)
             loop.run()
