@@ -26,7 +26,7 @@ from rosgraph_msgs.msg import Clock
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import session
-from swarm_consensus.run.gazebo.messages import read_contacts
+from swarm_consensus.run.gazebo.messages import read_clock, read_contacts
 from swarm_consensus.run.gazebo.sdf import world_sdf
 from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario import Scenario
@@ -71,6 +71,8 @@ class Judge(Node):
         self.outputs: dict[str, list[Command]] = {name: [] for name in self.names}  # on cmd_vel
         self.contacts: set[str] = set()
         self.to_robot = self.to_wall = math.inf  # m, least true distance from a hull
+        self.lag = 0.0  # s, largest age of a non-zero command on Gazebo's own clock; high on an overloaded computer
+        self._gazebo_clock = b""
         self.trace: list[str] = []
         self._chassis = CHASSIS[robots[0].vehicle]
         self._walls = shapely.MultiPolygon([shapely.Polygon(each.polygon_m) for each in scenario.obstacles])
@@ -78,6 +80,7 @@ class Judge(Node):
         self._stepped, self._trace_due = Future(), 0.0
         self._inputs: dict[str, Any] = {}
         self.create_subscription(Clock, "/clock", self._on_clock, 1)
+        gazebo.subscribe("/clock", partial(setattr, self, "_gazebo_clock"))
         for name in self.names:
             gazebo.subscribe(f"/{name}/contacts", self._on_contacts)
             self.create_subscription(Odometry, f"/{name}/odom", partial(self._on_odometry, name), 1)
@@ -103,6 +106,9 @@ class Judge(Node):
 
     def _on_output(self, name: str, message: TwistStamped) -> None:
         self.outputs[name].append(Command(self.time, message.twist.linear.x, message.twist.angular.z))
+        if any(self.outputs[name][-1][1:]):
+            stamp = message.header.stamp
+            self.lag = max(self.lag, 1e-9 * (read_clock(self._gazebo_clock) - stamp.nanosec) - stamp.sec)
 
     def _on_clock(self, message: Clock) -> None:
         self.time = message.clock.sec + 1e-9 * message.clock.nanosec
@@ -176,6 +182,7 @@ def launched(
     launch = ["ros2", "launch", "swarm_consensus", "gazebo.launch.py", "gui:=false", f"world:={world}", f"sdf:={sdf}"]
     launch += [f"out:={folder / 'export'}", *(["cmd_vel:=unused"] if unfiltered else [])]
     with ExitStack() as stack:
+        signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the programs are ended too
         stack.enter_context(session())
         judge = Judge(scenario, stack.enter_context(closing(GazeboNode())), folder, unfiltered)
         stack.callback(judge.events.shutdown)

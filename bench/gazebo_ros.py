@@ -32,25 +32,11 @@ SWAP_S = 300.0  # time limit
 SEND_S = 5 * STEP_S  # between two commands; not the control period, so that they arrive in all its phases
 TOLERANCE = 0.01  # of each component of a command that no constraint changes
 STILL = 0.005  # m/s or rad/s
-# shares of the vehicle's speed and yaw rate limits: steps from rest, arcs, turns on the spot, and a reversal
-STEPS = [
-    *[
-        (0.3, 0),
-        (0.6, 0),
-        (1, 0),
-        (0, 0),
-        (1, 0),
-        (0, 0),
-        (-0.3, 0),
-        (-1, 0),
-        (0, 0),
-        (0, 0.3),
-        (0, 1),
-        (0, -1),
-        (0, 0),
-    ],
-    *[(0.5, 0.3), (0.8, -0.3), (0.4, 0.8), (-0.5, 0.3), (-0.8, -0.3), (0, 0), (1, 0), (-1, 0)],
-]
+# Commands in shares of the vehicle's speed and yaw rate limits, each a step from the one before.
+STRAIGHT = [(0.3, 0), (0.6, 0), (0.8, 0), (0, 0), (0.8, 0), (-0.8, 0), (0, 0), (-0.3, 0), (0, 0)]
+TURNS = [(0, 0.3), (0, 0.8), (0, -0.8), (0, 0), (0.5, 0.3), (0.8, -0.3), (0.4, 0.8), (-0.5, 0.3), (-0.8, -0.3), (0, 0)]
+# While a vehicle accelerates to its speed limit, its stopping point exceeds that limit. The filter may then slow it.
+AT_THE_LIMIT = [(0, 1), (0, 0), (1, 0), (-1, 0)]
 Result = tuple[bool, str]  # whether all targets are met, and the measurements
 
 
@@ -80,7 +66,8 @@ def judged(judge: Judge, passed: bool, text: str) -> Result:
     """Add the contacts to a result, and each robot's last state if it is a failure."""
     ends = [f"{name} at ({it.x:.2f}, {it.y:.2f}): {judge.status[name]}" for name, it in sorted(judge.true.items())]
     contacts = [f"contact of {pair}" for pair in sorted(judge.contacts)] or ["no contact"]
-    return passed and not judge.contacts, "; ".join([text, *contacts, *([] if passed else ends)])
+    lag = [f"overloaded: commands up to {judge.lag:.2f} s old, try --slower"] if judge.lag > 4 * judge.period else []
+    return passed and not judge.contacts, "; ".join([text, *contacts, *lag, *([] if passed else ends)])
 
 
 def hold(judge: Judge, seconds: float, command: Callable[[], tuple[float, float]]) -> None:
@@ -111,33 +98,43 @@ def swap(trial: Trial) -> Result:
         return judged(judge, arrived, f"{text}; clearance {judge.to_robot:.2f} m, to walls {judge.to_wall:.2f} m")
 
 
+def respond(judge: Judge, step: tuple[float, float], seconds: float) -> tuple[float, float, float]:
+    """Hold a command. Return the largest error since the first match, and the times of that match and the last miss."""
+    limits, began = np.array((judge.model.speed, judge.model.yaw_rate)), judge.time
+    wanted = limits * step
+    hold(judge, seconds, lambda: tuple(wanted))
+    seen = np.array([each for each in judge.outputs[FIRST] if each.time >= began])
+    times, error = (
+        seen[:, 0] - began,
+        (np.abs(seen[:, 1:] - wanted) / np.where(wanted, abs(wanted), limits)).max(axis=1),
+    )
+    first = int(np.argmax(error <= TOLERANCE))  # 0 if there is none, so that the error shows
+    return error[first:].max(), times[first], times[error > TOLERANCE].max(initial=0.0)
+
+
 def passthrough(trial: Trial) -> Result:
     """Compare ``cmd_vel`` with ``cmd_vel_in`` far from all constraints, and then fall silent at full speed."""
     with start(trial, [(0, 0)], obstacles=[], bounds_m=[[-20, -20], [20, 20]]) as judge:
         hold(judge, 8.0, lambda: (0.0, 0.0))  # discovery and the start check
-        limits, errors, delays = np.array((judge.model.speed, judge.model.yaw_rate)), [], []
-        for step in STEPS:
-            wanted, began = limits * step, judge.time
-            hold(judge, 2.0, lambda wanted=wanted: tuple(wanted))
-            seen = np.array([each for each in judge.outputs[FIRST] if each.time >= began])
-            scale = np.where(wanted == 0.0, limits, np.abs(wanted))
-            error = (np.abs(seen[:, 1:] - wanted) / scale).max(axis=1)
-            first = int(np.argmax(error <= TOLERANCE))  # 0 if there is none, so that the error shows
-            delays.append(seen[first, 0] - began)
-            errors.append(error[first:].max())
+        errors, delays, _ = np.transpose([respond(judge, step, 2.0) for step in STRAIGHT + TURNS])
+        dips, _, lasts = np.transpose([respond(judge, step, 4.0) for step in AT_THE_LIMIT])
         hold(judge, 3.0, lambda: (judge.model.speed, 0.0))
         judge.send(FIRST, judge.model.speed, 0.0)
         began, at = judge.time, judge.true[FIRST]
         judge.wait(5.0, lambda: not any(judge.outputs[FIRST][-1][1:]))
         zero, stands = judge.time - began, judge.wait(5.0, lambda: is_still(judge))
         stays = not judge.wait(3.0, lambda: not is_still(judge))
-        off = [f"{step}: {error:.1%}" for step, error in zip(STEPS, errors, strict=True) if error > TOLERANCE]
+        off = [
+            f"{step}: {error:.1%}" for step, error in zip(STRAIGHT + TURNS, errors, strict=True) if error > TOLERANCE
+        ]
         text = (
             f"largest difference {max(errors):.2%}{''.join(f', at {each}' for each in off)}; delay"
-            f" {np.mean(delays):.3f} s, at most {max(delays):.3f} s, period {judge.period:g} s; silence at"
+            f" {np.mean(delays):.3f} s, at most {max(delays):.3f} s, period {judge.period:g} s; steps to the limit:"
+            f" {max(dips):.0%} off, until {max(lasts):.2f} s after the step; silence at"
             f" {at.speed:.2f} m/s: zero after {zero:.2f} s, {judge.distance(FIRST, at):.2f} m driven"
         )
-        return judged(judge, not off and max(delays) <= judge.period + 1e-6 and stands and stays, text)
+        prompt, settles = max(delays) <= judge.period + 1e-6, max(lasts) < 3.0
+        return judged(judge, not off and prompt and settles and stands and stays, text)
 
 
 def joystick(trial: Trial) -> Result:
