@@ -48,7 +48,7 @@ def read_parameters(arguments: list[str], node: str, declared: Declared) -> tupl
 
 def check_types(given: dict[str, Any], declared: Declared) -> dict[str, Any]:
     """Return the parameters unchanged, or raise `SwarmError` if one is unknown or has the wrong type."""
-    types = {name: each[0] if isinstance(each, tuple) else each for name, each in declared.items()}
+    types = {name: kind for name, (kind, _) in declared.items()}
     for name, value in given.items():
         if name not in types:
             raise SwarmError(f"parameter {name} is unknown{nearest(name, types)}; known are {', '.join(types)}")
