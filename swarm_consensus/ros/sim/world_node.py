@@ -26,6 +26,7 @@ from typing import Any, cast, get_args
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.ros.executor import INTERRUPTED, run_main, session
+from swarm_consensus.ros.parameter_services import Values
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.sim.hosting import PARAMETERS, host
 from swarm_consensus.ros.sim.process_manager import ForeignProcesses
@@ -80,8 +81,9 @@ def run(arguments: list[str]) -> int:
 
 
 def _host(options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
-    disks = find_world(options.world).parent / FOLDER  # the robots' storage, if they were given this world file
-    used = {"world": str(options.world), "seed": options.seed, "physics": options.physics, "out": str(folder)}
+    world = str(options.world)
+    disks = find_world(world).parent / FOLDER  # the robots' storage, if they were given this world file
+    used: Values = {"world": world, "seed": options.seed, "physics": options.physics, "out": str(folder)}
     try:
         return host(simulation, lambda _: ForeignProcesses(), options.pace, parameters=used)
     finally:
