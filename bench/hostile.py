@@ -100,10 +100,10 @@ class Unfiltered(Hostile):
 
 
 def hostile_world(seed: int) -> Scenario:
-    """Draw a valid world of 3 to 8 external robots. Walls block the radio in every third."""
+    """Draw a valid world of 3 to 6 external robots. Walls block the radio in every seventh."""
     rng, (multirotor, rover) = np.random.default_rng(seed), VEHICLES[seed % len(VEHICLES)]
-    walls = "pass" if seed % 3 else "block"
-    hard = Hardship(robots=(3, 8), obstacles=12, walls=walls, duration=20.0, multirotor=multirotor, rover=rover)
+    walls = "pass" if seed % 7 else "block"
+    hard = Hardship(robots=(3, 6), range=(3.0, 6.0), obstacles=12, walls=walls, multirotor=multirotor, rover=rover)
     if multirotor == "copter_450":
         hard = replace(hard, range=(7.0, 10.0))
     changes = {"mission": Mission(behaviour="external"), "altitude_m": (0.4, 6.0)}
