@@ -33,7 +33,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import dump
 
-PATIENCE_S = 120.0  # of wall time, for the next step of the simulation
+PATIENCE_S = 120  # of wall time, for the next step of the simulation
 TRACE_S = 0.1  # between two lines of the trace
 
 
@@ -74,6 +74,7 @@ class Judge(Node):
         self.lag = 0.0  # s, largest age of a non-zero command on Gazebo's own clock; high on an overloaded computer
         self._gazebo_clock = b""
         self.trace: list[str] = []
+        self.programs: dict[str, subprocess.Popen[bytes]] = {}
         self._chassis = CHASSIS[robots[0].vehicle]
         self._walls = shapely.MultiPolygon([shapely.Polygon(each.polygon_m) for each in scenario.obstacles])
         self._active: dict[str, str] = {}
@@ -131,11 +132,18 @@ class Judge(Node):
         while not until():
             if self.time >= end:
                 return False
-            self._stepped = Future()
-            self.events.spin_until_future_complete(self._stepped, timeout_sec=PATIENCE_S)
-            if not self._stepped.done():
-                raise SwarmError(f"no /clock for {PATIENCE_S:g} s; the launch's output is in the folder of --traces")
+            self._step()
         return True
+
+    def _step(self) -> None:
+        for _ in range(PATIENCE_S):
+            if failed := [name for name, program in self.programs.items() if program.poll()]:
+                raise SwarmError(f"a program has failed; {failed[0]}.log is in the folder of --traces")
+            self._stepped = Future()
+            self.events.spin_until_future_complete(self._stepped, timeout_sec=1.0)
+            if self._stepped.done():
+                return
+        raise SwarmError(f"no /clock for {PATIENCE_S} s; launch.log is in the folder of --traces")
 
     def send(self, name: str, speed: float, turn: float) -> None:
         """Publish a command on a robot's ``cmd_vel_in``, in m/s and rad/s."""
@@ -151,13 +159,13 @@ class Judge(Node):
 
 
 @contextmanager
-def process(command: Sequence[str], log: Path) -> Iterator[None]:
+def process(command: Sequence[str], log: Path) -> Iterator[subprocess.Popen[bytes]]:
     """Run a program in a process group of its own, and end it as Ctrl-C does."""
     environment = {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}  # only the judge needs it
     with log.open("w", encoding="utf-8") as output:
         running = subprocess.Popen(command, stdout=output, stderr=output, env=environment, start_new_session=True)
     try:
-        yield
+        yield running
     finally:
         with suppress(ProcessLookupError, subprocess.TimeoutExpired):
             os.killpg(running.pid, signal.SIGINT)
@@ -188,7 +196,7 @@ def launched(
         stack.callback(judge.events.shutdown)
         stack.callback(lambda: (folder / "trace.jsonl").write_text("".join(judge.trace), encoding="utf-8"))
         for name, command in (programs | {"launch": launch}).items():
-            stack.enter_context(process(command, folder / f"{name}.log"))
+            judge.programs[name] = stack.enter_context(process(command, folder / f"{name}.log"))
         if not judge.wait(60.0, lambda: len(judge.status) == len(judge.true) == len(judge.names)):
-            raise SwarmError("a robot sends no status; the launch's output is in the folder of --traces")
+            raise SwarmError("a robot sends no status; launch.log is in the folder of --traces")
         yield judge
