@@ -22,7 +22,7 @@ from swarm_consensus.scenario import Security
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.files.component import FilesComponent
 from swarm_consensus.systems.files.configuration import data_of
@@ -156,7 +156,7 @@ def in_world(size: int) -> str:
     bundle = change(world.bundle, bytes=size, budget_bytes_s=16_000)
     world = change(world, bundle=bundle, faults=[], security=Security(seal="none"), duration_s=20.0 + size / 2500)
     robots = place(world, np.random.default_rng(0))
-    simulation = Simulation(world, robots, KinematicWorld(world, robots), np.random.default_rng(1))
+    simulation = Engine(world, robots, KinematicWorld(world, robots), np.random.default_rng(1))
     agents = [Agent(config) for config in agent_configs(world, robots)]
     while not simulation.done:
         stimuli = simulation.begin()

@@ -44,7 +44,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import PlacedRobot, place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.world import Contact, Truth
 
 CHASSIS = {  # by vehicle preset: a TurtleBot 4 and a Jackal
@@ -125,7 +125,7 @@ def world_of(case: Case, rng: np.random.Generator) -> Scenario:
 
 
 class Gazebo:
-    """A physics world for `Simulation`, which talks to gazebo_server.py."""
+    """A physics world for `Engine`, which talks to gazebo_server.py."""
 
     substeps = 1
 
@@ -250,7 +250,7 @@ def drive(case: Case, seed: int, trace: Path | None = None) -> Outcome:
     agents = [Agent(config) for config in agent_configs(scenario, robots)]
     localisers, outcome, lines = [Localiser(case, rng) for rng in rngs], Outcome(), []
     with started(scenario, robots, chassis) as gazebo:
-        simulation = Simulation(scenario, robots, gazebo, radio_rng)
+        simulation = Engine(scenario, robots, gazebo, radio_rng)
         while not simulation.done and outcome.arrived is None:
             gazebo.time, outputs, outcome.ends = simulation.time, [], []
             for i, given in enumerate(simulation.begin()):

@@ -31,7 +31,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 CELL = 1.2  # m
@@ -94,7 +94,7 @@ def driven(path: Path, count: int) -> Result:
     place_rng, run_rng = np.random.default_rng(0).spawn(2)
     robots = place(scenario, place_rng)
     world = KinematicWorld(scenario, robots)
-    simulation = Simulation(scenario, robots, world, run_rng)
+    simulation = Engine(scenario, robots, world, run_rng)
     goals = [goal_of(scenario.mission, robot) for robot in robots]
     watch = Watch(simulation, goals, NEAR)
     simulation.observers.append(watch)

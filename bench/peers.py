@@ -28,7 +28,7 @@ from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
@@ -55,7 +55,7 @@ def ours(scenario: Scenario) -> float:
     """Return the mean time of one step of our simulation, ms."""
     robots = place(scenario, np.random.default_rng(0))
     world, meter = KinematicWorld(scenario, robots), Meter()
-    simulation = Simulation(scenario, robots, world, np.random.default_rng(1))
+    simulation = Engine(scenario, robots, world, np.random.default_rng(1))
     simulation.observers += [Monitor(scenario, robots, world.substeps), meter]
     run_in_memory(simulation)
     return 1e3 * (meter.times[-1] - meter.times[0]) / (len(meter.times) - 1)

@@ -36,7 +36,7 @@ from swarm_consensus.robot.supervisor import is_alone
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
@@ -136,7 +136,7 @@ def _add_fault(world: dict[str, Any], name: str, time: float, rng: np.random.Gen
 class Referee:
     """A simulation observer that issues local orders and evaluates one flight."""
 
-    def __init__(self, simulation: Simulation, orders: Orders, agents: dict[str, Agent], log: bool) -> None:
+    def __init__(self, simulation: Engine, orders: Orders, agents: dict[str, Agent], log: bool) -> None:
         self._simulation, self._orders, self._agents, self._log = simulation, orders, agents, log
         self._names = [robot.name for robot in simulation.robots]
         self._given = dict.fromkeys(self._names, 0)  # orders that each node has received
@@ -286,7 +286,7 @@ def fly(world: dict[str, Any], orders: Orders, seed: int = 0, mutant: str = "", 
     scenario = parse(yaml.safe_dump(_plain(world)), world["name"])
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng)
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), run_rng)
     agents: dict[str, Agent] = {}
     disks: dict[int, MemoryDisk] = defaultdict(MemoryDisk)
 

@@ -32,7 +32,7 @@ from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Control, Expect, Mission, Radio, Robot, Scenario, Vehicle
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
@@ -79,7 +79,7 @@ def flown(scenario: Scenario, seed: int) -> tuple[float, float | None]:
     """Return the longest standstill of one run, s, and the final arrival time, s, or None if a robot never arrives."""
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng)
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), run_rng)
     near = NEAR if scenario.mission.behaviour == "go_to" else (scenario.expect.arrived_within_m or NEAR)
     watch = Watch(simulation, [goal_of(scenario.mission, robot) for robot in robots], near)
     simulation.observers.append(watch)
@@ -93,7 +93,7 @@ def flown(scenario: Scenario, seed: int) -> tuple[float, float | None]:
 class Watch:
     """Records ground-truth positions, and ends the run `LATER` after all robots are near their goals."""
 
-    def __init__(self, simulation: Simulation, goals: Sequence[Array | None], near: float) -> None:
+    def __init__(self, simulation: Engine, goals: Sequence[Array | None], near: float) -> None:
         self.places: list[Array] = []  # by tick, (n, 2) m
         self.away: list[NDArray[np.bool_]] = []  # by tick, (n,) whether farther from its goal than `near`
         self._simulation, self._near = simulation, near

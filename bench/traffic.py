@@ -35,7 +35,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Expect, Mission, Obstacle, Radio, Robot, Scenario, systems
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 LIMIT = 240.0  # s
@@ -140,7 +140,7 @@ def passed(kind: str, side: int, seed: int, without: bool = False) -> TrafficRes
     scenario = scene(kind, side, seed)
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng)
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), run_rng)
     goals = [goal_of(scenario.mission, robot) for robot in robots]
     watch = Watch(simulation, goals, NEAR)
     simulation.observers.append(watch)

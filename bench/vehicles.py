@@ -54,7 +54,7 @@ from swarm_consensus.scenario import (
 )
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import PlacedRobot, place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.wind import position_gain, velocity_gain
 from swarm_consensus.simulation.record import TickRecord
@@ -351,7 +351,7 @@ def random_run(seed: int, kind: str = "ours") -> tuple[Verdict, tuple[str, ...]]
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
     world = KinematicWorld(scenario, robots, SUBSTEPS[scenario.control.rate_hz])
-    simulation = Simulation(scenario, robots, world, run_rng)
+    simulation = Engine(scenario, robots, world, run_rng)
     monitor, witness = Monitor(scenario, robots, world.substeps), Witness(scenario, robots)
     simulation.observers += [monitor, witness]
     run_in_memory(simulation, make_agent=KINDS[kind])

@@ -25,7 +25,7 @@ from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.text import write
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.world import Contact, Truth
 from swarm_consensus.systems.operators.orders import packet_of
 from swarm_consensus.systems.operators.roles import sign
@@ -118,7 +118,7 @@ class Field:
         self.seen: list[Seen | None] = [None] * len(self.names)
         self.now = 0.0  # s since power-on
         self._zero = [program.reached() for program in self.programs]
-        self._simulation = Simulation(self.scenario, self._robots, self, np.random.default_rng(0))
+        self._simulation = Engine(self.scenario, self._robots, self, np.random.default_rng(0))
         self._make = Disks().making(Agent)
         self._agents = [self._make(config) for config in agent_configs(self.scenario, self._robots)]
         self._reports = [("waiting for the driver", VehicleState(LifeState.BOOTING), None)] * len(self.names)

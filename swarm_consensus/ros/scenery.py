@@ -26,7 +26,7 @@ from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 
 if TYPE_CHECKING:  # a ground station shows the map without importing the simulator
-    from swarm_consensus.simulation.engine import Simulation
+    from swarm_consensus.simulation.engine import Engine
     from swarm_consensus.simulation.physics.world import Truth
     from swarm_consensus.simulation.record import TickRecord
 
@@ -39,7 +39,7 @@ def publish_map(node: Node, scenario: Scenario) -> None:
 class WorldView:
     """Publishes the map and the ground truth of a simulation, as an `Observer` of the engine."""
 
-    def __init__(self, node: Node, simulation: Simulation) -> None:
+    def __init__(self, node: Node, simulation: Engine) -> None:
         publish_map(node, simulation.scenario)
         self._names = [robot.name for robot in simulation.robots]
         self._rate = simulation.scenario.control.rate_hz

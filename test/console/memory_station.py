@@ -19,7 +19,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.simulation.device import Device, Now
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
@@ -33,9 +33,7 @@ class MemoryStation(Device):
     def __init__(self, world: Path, operator: str) -> None:
         scenario = load(world)
         self.robots = place(scenario, np.random.default_rng(0))
-        self.simulation = Simulation(
-            scenario, self.robots, KinematicWorld(scenario, self.robots), np.random.default_rng(1)
-        )
+        self.simulation = Engine(scenario, self.robots, KinematicWorld(scenario, self.robots), np.random.default_rng(1))
         self.simulation.devices = (*self.simulation.devices, self)
         self.simulation.observers.append(self)
         self.side = desk(world, operator, (), "simulated")

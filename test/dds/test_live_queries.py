@@ -31,7 +31,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.journal import flaw
@@ -85,13 +85,13 @@ class Watch:
         self.act(record.tick)
 
 
-def simulated(world: Path, ticks: int | None = None) -> tuple[Simulation, Watch]:
+def simulated(world: Path, ticks: int | None = None) -> tuple[Engine, Watch]:
     scenario = load(world)
     if ticks is not None:
         scenario = with_duration(scenario, ticks / scenario.control.rate_hz)
     robots = place(scenario, np.random.default_rng(0))
     simulation, watch = (
-        Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1)),
+        Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1)),
         Watch(),
     )
     simulation.observers.append(watch)

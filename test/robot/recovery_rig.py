@@ -14,7 +14,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 RATE = 20
@@ -55,7 +55,7 @@ class Rig:
         rng = np.random.default_rng(seed)
         robots = place(scenario, rng)
         self.world = KinematicWorld(scenario, robots)
-        self.simulation = Simulation(scenario, robots, self.world, rng)
+        self.simulation = Engine(scenario, robots, self.world, rng)
         self.agents = [Agent(config) for config in agent_configs(scenario, robots)]
         self.errors = np.zeros((len(robots), 3))  # m, added to the measured positions
         self.sense: Callable[[int, Odometry], Odometry] = lambda _, odometry: odometry

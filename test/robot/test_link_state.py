@@ -22,7 +22,7 @@ from swarm_consensus.robot.link_state import PER_FRAME, TOLD, LinkState
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
@@ -299,7 +299,7 @@ def at_rest(places: np.ndarray, loss: float) -> TickRecord:
     )
     rng = np.random.default_rng(0)
     robots = place(scenario, rng)
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), rng)
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), rng)
     watcher = Watcher()
     simulation.observers.append(watcher)
     run_in_memory(simulation)

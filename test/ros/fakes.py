@@ -14,7 +14,7 @@ from swarm_consensus.robot.config import AgentConfig, Peer
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Control, Fault, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 RATE = 20
@@ -151,7 +151,7 @@ def orders(count: int = 1, kind: str = "multirotor") -> AgentConfig:
     )
 
 
-def simulation(duration: float = 1.0, faults: tuple[Fault, ...] = ()) -> Simulation:
+def simulation(duration: float = 1.0, faults: tuple[Fault, ...] = ()) -> Engine:
     """Three rovers in a row, 2 m apart, with a goal ahead of them."""
     scenario = Scenario(
         file_version=1,
@@ -165,4 +165,4 @@ def simulation(duration: float = 1.0, faults: tuple[Fault, ...] = ()) -> Simulat
         duration_s=duration,
     )
     robots = place(scenario, np.random.default_rng(0))
-    return Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
+    return Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))

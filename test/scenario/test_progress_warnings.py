@@ -13,7 +13,7 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.checks.progress import progress_warnings
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load, worlds
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 WALL = [box(2, -5, 2.5, 5)]  # from fence to fence
@@ -43,7 +43,7 @@ def movers(world: Scenario) -> list[bool]:
     rng = np.random.default_rng(0)
     robots = place(world, rng)
     physics = KinematicWorld(world, robots)
-    run_in_memory(Simulation(world, robots, physics, rng))
+    run_in_memory(Engine(world, robots, physics, rng))
     return (np.linalg.norm(physics.truth().position - [robot.position for robot in robots], axis=1) > 0.5).tolist()
 
 

@@ -20,7 +20,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 AUTOPILOTS = ("ardupilot", "px4")
 RATE = 20
@@ -52,7 +52,7 @@ class Rig:
         rng = np.random.default_rng(seed)
         robots = place(scenario, rng)
         self.world = make_world(Options(world="", physics=physics), scenario, robots)
-        self.simulation = Simulation(scenario, robots, self.world, rng)
+        self.simulation = Engine(scenario, robots, self.world, rng)
         self.monitor = Monitor(scenario, robots, self.world.substeps)
         self.simulation.observers.append(self.monitor)
         self.status = Status("moving", _NOTHING, _NOTHING, _NOTHING, (), (), (), 0)

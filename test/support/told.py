@@ -17,7 +17,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.vehicles import Vehicle
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 SPOTS = [(-3.0, 0.9), (-3.2, -1.0), (-4.2, 0.1), (-4.6, 1.6), (-2.2, 0.0), (-4.9, -1.2)]
@@ -57,5 +57,5 @@ class Noted(Agent):
 if __name__ == "__main__":
     rng = np.random.default_rng(28)
     robots = place(WORLD, rng)
-    run_in_memory(Simulation(WORLD, robots, KinematicWorld(WORLD, robots), rng), make_agent=Noted)
+    run_in_memory(Engine(WORLD, robots, KinematicWorld(WORLD, robots), rng), make_agent=Noted)
     print("compiled" if RUNS else "source", Noted.notes.hexdigest())

@@ -12,7 +12,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 
 
@@ -36,7 +36,7 @@ def tracks(scenario: Scenario, seed: int) -> Tracks:
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
     world = make_world(Options(world=scenario.name, physics="kinematic"), scenario, robots)
-    simulation, seen = Simulation(scenario, robots, world, run_rng), Tracks()
+    simulation, seen = Engine(scenario, robots, world, run_rng), Tracks()
     simulation.observers.append(seen)
     run_in_memory(simulation)
     world.close()

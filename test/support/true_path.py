@@ -7,7 +7,7 @@ import numpy as np
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 
@@ -25,7 +25,7 @@ class _Path:
 def true_path(scenario: Scenario, seed: int) -> np.ndarray:
     """Run a scenario in the kinematic world; return positions, (ticks, physics steps per tick, robots, 3) m."""
     robots = place(scenario, np.random.default_rng(seed))
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(seed))
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(seed))
     path = _Path()
     simulation.observers.append(path)
     run_in_memory(simulation)

@@ -9,7 +9,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 WORLD = """
@@ -60,6 +60,6 @@ def test_operator_order_overrides_the_agreed_goal() -> None:
     scenario = parse(WORLD.replace("duration_s: 30", "duration_s: 12") + DECIDED + ORDERED, "agreed")
     robots = place(scenario, np.random.default_rng(0))
     world = KinematicWorld(scenario, robots)
-    run_in_memory(Simulation(scenario, robots, world, np.random.default_rng(1)))
+    run_in_memory(Engine(scenario, robots, world, np.random.default_rng(1)))
     # the agreed goal is this robot's start position
     assert np.linalg.norm(world.truth().position[0, :2] - [3, -3]) < 1.0

@@ -22,7 +22,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.options import Options
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 
 WORLD = """
@@ -88,7 +88,7 @@ def ran(
     placing, running = np.random.default_rng(0).spawn(2)
     roster = place(scenario, placing)
     world = make_world(Options(world="mast", physics="kinematic"), scenario, roster)
-    simulation = Simulation(scenario, roster, world, running)
+    simulation = Engine(scenario, roster, world, running)
     monitor, stay = Monitor(scenario, roster, world.substeps), Stay(0, roster[0].position)
     simulation.observers += [monitor, stay]
 

@@ -20,7 +20,7 @@ from swarm_consensus.run.options import Physics
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 
 WORLDS = Path(__file__).parents[2] / "worlds"
@@ -63,7 +63,7 @@ def test_tracking_error_stays_within_its_bound(physics: Physics, name: str, seco
     world = build(physics, scenario, robots)
     gap = Gap(np.array([VEHICLES[robot.vehicle].reach for robot in robots]))
     monitor = Monitor(scenario, robots, world.substeps)
-    simulation = Simulation(scenario, robots, world, run_rng)
+    simulation = Engine(scenario, robots, world, run_rng)
     simulation.observers += [gap, monitor]
     run_in_memory(simulation)
     verdict = judge(monitor, world.contacts, 1, {})

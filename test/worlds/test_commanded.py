@@ -22,7 +22,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
@@ -55,7 +55,7 @@ def watched(scenario: Scenario, make_agent: Callable[..., Agent] = Agent, seed: 
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(scenario, place_rng)
     world = KinematicWorld(scenario, robots)
-    simulation = Simulation(scenario, robots, world, run_rng)
+    simulation = Engine(scenario, robots, world, run_rng)
     monitor, witness = Monitor(scenario, robots, world.substeps), Witness()
     simulation.observers += [monitor, witness]
     run_in_memory(simulation, disks=Disks(), make_agent=make_agent)

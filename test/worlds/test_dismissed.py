@@ -16,7 +16,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.operators.device import StationReply
@@ -43,7 +43,7 @@ def watched(make_agent: object, seed: int = 0) -> tuple[Verdict, Witness]:
     place_rng, run_rng = np.random.default_rng(seed).spawn(2)
     robots = place(DISMISSED, place_rng)
     world = KinematicWorld(DISMISSED, robots)
-    simulation = Simulation(DISMISSED, robots, world, run_rng)
+    simulation = Engine(DISMISSED, robots, world, run_rng)
     monitor, witness = Monitor(DISMISSED, robots, world.substeps), Witness()
     simulation.observers += [monitor, witness]
     run_in_memory(simulation, make_agent=make_agent)  # type: ignore[arg-type]

@@ -12,7 +12,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.operators.commands import read_line
 from swarm_consensus.systems.operators.component import OperatorsComponent
@@ -40,7 +40,7 @@ def test_order_before_key_expiry_is_obeyed_and_a_later_one_is_denied_by_all_robo
         agents.append(Agent(config, **parts))  # type: ignore[arg-type]
         return agents[-1]
 
-    run_in_memory(Simulation(scenario, robots, world, np.random.default_rng(1)), make_agent=make)
+    run_in_memory(Engine(scenario, robots, world, np.random.default_rng(1)), make_agent=make)
     desks = [agent.part(OperatorsComponent).desk for agent in agents]  # type: ignore[union-attr]
     journals = [desk.machine.lines for desk in desks if desk is not None]
     assert len(journals) == 5

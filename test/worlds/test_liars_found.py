@@ -26,7 +26,7 @@ from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.reading.overrides import with_duration
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.decisions.ballots import read_decisions
 from swarm_consensus.systems.files.component import FilesComponent
@@ -107,7 +107,7 @@ def test_every_disk_holds_the_exact_map_and_the_corrupting_relay_is_identified()
     place_rng, run_rng = np.random.default_rng(2).spawn(2)
     robots, disks = place(world, place_rng), Disks()
     kinematic = KinematicWorld(world, robots)
-    simulation, monitor = Simulation(world, robots, kinematic, run_rng), Monitor(world, robots, kinematic.substeps)
+    simulation, monitor = Engine(world, robots, kinematic, run_rng), Monitor(world, robots, kinematic.substeps)
     simulation.observers.append(monitor)
     run_in_memory(simulation, disks=disks)
     verdict = judge(monitor, kinematic.contacts, 2, {})

@@ -19,7 +19,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import Expect, Mission, Partition, Radio, Robot, Scenario
 from swarm_consensus.scenario.checks import check
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 
@@ -87,7 +87,7 @@ def test_minority_reports_that_it_stops_for_lack_of_a_quorum() -> None:
     scenario = replace(swap("abcde", ["a", "b"]), duration_s=15.0)  # all timeouts have expired by then
     place_rng, run_rng = np.random.default_rng(0).spawn(2)
     robots = place(scenario, place_rng)
-    simulation, ticks = Simulation(scenario, robots, KinematicWorld(scenario, robots), run_rng), Ticks()
+    simulation, ticks = Engine(scenario, robots, KinematicWorld(scenario, robots), run_rng), Ticks()
     simulation.observers.append(ticks)
     run_in_memory(simulation)
     statuses = [status for status in ticks[-1].status if status is not None]

@@ -14,7 +14,7 @@ from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario import systems
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 
 HEAD = "file_version: 1\nname: lane\nradio: {range_m: 40, loss: 0.1, delay_s: 0.05}\n"
@@ -213,7 +213,7 @@ def test_users_behaviour_gets_right_of_way_and_an_idle_robot_returns(monkeypatch
     scenario = parse(HEAD + world, "lane")
     robots = place(scenario, np.random.default_rng(0))
     physics = KinematicWorld(scenario, robots)
-    simulation = Simulation(scenario, robots, physics, np.random.default_rng(0))
+    simulation = Engine(scenario, robots, physics, np.random.default_rng(0))
     watch = Watch(simulation, [np.array(goal) for goal in ((0.0, 0.0), (4.0, 0.0), (-4.0, 0.0))], 0.45)
     simulation.observers.append(watch)
     run_in_memory(simulation)

@@ -11,7 +11,7 @@ from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import Pace
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
 from swarm_consensus.scenario.configuration import agent_configs
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 
 class Composed:
@@ -19,7 +19,7 @@ class Composed:
 
     def __init__(
         self,
-        simulation: Simulation,
+        simulation: Engine,
         loop: EventLoop,
         pace: Pace,
         make_agent: Callable[[AgentConfig], Agent] = Agent,

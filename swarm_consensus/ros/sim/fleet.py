@@ -11,7 +11,7 @@ from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.sim.direct_port import DirectPort
 from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.ros.sim.process_manager import ProcessManager
-from swarm_consensus.simulation.engine import PowerEvent, Simulation
+from swarm_consensus.simulation.engine import Engine, PowerEvent
 
 _LOG = logging.getLogger(__name__)
 
@@ -25,7 +25,7 @@ class Fleet:
     def __init__(
         self,
         node: Node,
-        simulation: Simulation,
+        simulation: Engine,
         processes: ProcessManager,
         qualities: QosProfiles,
         heard: Callable[[int], None],

@@ -20,7 +20,7 @@ from swarm_consensus.ros.scenery import WorldView
 from swarm_consensus.ros.sim.lockstep import Lockstep
 from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.realtime import RealTime
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 STALL_S = 120.0  # s, maximum time without a new tick; longer than every other timeout
 PARAMETERS = {
@@ -34,7 +34,7 @@ PARAMETERS = {
 
 
 def host(
-    simulation: Simulation,
+    simulation: Engine,
     make_processes: Callable[[EventLoop], ProcessManager],
     pace: Literal["fast", "realtime"],
     stall: float = STALL_S,
@@ -77,7 +77,7 @@ def host(
 
 
 @contextmanager
-def _progress(simulation: Simulation, node: Node, stall: float) -> Iterator[None]:
+def _progress(simulation: Engine, node: Node, stall: float) -> Iterator[None]:
     """Abort a hung simulation. A timer re-arms SIGALRM every `stall` / 4 s for as long as ticks advance."""
     seen = -1
 

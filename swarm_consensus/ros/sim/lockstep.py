@@ -21,7 +21,7 @@ from swarm_consensus.ros.sim.fleet import Fleet
 from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.sim_clock import SimClock
 from swarm_consensus.simulation.backlog import Backlog
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 STARTUP_S = 60.0  # s, timeout for a node's first reply
 PATIENCE_S = 10.0  # s, timeout for each later reply
@@ -38,7 +38,7 @@ class Lockstep:
     def __init__(
         self,
         node: Node,
-        simulation: Simulation,
+        simulation: Engine,
         processes: ProcessManager,
         loop: EventLoop,
         *,

@@ -16,7 +16,7 @@ from swarm_consensus.ros.sim.lockstep import STARTUP_S
 from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.ros.sim.process_manager import ProcessManager
 from swarm_consensus.ros.sim.sim_clock import SimClock
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 DEADMAN_S = 0.5  # s, command timeout of a simulated vehicle
 
@@ -31,7 +31,7 @@ class RealTime:
     def __init__(
         self,
         node: Node,
-        simulation: Simulation,
+        simulation: Engine,
         processes: ProcessManager,
         loop: EventLoop,
         *,

@@ -15,7 +15,7 @@ from swarm_consensus.run.options import Pace, Processes
 
 if TYPE_CHECKING:
     from swarm_consensus.run.disks import Disks
-    from swarm_consensus.simulation.engine import Simulation
+    from swarm_consensus.simulation.engine import Engine
 
 _LOG = logging.getLogger(__name__)
 _MESSAGES = (
@@ -41,7 +41,7 @@ def check_ros(what: str = OVER_DDS) -> None:
 
 
 def run_dds(
-    simulation: Simulation,
+    simulation: Engine,
     world_file: Path,
     *,
     processes: Processes = "each",

@@ -35,7 +35,7 @@ from swarm_consensus.run.experiment import execute, resolve, show
 from swarm_consensus.run.options import Options, Pace, Physics, usual_physics
 from swarm_consensus.run.terminal import terminal
 from swarm_consensus.scenario.reading.find import find_world
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 
 _TRIES, _PAUSE_S = 20, 0.25  # for copying the storage of robots that are shutting down
 
@@ -80,7 +80,7 @@ def run(arguments: list[str]) -> int:
     return 0 if result.verdict.held else 1
 
 
-def _host(options: Options, simulation: Simulation, folder: Path) -> tuple[str, ...]:
+def _host(options: Options, simulation: Engine, folder: Path) -> tuple[str, ...]:
     world = str(options.world)
     disks = find_world(world).parent / FOLDER  # the robots' storage, if they were given this world file
     used: Values = {"world": world, "seed": options.seed, "physics": options.physics, "out": str(folder)}

@@ -24,7 +24,7 @@ from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.scenario import Control, Mission, Obstacle, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.external.component import ExternalControl
 
@@ -57,7 +57,7 @@ class Rig:
             duration_s=3600.0,
         )
         robots = place(scenario, np.random.default_rng(0))
-        self.simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
+        self.simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
         self.agent = Agent(agent_configs(scenario, robots)[0])
         self.control = self.agent.part(ExternalControl)
         self.robot = RobotNode(self.agent, "lockstep", goals=goals, namespace="r0", enable_rosout=False)

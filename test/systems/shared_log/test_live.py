@@ -25,7 +25,7 @@ from swarm_consensus.run.disks import Disks
 from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.systems.jobs.outcomes import jobs_of, jobs_table, read_jobs
 from swarm_consensus.systems.operators.journal import flaw, journal_table, rulings_table
@@ -85,7 +85,7 @@ def flown(tmp_path_factory: pytest.TempPathFactory) -> Flown:
     (folder / "world.yaml").write_text(WORLD)
     scenario = load(folder / "world.yaml")
     robots = place(scenario, np.random.default_rng(0))
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
     agents: dict[str, Agent] = {}
 
     def make(config: Any, **parts: Any) -> Agent:

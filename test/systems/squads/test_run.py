@@ -17,7 +17,7 @@ from swarm_consensus.run.memory import run_in_memory
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
-from swarm_consensus.simulation.engine import Simulation
+from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.jobs.outcomes import read_jobs
@@ -129,7 +129,7 @@ def test_orders_and_a_bundle_count_in_all_squads_from_a_barrier_on_and_a_halt_at
     }
     scenario = parse(yaml.safe_dump(world), "three.yaml")
     robots = place(scenario, np.random.default_rng(0))
-    simulation = Simulation(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
+    simulation = Engine(scenario, robots, KinematicWorld(scenario, robots), np.random.default_rng(1))
     halted, monitor = Halted(), Monitor(scenario, robots, 1)
     simulation.observers += [halted, monitor]
     run_in_memory(simulation)
