@@ -16,7 +16,7 @@ from nav2 import import_nav2
 from swarm_consensus.ros.environment import local_domain
 
 PAGE = (Path(__file__).parents[2] / "docs" / "tutorials" / "nav2.md").read_text(encoding="utf-8")
-PATIENCE_S = 180.0  # of wall time, for what takes 10 to 20 s
+PATIENCE_S = 120.0  # of wall time, for what takes 10 to 20 s
 RUN = "swarm run yard.yaml --pace realtime"
 
 pytestmark = pytest.mark.slow
@@ -39,11 +39,7 @@ def yard(folder: Path) -> Iterator[dict[str, str]]:
 
 
 def output_of(script: Path, terminal: dict[str, str]) -> str:
-    done = subprocess.run(
-        [sys.executable, script], env=terminal, capture_output=True, text=True, timeout=PATIENCE_S, check=False
-    )
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    return subprocess.check_output([sys.executable, script], env=terminal, text=True, timeout=PATIENCE_S)
 
 
 def test_the_tutorials_controller_is_stopped_in_front_of_the_wall(tmp_path: Path) -> None:

@@ -106,9 +106,13 @@ class Rig:
             self.step()
 
     def publisher(self, kind: type, topic: str, quality: Any = 1) -> Any:
-        """Return a publisher of the user's that the robot has subscribed to."""
+        """Return a publisher of the user's once both sides have matched.
+
+        The user's node shares the tests' DDS profile, with which a message sent earlier is not repeated.
+        """
         made = self.user.create_publisher(kind, topic, quality)
         self.until(made.get_subscription_count)
+        self.until(lambda: any(s.get_publisher_count() for s in self.robot.subscriptions if s.topic == topic))
         return made
 
     @property

@@ -25,7 +25,12 @@ class Nav2Client:
         self.rig, self._kind = Rig(), kind
         self.action = ActionClient(self.rig.user, kind, "navigate_to_pose")
         self.feedback: list[Any] = []
-        self.rig.until(self.action.server_is_ready)
+        self.rig.until(self.is_matched)
+
+    def is_matched(self) -> bool:
+        """Return whether client and server have discovered each other; see `Rig.publisher`."""
+        services = (f"/r0/navigate_to_pose/_action/{name}" for name in ("send_goal", "cancel_goal", "get_result"))
+        return self.action.server_is_ready() and all(map(self.rig.robot.count_clients, services))
 
     def wait(self, future: Any) -> Any:
         """Return a future's result, which must not need a tick."""
@@ -104,5 +109,5 @@ def test_the_action_is_withdrawn_while_nav2s_navigator_runs(client: Nav2Client) 
     assert "bt_navigator has taken over" in client.wait(result).result.error_msg
     rig.until(lambda: not client.action.server_is_ready() and not rig.user.count_services("/r0/bt_navigator/get_state"))
     rival.destroy_node()
-    rig.until(client.action.server_is_ready)
+    rig.until(client.is_matched)
     assert client.follow(client.send(pose_at(1.0, 0.0))).status == GoalStatus.STATUS_SUCCEEDED
