@@ -37,6 +37,8 @@ from swarm_consensus.scenario.reading.find import load
 
 NAME = "gazebo_bridge"
 PARAMETERS = {"scenario": (str, "World file, for the names of the robots")}
+# Gazebo averages the twist over ten steps, and takes the first for a jump from the origin to the robot's start.
+SETTLED_NS = 150_000_000
 
 
 class GazeboBridge(Node):
@@ -62,6 +64,8 @@ def _on_clock(publisher: Any, data: bytes) -> None:
 
 def _on_odometry(publisher: Any, data: bytes) -> None:
     found, message = read_odometry(data), Odometry()
+    if found.stamp < SETTLED_NS:
+        return
     message.header.stamp, message.header.frame_id = _stamp(found.stamp), found.frame
     message.child_frame_id = found.child_frame
     pose, twist = message.pose.pose, message.twist.twist
