@@ -41,7 +41,7 @@ from swarm_consensus.robot.link_security import LinkSecurity, refusals
 from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
-from swarm_consensus.robot.odometry_checks import UNUSED, astray, usable
+from swarm_consensus.robot.odometry_checks import UNUSED, astray, twist_fault, usable
 from swarm_consensus.robot.pass_through import PassThrough
 from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.robot_context import RobotContext
@@ -289,9 +289,8 @@ class Agent:
         """Run the first half of `tick`: update the robot's knowledge of itself and of the others."""
         tick = self._now = tick_input.tick
         self._charge = tick_input.charge
-        pose = self._pose = usable(tick_input.odometry)
+        pose = self._pose = self._usable(tick_input)
         odometry = self.sensed = None if pose is None else pose.odometry
-        self._blind = f"{UNUSED}: {tick_input.fault}" if tick_input.fault else "odometry stale"
         neighbours = self._wake(tick, pose)
         notes = self._receive(neighbours, tick_input.frames, tick)
         self._components.act(self._reference.array if self._started and self._reference is not None else None)
@@ -325,6 +324,15 @@ class Agent:
             self._arbiter.observe(context)
             self._components.observe(context)
         self._update_life_cycle(context)
+
+    def _usable(self, tick_input: TickInput) -> VehiclePose | None:
+        """Return the vehicle's pose; or None, and note why there is none."""
+        pose, fault = usable(tick_input.odometry), tick_input.fault
+        if pose is not None:  # the first setpoint is the stopping point; a drone may be falling or flown fast
+            most = math.inf if self._started or self._dims == 3 else 2.0 * self.config.vehicle.speed
+            fault = twist_fault(pose, self._body.traits, most)
+        self._blind = f"{UNUSED}: {fault}" if fault else "odometry stale"
+        return None if fault else pose
 
     def situation(self) -> Situation | None:
         """Return what a behaviour sees after `perceive`; None until the robot has had a position."""

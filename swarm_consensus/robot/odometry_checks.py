@@ -6,9 +6,9 @@ import math
 from dataclasses import dataclass
 from typing import Final
 
-from swarm_consensus.arrays import Array
+from swarm_consensus.arrays import Array, norm, spatial
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.following import VehiclePose, heading_of
+from swarm_consensus.robot.following import Traits, VehiclePose, heading_of
 from swarm_consensus.robot.state import Odometry
 
 TURNED: Final = 0.35  # rad (20 degrees), tolerance of the start heading
@@ -29,6 +29,20 @@ def usable(odometry: Odometry | None) -> VehiclePose | None:
     """Return the pose, or None if the odometry is missing or not finite. A robot without a pose stops."""
     pose = None if odometry is None else VehiclePose(odometry)
     return pose if pose is not None and pose.is_known else None
+
+
+def twist_fault(pose: VehiclePose, traits: Traits, most: float) -> str:
+    """Return why the measured velocity gives a vehicle with inertia no stopping point; '' if it gives one.
+
+    `most` is the highest plausible speed, m/s. Gazebo, for one, reports over 100 m/s in its first messages.
+    """
+    if not traits.trails:
+        return ""
+    u, v, w = spatial(pose.odometry.velocity)
+    speed = norm(u, v, w)
+    if not math.isfinite(speed):
+        return "its twist is not finite"
+    return "" if speed <= most else f"its twist is {speed:.1f} m/s, must be at most {most:.1f} at the start"
 
 
 def start_tolerance(reach: float, error: float) -> float:

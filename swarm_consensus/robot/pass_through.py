@@ -16,7 +16,7 @@ from typing import Final
 
 import numpy as np
 
-from swarm_consensus.arrays import Vector, norm, spatial
+from swarm_consensus.arrays import Vector, dot, norm, spatial
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
@@ -28,11 +28,13 @@ from swarm_consensus.robot.wall_margin import WallMargin
 
 _LEASH: Final[float] = LEASH
 _NOISE: Final = 0.2  # share of the tracking error bound within which the setpoint ignores the stopping point's motion
+_LEAD: Final = 0.5  # the same for a setpoint that is ahead, near the speed limit
 _SECTOR: Final = 0.35  # rad, largest angle between two headings at which an arc is checked
 _STOPPED: Final = 0.25  # share of its command below which a rover has stopped on its arc
 _PATIENCE_S: Final = 1.0  # s for which it stays on that arc before it turns, and before it tries the arc again
 _GLANCING: Final = 0.5  # cosine of the largest angle by which it turns to get past a constraint
 _CLEAR: Final = 0.1  # rad by which it turns farther, so that it leaves the constraint
+_NEAR_LIMIT: Final = 0.9  # share of the speed limit
 _TURN_GAIN: Final = 2.5  # 1/s
 _SPEED: Final = Limit("speed")
 _TRACKING: Final = Limit("tracking")
@@ -61,7 +63,7 @@ class PassThrough:
         self._patience: int = round(_PATIENCE_S * config.rate)
         self._stopped = 0  # rises in ticks in which a rover has stopped on its arc, and falls in the others
         self._steers = False
-        self._corrects = False  # the tracking controller is closing the gap between stopping point and setpoint
+        self._corrects = 0  # ticks for which the tracking controller still corrects the command, at least
         self._tick = -1
         self._constraints = Constraints(2, 0.0)
         self.active: list[Limit] = []
@@ -76,7 +78,7 @@ class PassThrough:
         """Set the setpoint `reference` and the stopping point `rests`, m, and the speed limit, m/s."""
         traits = self._traits
         if tick != self._tick + 1:
-            self._stopped, self._steers, self._corrects = 0, False, False
+            self._stopped, self._steers, self._corrects = 0, False, 0
         self._tick, self._heading, self._reference = tick, pose.heading, reference
         self._rests = rests if traits.flies else (rests[0], rests[1], reference[2])
         self._speed = speed if margin is None else min(speed, margin.speed)
@@ -105,6 +107,7 @@ class PassThrough:
         velocity, is_held = self._chase(moves)
         # beside a constraint, the rest of the bound is needed against wind
         if self._needs_correction(moves, velocity, 2.0 * _NOISE if is_held else _LEASH):
+            self._note(_TRACKING)
             return None
         return Passed(VelocityCommand(np.array((x, y, z)), rate), velocity)
 
@@ -127,6 +130,8 @@ class PassThrough:
         command = VelocityCommand(np.array((forward, 0.0, 0.0)), turn)
         if self._needs_correction(moves, velocity, _LEASH):
             command = self._corrected(forward, turn, velocity)
+            if spatial(command.linear)[0] != forward or command.yaw_rate != turn:
+                self._note(_TRACKING)
         return Passed(command, velocity)
 
     def _evasive_turn(self, forward: float, turn: float) -> float:
@@ -150,7 +155,8 @@ class PassThrough:
         ahead, aside, _ = _rotated(x, y, 0.0, -self._heading)
         gain = min(traits.gain, 1.0 / self._ahead)
         speed = _rotated(velocity[0], velocity[1], 0.0, -self._heading)[0] + gain * ahead
-        speed = min(max(speed, -self._speed), self._speed)
+        most = min(max(abs(forward), gain * abs(ahead)), self._speed)  # not faster because the setpoint catches up
+        speed = min(max(speed, -most), most)
         rate = traits.drive.turn((ahead, aside), (0.0, 0.0), self._bound, gain, self._ahead)
         if rate == 0.0:
             rate = turn * min(max(speed / forward, 0.0), 1.0) if forward != 0.0 else turn
@@ -186,8 +192,10 @@ class PassThrough:
         slowly, and not at all at rest, so that noise stays out of it. It closes a larger gap at once.
         """
         (a, b, c), (p, q, r), (u, v, w), period = self._reference, self._rests, moves, self._period
-        kept = 1.0 if norm(u, v, w) == 0.0 else max(1.0 - self._traits.gain * period, 0.0)
-        x, y, z = shortened(kept * (a - p), kept * (b - q), kept * (c - r), _NOISE * self._bound)
+        leads = self._is_fast(moves) and dot((a - p, b - q, c - r), moves) > 0.0  # it could not regain that lead
+        kept = 1.0 if leads or norm(u, v, w) == 0.0 else max(1.0 - self._traits.gain * period, 0.0)
+        most = (_LEAD if leads else _NOISE) * self._bound
+        x, y, z = shortened(kept * (a - p), kept * (b - q), kept * (c - r), most)
         u, v, w = u + (x - (a - p)) / period, v + (y - (b - q)) / period, w + (z - (c - r)) / period
         u, v, w = shortened(u, v, w, self._speed)
         result = self._constraints.nearest(u, v, w)
@@ -196,16 +204,24 @@ class PassThrough:
     def _needs_correction(self, moves: Vector, velocity: Vector, share: float) -> bool:
         """Return whether the stopping point would end the period more than a `share` of the bound from the setpoint.
 
-        A correction lasts until half of that is left. At the speed limit the setpoint cannot close the gap itself, and
-        noise would trigger one correction after another.
+        A correction lasts until half of that is left. Near the speed limit it lasts until the setpoint leads again:
+        otherwise the stopping point would outrun it as the vehicle accelerates, and trigger the next correction.
         """
         (a, b, c), (p, q, r), period = self._reference, self._rests, self._period
         x, y, z = velocity[0] - moves[0], velocity[1] - moves[1], velocity[2] - moves[2]
-        error = norm(a - p + period * x, b - q + period * y, c - r + period * z)
-        self._corrects = error > (0.5 * share if self._corrects else share) * self._bound
-        if self._corrects:
-            self._note(_TRACKING)
-        return self._corrects
+        x, y, z = a - p + period * x, b - q + period * y, c - r + period * z
+        error, is_fast = norm(x, y, z) / self._bound, self._is_fast(moves)
+        if error > share:
+            self._corrects = self._patience // 2 if is_fast else 1
+        elif self._corrects and not is_fast:
+            self._corrects = 1 if error > 0.5 * share else 0
+        elif self._corrects and dot((x, y, z), moves) >= 0.0:
+            self._corrects -= 1
+        return self._corrects > 0
+
+    def _is_fast(self, moves: Vector) -> bool:
+        """Return whether a rover is so near its speed limit that the setpoint could not catch up with it."""
+        return not self._traits.flies and norm(moves[0], moves[1]) > _NEAR_LIMIT * self._speed
 
     def _note(self, limit: Limit) -> None:
         if limit not in self.active:

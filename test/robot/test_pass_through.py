@@ -13,10 +13,11 @@ from user_program import drive, first, twist, world
 
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.following import Traits, VehiclePose, rests_at
 from swarm_consensus.robot.pass_through import PassThrough
 from swarm_consensus.robot.presets import presets
-from swarm_consensus.robot.state import Odometry, VelocityCommand
+from swarm_consensus.robot.state import Odometry, TickInput, VelocityCommand
 from swarm_consensus.robot.states import Reason
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -104,10 +105,27 @@ def test_unconstrained_command_is_the_output_of_the_same_tick(vehicle):
 
 def test_excess_speed_is_cut_along_the_arc_and_reported():
     _, (robot, *_) = drive(world(duration=4), first(lambda _: twist(0.9, 0.6)))
-    forward, _, _, turn = robot.commands[-1]
-    assert 0.28 < forward <= 0.3
-    assert turn / forward == pytest.approx(0.6 / 0.9)
-    assert robot.statuses[-1].active == ("speed",)
+    forward, _, _, turn = robot.commands[40:].T
+    assert 0.28 < np.median(forward) <= forward.max() <= 0.3
+    np.testing.assert_allclose(turn / forward, 0.6 / 0.9)
+    assert all("speed" in status.active for status in robot.statuses[40:])
+
+
+def test_step_to_the_speed_limit_is_corrected_once_and_never_upwards():
+    _, (robot, *_) = drive(world("jackal", duration=9), first(lambda time: twist(float(time > 1))))
+    assert robot.commands[25:, 0].max() == 1.0
+    assert any("tracking" in status.active for status in robot.statuses[25:100])
+    assert (robot.commands[100:, 0] == 1.0).all()
+
+
+@pytest.mark.parametrize(("speed", "fault"), [(-165.0, "165.0 m/s, must be at most 2.0"), (math.nan, "not finite")])
+def test_implausible_twist_at_the_start_does_not_displace_the_setpoint(speed, fault):
+    agent = Agent(config_of("jackal"))
+    for tick, forward in enumerate([speed, 0.0]):
+        odometry = Odometry(tick, np.array([0, 0, 0.125]), np.eye(4)[3], np.array([forward, 0, 0]), np.zeros(3))
+        status = agent.tick(TickInput(tick, odometry, (), external=twist(0.5))).status
+        assert (fault in status.mode) == (tick == 0)
+    np.testing.assert_allclose(status.reference[:2], 0.0)
 
 
 def test_sudden_reversals_at_full_speed_are_not_taken_for_a_stall():
