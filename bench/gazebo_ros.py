@@ -29,7 +29,8 @@ from swarm_consensus.scenario.reading.loading import parse
 
 FIRST, SECOND = "robot_1", "robot_2"
 SWAP_S = 300.0  # time limit
-SEND_S = 5 * STEP_S  # between two commands; not the control period, so that they arrive in all its phases
+SEND_S = 5 * STEP_S  # between two commands
+STEP_HELD_S = 32.5 * SEND_S  # 33 commands, so that the steps fall into all phases of the control period
 TOLERANCE = 0.01  # of each component of a command that no constraint changes
 STILL = 0.005  # m/s or rad/s
 # Commands in shares of the vehicle's speed and yaw rate limits, each a step from the one before.
@@ -116,7 +117,7 @@ def passthrough(trial: Trial) -> Result:
     """Compare ``cmd_vel`` with ``cmd_vel_in`` far from all constraints, and then fall silent at full speed."""
     with start(trial, [(0, 0)], obstacles=[], bounds_m=[[-20, -20], [20, 20]]) as judge:
         hold(judge, 8.0, lambda: (0.0, 0.0))  # discovery and the start check
-        errors, delays, _ = np.transpose([respond(judge, step, 2.0) for step in STRAIGHT + TURNS])
+        errors, delays, _ = np.transpose([respond(judge, step, STEP_HELD_S) for step in STRAIGHT + TURNS])
         dips, _, lasts = np.transpose([respond(judge, step, 4.0) for step in AT_THE_LIMIT])
         hold(judge, 3.0, lambda: (judge.model.speed, 0.0))
         judge.send(FIRST, judge.model.speed, 0.0)
