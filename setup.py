@@ -76,6 +76,7 @@ COMPILED = (
     "robot/tracking_monitor.py",
     "robot/supervisor.py",
     "robot/tick_context.py",
+    "robot/tick_decision.py",
     "robot/vehicle_monitor.py",
     "robot/yield_requests.py",
     "simulation/measuring.py",

@@ -22,6 +22,7 @@ SHARED = {
     "baselines",
     "buildings",
     "campaign",
+    "driven",
     "drawing",
     "fuzz_targets",
     "gazebo_follower",

@@ -54,65 +54,11 @@ from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickO
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone
 from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.robot.tick_decision import TickDecision
 from swarm_consensus.robot.yield_requests import TOPIC as COME
 
 _STILL: Final = np.zeros(3)
 _NOWHERE: Final = np.full(3, np.nan)
-
-
-@mypyc_attr(free_list_len=1)
-class TickDecision:
-    """The outcome of one tick.
-
-    Parameters
-    ----------
-    mode
-        "moving", or the status text that says why not.
-    desired, velocity
-        The preferred velocity and the filtered one, (3,) m/s.
-    active
-        The active constraints.
-    pushing
-        The robot is blocked, and asks robots that have arrived to make way.
-    note
-        The behaviour's message to the same behaviour on neighbours.
-    regains
-        The vehicle is stopped while its setpoint returns to it.
-    faulty
-        A user's behaviour or system failed.
-    cause
-        Why the robot does not follow its mission; None if it does.
-
-    Attributes
-    ----------
-    command
-        The user's filtered command; None if the tracking controller computes the command.
-    """
-
-    def __init__(
-        self,
-        mode: str,
-        desired: Array = _STILL,
-        velocity: Vector = (0.0, 0.0, 0.0),
-        active: tuple[Limit, ...] = (),
-        pushing: bool = False,
-        note: bytes | None = None,
-        regains: bool = False,
-        faulty: bool = False,
-        cause: Hold | None = None,
-    ) -> None:
-        self.mode = mode
-        self.desired = desired
-        self.velocity = velocity
-        self.active = active
-        self.pushing = pushing
-        self.note = note
-        self.regains = regains
-        self.faulty = faulty
-        self.cause = cause
-        self.command: VelocityCommand | None = None
-
-
 _STRAYED: Final = Limit("strayed")
 _STAYS: Final = Limit("near")  # the robot has announced a stop to the robots near it
 _STALLED: Final = Hold(Reason.BLOCKED, "blocked: the vehicle does not move when commanded; it retries slowly")

@@ -24,6 +24,9 @@ LARGE = {"multirotor": "copter_450", "rover": "outdoor_rover"}
 STEADY = {
     *(
         "delay_s",
+        "timeout_s",
+        "release_s",
+        "blocked_s",
         "jitter_s",
         "max_age_s",
         "lost_after_s",

@@ -10,6 +10,7 @@ import numpy as np
 from told import Noted
 
 from swarm_consensus.compiled import RUNS
+from swarm_consensus.robot.state import ExternalInput, Goal, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.run.sweep import judged_run
 from swarm_consensus.scenario.reading.loading import parse
 
@@ -24,8 +25,22 @@ MISSIONS: dict[str, dict[str, Any]] = {
     "patrol": {"points_m": [[5, 3], [5, -3], [-5, -3], [-5, 3]]},
     "rendezvous": {"goal_m": [5, 0]},
     "seek": {"agreed_goal": "gas", "spread_s": 2},
+    "external": {},
 }
 GAS = {"name": "gas", "kind": "map", "bump_m": 2, "field": {"peaks": [{"at_m": [4, 2], "width_m": 2.2, "weight": 8}]}}
+
+
+class Commanded(Noted):
+    """Gets a random command every second, which only external robots read; some also get a plan or a goal."""
+
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
+        index, second = self.config.index, tick_input.tick // self.config.rate
+        numbers = np.random.default_rng([index, second]).uniform(-0.5, 1.0, 4)
+        tick_input.external = ExternalInput(VelocityCommand(numbers[:3], 2.0 * numbers[3]) if index else None)
+        if tick_input.tick == 10:
+            tick_input.external.goal = Goal(5.0, 0.0, heading=1.0)
+            tick_input.external.path = np.array([[-2.0, 0.0], [5.0, -1.0]]) if index % 2 else None
+        return super().tick(tick_input, report=report)
 
 
 def world(behaviour: str, obstacles: bool, rng: np.random.Generator) -> str:
@@ -58,6 +73,6 @@ if __name__ == "__main__":
             for seed in SEEDS:
                 Noted.notes = blake2b(digest_size=16)
                 scenario = parse(world(behaviour, obstacles, np.random.default_rng([index, seed])), behaviour)
-                metrics = judged_run(scenario, seed, make_agent=Noted).metrics
+                metrics = judged_run(scenario, seed, make_agent=Commanded).metrics
                 assert max(metrics["path_length_m"].values()) > 0.1, f"no robot moved in {behaviour}"
                 print(behaviour, obstacles, seed, metrics["trajectory_sha256"], Noted.notes.hexdigest())

@@ -78,7 +78,7 @@ def _field_problems(mission: Mission) -> Iterator[str]:
         if name not in given:
             yield f"mission.{name} is missing: {mission.behaviour} needs it ({meaning})"
     for name in sorted(given - ANY - READS.get(mission.behaviour, given)):
-        readers = " or ".join(sorted(reader for reader, read in READS.items() if name in read))
+        readers = " or ".join(sorted(reader for reader, read in READS.items() if name in read and reader != "external"))
         yield (
             f"mission.{name} is given, but {mission.behaviour} does not use it; remove it, or set behaviour to "
             f"{readers}"

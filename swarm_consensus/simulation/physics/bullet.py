@@ -110,7 +110,8 @@ class BulletEngine:
     def advance(self) -> None:
         """Advance one physics step."""
         self._add_walls(self._walls.reached(self.states))
-        self.push(self._tyres.rows, self._tyres.wrenches(self.states))
+        if self._tyres.rows:
+            self.push(self._tyres.rows, self._tyres.wrenches(self.states))
         pybullet.stepSimulation(self.client)
         self.states = from_poses(self.states, self._poses(), 1.0 / PHYSICS_HZ)
 
