@@ -28,9 +28,9 @@ armed: false
 sortie: {boot_s: 1}
 commands:
   - {at_s: 4, operator: ada, order: arm, heard_by: [drone_1]}
-  - {at_s: 15, operator: ada, order: home, heard_by: [drone_1]}
+  - {at_s: 21, operator: ada, order: home, heard_by: [drone_1]}
 expect: {contacts: 0, inside_fence: true, flights_at_least: 1, landed: true, home_within_m: 0.6, unordered_arming: 0}
-duration_s: 32
+duration_s: 38
 """
 
 

@@ -21,7 +21,7 @@ from swarm_consensus.errors import InputError
 from swarm_consensus.run.gazebo import transport
 from swarm_consensus.run.gazebo.export import export
 from swarm_consensus.run.gazebo.messages import read_clock, read_odometry, write_twist
-from swarm_consensus.run.gazebo.relay import Relay
+from swarm_consensus.run.gazebo.relay import TopicRelay
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.loading import parse
@@ -128,7 +128,7 @@ def test_exported_wall_stops_a_robot_and_the_benchmark_sees_the_contact() -> Non
 
 
 def test_busy_relay_delivers_only_the_newest_message_of_each_topic() -> None:
-    relay, busy, free = Relay(), Event(), Event()
+    relay, busy, free = TopicRelay(), Event(), Event()
     clocks: list[bytes] = []
     poses: list[bytes] = []
 

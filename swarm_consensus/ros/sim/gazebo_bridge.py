@@ -30,7 +30,7 @@ from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.run.gazebo.messages import TWIST, read_clock, read_odometry, write_twist
-from swarm_consensus.run.gazebo.relay import Relay
+from swarm_consensus.run.gazebo.relay import TopicRelay
 from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
@@ -44,7 +44,7 @@ SETTLED_NS = 150_000_000
 class GazeboBridge(Node):
     """Forwards the clock, and the odometry and commands of the named robots."""
 
-    def __init__(self, gazebo: GazeboNode, relay: Relay, robots: Sequence[str]) -> None:
+    def __init__(self, gazebo: GazeboNode, relay: TopicRelay, robots: Sequence[str]) -> None:
         super().__init__(NAME, start_parameter_services=False)
         gazebo.subscribe("/clock", partial(relay.put, partial(_on_clock, self.create_publisher(Clock, "/clock", 1))))
         for robot in robots:
@@ -91,7 +91,7 @@ def run(arguments: list[str]) -> None:
             gazebo = GazeboNode()
         except OSError as error:
             raise SwarmError(str(error)) from error
-        with closing(EventLoop()) as loop, closing(Relay()) as relay, closing(gazebo):
+        with closing(EventLoop()) as loop, closing(TopicRelay()) as relay, closing(gazebo):
             node = GazeboBridge(gazebo, relay, robots)
             offer_parameters(node, PARAMETERS, given)
             loop.add(node)

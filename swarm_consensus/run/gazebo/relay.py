@@ -8,7 +8,7 @@ from threading import Condition, Thread
 Handler = Callable[[bytes], None]
 
 
-class Relay:
+class TopicRelay:
     """Keeps slow handlers from building up a queue in Gazebo Transport.
 
     In such a queue the clock ages together with the odometry, so a robot could not tell that both are stale.
