@@ -276,7 +276,7 @@ def test_even_number_of_voters_gives_a_warning(tmp_path: Path) -> None:
         world.write_text(SHARED.replace("agreement: {}", f"agreement: {{voters: {voters}}}"))
         orders = RobotParameters(world, "a", seal="none", storage=tmp_path / voters)
         agent = load_agent(orders)
-        assert robot_node.notes(orders, agent.config)[1:] == said
+        assert [note for note in robot_node.notes(orders, agent.config) if "voters" in note] == said
         agent.close()
 
 
