@@ -154,8 +154,13 @@ class PassThrough:
         x, y = self._reference[0] - self._rests[0], self._reference[1] - self._rests[1]
         ahead, aside, _ = _rotated(x, y, 0.0, -self._heading)
         gain = min(traits.gain, 1.0 / self._ahead)
-        speed = _rotated(velocity[0], velocity[1], 0.0, -self._heading)[0] + gain * ahead
-        most = min(max(abs(forward), gain * abs(ahead)), self._speed)  # not faster because the setpoint catches up
+        error = ahead
+        if forward * self._lever > 0.0 and self._is_fast((forward, self._lever * turn, 0.0)):
+            error -= math.copysign(_NOISE * self._bound, forward)  # let the setpoint lead, so that the correction ends
+        speed = _rotated(velocity[0], velocity[1], 0.0, -self._heading)[0] + gain * error
+        # The setpoint may be catching up. Change the command only towards the setpoint, and no more than needed.
+        speed = max(speed, forward) if error > 0.0 else min(speed, forward)
+        most = min(max(abs(forward), gain * abs(ahead)), self._speed)
         speed = min(max(speed, -most), most)
         rate = traits.drive.turn((ahead, aside), (0.0, 0.0), self._bound, gain, self._ahead)
         if rate == 0.0:

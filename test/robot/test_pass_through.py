@@ -118,6 +118,13 @@ def test_step_to_the_speed_limit_is_corrected_once_and_never_upwards():
     assert (robot.commands[100:, 0] == 1.0).all()
 
 
+@pytest.mark.parametrize("then", [0.0, -1.0])
+def test_stop_or_reversal_during_a_correction_is_obeyed_at_once(then):
+    _, (robot, *_) = drive(world("jackal", duration=3), first(lambda time: twist(then if time > 2.2 else time > 1)))
+    assert "tracking" in robot.statuses[44].active
+    assert (robot.commands[45:52, 0] == then).all()
+
+
 @pytest.mark.parametrize(("speed", "fault"), [(-165.0, "165.0 m/s, must be at most 2.0"), (math.nan, "not finite")])
 def test_implausible_twist_at_the_start_does_not_displace_the_setpoint(speed, fault):
     agent = Agent(config_of("jackal"))

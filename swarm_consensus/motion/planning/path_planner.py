@@ -10,6 +10,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Sequence
 from functools import lru_cache
+from importlib import import_module
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -47,6 +48,11 @@ class _Field(NamedTuple):
     known: int  # number of graph edges when the field was computed
     distance: Array  # (n,) m; infinite if unreachable
     following: NDArray[np.int32]  # (n,) the next corner; n: the goal itself
+
+
+def load_graph_search() -> None:
+    """Import what the first search needs. That takes several control periods, so a real robot does it beforehand."""
+    import_module("scipy.sparse.csgraph")
 
 
 class ShortestPaths:

@@ -49,6 +49,7 @@ from std_srvs.srv import Trigger
 from visualization_msgs.msg import MarkerArray
 
 from swarm_consensus import __version__
+from swarm_consensus.motion.planning.path_planner import load_graph_search
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import heading_of
@@ -172,6 +173,8 @@ class RobotNode(Node):
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
         self._logged_causes: set[str] = set()  # rejection causes already logged
+        if self._real and agent.config.obstacles:
+            load_graph_search()
         if self._real:
             self.create_timer(DEADMAN_S, self._watch, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
