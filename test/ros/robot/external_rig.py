@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 import rclpy
 from geometry_msgs.msg import PoseStamped
+from rclpy.action import ActionServer
 from rclpy.executors import SingleThreadedExecutor
 from rclpy.experimental import EventsExecutor
 from rclpy.node import Node
@@ -123,6 +124,9 @@ class Rig:
     def close(self) -> None:
         self._users.shutdown()
         self._executor.shutdown()
+        for waitable in [*self.robot.waitables]:  # `destroy_node` leaves an action server in the next test's graph
+            if isinstance(waitable, ActionServer):
+                waitable.destroy()
         for node in (self.user, self.robot, self._world):
             node.destroy_node()
         rclpy.shutdown(context=self.context)
