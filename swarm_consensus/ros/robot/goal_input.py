@@ -14,10 +14,9 @@ from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.state import Goal
 from swarm_consensus.ros.robot.transforms import Pose, WorldFrames
 from swarm_consensus.systems.external.component import ExternalControl
-from swarm_consensus.systems.external.goals import GoalState
+from swarm_consensus.systems.external.goals import REPLACED, GoalState
 
 TOPIC = "goal_pose"
-REPLACED = "a newer goal has replaced it"
 
 
 class GoalClient(Protocol):

@@ -22,7 +22,7 @@ from swarm_consensus.robot.state import STOP, ExternalInput, Goal, VelocityComma
 from swarm_consensus.robot.states import Hold, Reason
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.scenario.basics import LARGEST
-from swarm_consensus.systems.external.goals import GoalProgress, GoalState, GoalTrip, unreachable
+from swarm_consensus.systems.external.goals import REPLACED, GoalProgress, GoalState, GoalTrip, unreachable
 from swarm_consensus.systems.external.plan import UserPlan
 from swarm_consensus.systems.external.status import ExternalStatus
 
@@ -87,7 +87,7 @@ class ExternalControl(SystemComponent):
         if received.cancel:
             self._end_trip(GoalState.CANCELED)
         if received.goal is not None:
-            self._end_trip(GoalState.ABORTED, "a newer goal has replaced it")
+            self._end_trip(GoalState.ABORTED, REPLACED)
             self.progress, self._arrived = GoalProgress(received.goal), False
             if reason := self.refusal(received.goal):
                 self.progress.state, self.progress.reason = GoalState.ABORTED, reason

@@ -24,6 +24,7 @@ from swarm_consensus.robot.tick_context import TickContext
 
 TOLERANCE = 0.25  # m, from the goal to the nearest point that the robot can reach; Nav2's default
 HEADING_TOLERANCE = 0.05  # rad
+REPLACED = "a newer goal has replaced it"
 _THERE = 0.03  # m, from the setpoint to its target
 _SETTLES_S = 3.0  # s without progress after which a robot within the tolerance has arrived
 _STEP = 0.1  # m or rad of progress

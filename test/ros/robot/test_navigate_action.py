@@ -15,7 +15,7 @@ from rclpy.action import ActionClient
 from rclpy.node import Node
 
 from swarm_consensus.robot.following import heading_of
-from swarm_consensus.ros.robot.goal_input import REPLACED
+from swarm_consensus.systems.external.goals import REPLACED
 
 pytestmark = pytest.mark.slow
 

@@ -89,6 +89,15 @@ def test_link_holds_a_robot_that_is_driven_away():
     assert (robot.statuses[-1].reason, robot.statuses[-1].detail) == (Reason.BLOCKED, "link r_2")
 
 
+def test_restarted_robot_stands_until_it_gets_a_new_command():
+    scenario = world(duration=14, faults=[{"robot": "r_1", "crash_s": 2, "restart_s": 4}])
+    verdict, (robot, *_) = drive(scenario, first(lambda time: twist(0.2) if time < 2 or time >= 13 else None))
+    assert verdict.held
+    assert robot.commands[39, 0] == robot.commands[-1, 0] == 0.2
+    assert robot.statuses[-21].reason is Reason.NO_INPUT
+    assert abs(robot.poses[-21, 0] - robot.poses[40, 0]) < 0.08  # the tracking error bound
+
+
 def test_local_halt_overrules_commands():
     def program(agent, time):
         if time == 2:
