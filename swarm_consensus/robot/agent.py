@@ -20,6 +20,7 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.motion.sensing.scan import cleaned
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.plugins import PluginError
@@ -265,6 +266,7 @@ class Agent:
             readings=tick_input.readings,
             external=tick_input.external,
         )
+        context.scans = tuple([cleaned(scan, self.config.vehicle.scanners[scan.scanner]) for scan in tick_input.scans])
         self._roll_call.observe(neighbours, tick)
         if self._started:
             self._arbiter.observe(context)

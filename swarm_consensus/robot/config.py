@@ -28,6 +28,7 @@ class Peer:
     flies: bool = False  # while it is switched off, it may be on the ground below that position
     height: float = 0.0  # m, of its centre when it rests on the ground
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
+    sees: bool = False  # it has a scanner
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +37,14 @@ class BatteryModel:
     idle: float  # W, drawn while the robot is on
     motion: float  # J/m, drawn in addition per metre travelled
     charge: float  # W, maximum charging power
+
+
+@dataclass(frozen=True, slots=True)
+class PeopleModel:
+    """The assumption and the promise of passive safety."""
+
+    walking_speed: float  # m/s, that no person exceeds
+    contact_speed: float  # m/s, that the robot does not exceed when a person reaches it
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +76,8 @@ class AgentConfig:
     battery_reserve: float | None = None  # charge with which a drone must land; None: a system manages its battery
     land_after: int = 2**62  # ticks for which a drone is cut off before it lands
     drift: float = 5.0  # m/s, fastest drift of a drone without a position
+    walls_block: bool = False  # solid obstacles block the radio, also those that are not in `blocking`
+    people: PeopleModel | None = None  # None: all obstacles are taken to stand still
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.states import LifeState, Reason, VehicleState
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.sensing.scan import Scan
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
@@ -173,6 +176,7 @@ class TickInput:
     fault: str = ""  # why the received odometry is unusable
     vehicle: VehicleState | None = None  # None: there is no driver, or it reports `away` alone
     external: ExternalInput | None = None  # ignored unless the world file enables external inputs
+    scans: tuple[Scan, ...] = ()  # received since the last tick, in order of arrival
 
 
 class TickOutput(msgspec.Struct, frozen=True):

@@ -37,6 +37,7 @@ class Reason(str, Enum):
     ORDERS_UNKNOWN = "orders_unknown"  # after a restart, until the log has answered
     LOW_BATTERY = "low_battery"
     NO_ODOMETRY = "no_odometry"
+    NO_SCAN = "no_scan"  # a scanner's last scan is stale or unusable
     GNSS = "gnss"  # the autopilot reports a glitch or has lost its fix
     MISPLACED = "misplaced"
     NO_CLEARANCE = "no_clearance"  # the take-off column is too close to a robot, an obstacle or the fence

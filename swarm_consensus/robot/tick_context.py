@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
@@ -35,6 +37,11 @@ class TickContext:
         Values of the systems' sensors.
     external
         What the user's program has sent since the last tick.
+
+    Attributes
+    ----------
+    scans : tuple of Scan
+        The valid scans that arrived in this tick, `cleaned`.
     """
 
     def __init__(
@@ -62,6 +69,7 @@ class TickContext:
         self.charge = charge
         self.readings = readings
         self.external = external
+        self.scans: tuple[Any, ...] = ()
 
     @property
     def reference(self) -> Array:

@@ -5,7 +5,10 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 from importlib import import_module
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.sensing.scan import ScannerModel
 
 FOLLOW_GAIN = 2.5  # 1/s, gain of the tracking controller
 LEASH = 0.6  # share of the tracking bound by which the setpoint may lead; the rest covers noise and overshoot
@@ -32,11 +35,13 @@ class VehicleModel:
     silence: float = 0.0  # s, command timeout: the vehicle keeps its last command this long
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on the position error: horizontal, vertical
     creep_tracking: float | None = None  # m, a rover's tracking error bound at creeping speed; None: the default
+    scanners: tuple[ScannerModel, ...] = ()  # none: it senses no obstacles
 
     @property
     def on_axle(self) -> bool:
         """Whether it is a differential drive whose tracked point is the middle of its axle."""
-        return self.kind == "rover" and (self.trails or not self.lookahead or self.creep_tracking is not None)
+        turns_on_the_spot = self.trails or not self.lookahead or self.creep_tracking is not None or bool(self.scanners)
+        return self.kind == "rover" and turns_on_the_spot
 
     @property
     def offset(self) -> float:

@@ -22,13 +22,14 @@ from swarm_consensus.scenario.mission import External, Mission, PeakSpec, Plugin
 from swarm_consensus.scenario.numbers import Choice, Field, Interest, Lie, Quantity
 from swarm_consensus.scenario.sortie import Sortie, SortieFault
 from swarm_consensus.scenario.trust import Attacker, Bundle, CommandSpec, DecisionSpec, Operator, Security
-from swarm_consensus.scenario.vehicles import Origin, Vehicle
+from swarm_consensus.scenario.vehicles import Origin, Scanner, Vehicle
 from swarm_consensus.scenario.world import (
     Control,
     Fault,
     Gust,
     Obstacle,
     Partition,
+    People,
     Radio,
     Robot,
     Sensors,
@@ -64,6 +65,7 @@ __all__ = [
     "Origin",
     "Partition",
     "PeakSpec",
+    "People",
     "Permits",
     "Plugin",
     "Point",
@@ -71,6 +73,7 @@ __all__ = [
     "Quantity",
     "Radio",
     "Robot",
+    "Scanner",
     "Scenario",
     "Security",
     "Sensors",
@@ -99,6 +102,7 @@ class Scenario(Strict, frozen=True):
     altitude_m: tuple[Number, Number] = (0.3, 3.0)  # band for the centres of multirotors
     origin: Origin | None = None  # geodetic position of the world frame
     obstacles: list[Obstacle] = []
+    people: People | None = None  # None: robots take all obstacles to stand still
     vehicles: dict[str, Vehicle] = {}  # in addition to the presets
     armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()

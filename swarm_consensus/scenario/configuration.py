@@ -10,7 +10,7 @@ import numpy as np
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
 from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer
+from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer, PeopleModel
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.identities import trust_of
@@ -27,7 +27,7 @@ def agent_configs(
     With `rejoin`, robots restart anywhere and have no initial links. Without `equipped`, no system's code is loaded,
     which suits callers that need only positions and sizes.
     """
-    control = scenario.control
+    control, people = scenario.control, scenario.people
     links = start_links(scenario, robots)
     roster = tuple(_peer(robot) for robot in robots)
     obstacles = tuple(prisms(scenario))
@@ -59,7 +59,9 @@ def agent_configs(
             altitude=scenario.altitude_m,
             task=_own_task(scenario, robot, robots),
             trust=trust,
-            blocking=tuple(blocking(scenario)),
+            blocking=tuple(blocking(scenario, known_only=True)),
+            walls_block=scenario.radio.walls == "block",
+            people=people and PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
             systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
         )
@@ -96,6 +98,7 @@ def _peer(robot: PlacedRobot) -> Peer:
         flies=vehicle.dims == 3,
         height=vehicle.height,
         localisation=vehicle.localisation if vehicle.dims == 3 else (vehicle.localisation[0], 0.0),
+        sees=bool(vehicle.scanners),
     )
 
 

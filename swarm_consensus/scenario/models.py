@@ -6,9 +6,10 @@ import math
 from dataclasses import replace
 from functools import lru_cache
 
+from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import VehicleModel, pace
-from swarm_consensus.scenario import Control, Robot, Scenario, Vehicle
+from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Vehicle
 from swarm_consensus.scenario.partly import Unread
 
 FIELDS = {  # world-file key: attribute of the model
@@ -41,7 +42,30 @@ def model_of(scenario: Scenario, vehicle: str) -> VehicleModel:
 def _described(vehicle: Vehicle) -> VehicleModel:
     base = presets()[vehicle.like or CAUTIOUS[vehicle.kind]]
     given = {name: getattr(vehicle, field) for field, name in FIELDS.items() if getattr(vehicle, field) is not None}
-    return replace(base, **given)
+    return replace(base, **given, scanners=tuple(map(_scanner, scanners_of(vehicle))))
+
+
+def scanners_of(vehicle: Vehicle) -> tuple[Scanner, ...]:
+    """Return a vehicle's scanners, whether the file gives none, one or a list."""
+    return (vehicle.scanner,) if isinstance(vehicle.scanner, Scanner) else vehicle.scanner or ()
+
+
+def _scanner(scanner: Scanner) -> ScannerModel:
+    return ScannerModel(
+        range=scanner.range_m,
+        field_of_view=min(scanner.field_of_view_rad, math.tau),
+        beams=scanner.beams,
+        rate=scanner.rate_hz,
+        min_range=scanner.min_range_m,
+        position=scanner.position_m,
+        heading=scanner.heading_rad,
+        mask=scanner.mask_rad,
+        error=scanner.error_m,
+        thinnest=scanner.thinnest_m,
+        wide_beams=scanner.wide_beams,
+        timeout=scanner.timeout_s or max(0.5, 3.0 / scanner.rate_hz),
+        memory=scanner.memory_s,
+    )
 
 
 def models_of(scenario: Scenario) -> list[VehicleModel]:

@@ -141,22 +141,23 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
 
 
 def prisms(scenario: Scenario) -> list[Prism]:
-    """Return the space that robots must stay out of."""
-    return [_prism(obstacle.polygon_m, top_of(obstacle)) for obstacle in scenario.obstacles]
+    """Return the space that robots know that they must stay out of."""
+    return [_prism(obstacle.polygon_m, top_of(obstacle)) for obstacle in scenario.obstacles if obstacle.known]
 
 
-def solids(scenario: Scenario) -> list[Prism]:
+def solids(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:
     """Return the obstacles that physically exist, with their physical heights."""
-    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in scenario.obstacles if not obstacle.keep_out]
+    found = [each for each in scenario.obstacles if not each.keep_out and (each.known or not known_only)]
+    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in found]
 
 
 def _prism(corners: list[list[float]], height: float) -> Prism:
     return Prism(polygon=np.array([corner[:2] for corner in corners], dtype=float), height=height)
 
 
-def blocking(scenario: Scenario) -> list[Prism]:
+def blocking(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:
     """Return the obstacles that block the radio."""
-    return solids(scenario) if scenario.radio.walls == "block" else []
+    return solids(scenario, known_only=known_only) if scenario.radio.walls == "block" else []
 
 
 def link_lengths(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Array:

@@ -1,14 +1,36 @@
 """The vehicles section of a world file, and the geodetic origin."""
 
+import math
 from typing import Annotated, Literal
 
 from msgspec import Meta
 
-from swarm_consensus.scenario.basics import NotNegative, Positive, Strict
+from swarm_consensus.scenario.basics import NotNegative, Number, Positive, Share, Strict
 
 Kind = Literal["multirotor", "rover"]
 FASTEST = 50.0  # m/s
 ErrorBound = Annotated[float, Meta(ge=0.0, le=50.0)]  # m
+
+
+class Scanner(Strict, frozen=True):
+    """A planar range scanner: a lidar, a depth camera or an autopilot's proximity sensor."""
+
+    range_m: Annotated[float, Meta(ge=0.5, le=200.0)] = 12.0  # space beyond it never counts as free
+    field_of_view_rad: Annotated[float, Meta(ge=0.3, le=6.29)] = math.tau  # centred on its heading
+    beams: Annotated[int, Meta(ge=8, le=8192)] = 360
+    rate_hz: Annotated[float, Meta(ge=1.0, le=100.0)] = 10.0
+    min_range_m: Annotated[float, Meta(ge=0.0, le=2.0)] = 0.05
+    position_m: tuple[Number, Number] = (0.0, 0.0)  # forward and left of the body's centre
+    heading_rad: Number = 0.0  # counter-clockwise from the body's
+    mask_rad: tuple[tuple[Number, Number], ...] = ()  # sectors [from, to] in which beams hit the robot itself
+    error_m: Annotated[float, Meta(ge=0.0, le=1.0)] = 0.05  # bound on the error of a return, odometry noise included
+    thinnest_m: Annotated[float, Meta(ge=0.005, le=10.0)] = 0.07  # width of the thinnest obstacle
+    wide_beams: bool = False  # each range is the least of its whole sector, as in MAVLink
+    timeout_s: Annotated[float, Meta(gt=0.0, le=10.0)] | None = None  # age of a stale scan; None: 0.5, or 3 periods
+    memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # for which free space and thin returns are remembered
+    noise_std_m: NotNegative = 0.005  # simulation: of each range
+    dropout: Share = 0.0  # simulation: share of beams that are NaN
+    delay_s: NotNegative = 0.05  # simulation: latency
 
 
 class Vehicle(Strict, frozen=True):
@@ -27,6 +49,7 @@ class Vehicle(Strict, frozen=True):
     height_m: NotNegative | None = None  # of its centre, at rest on the ground
     localisation_m: tuple[ErrorBound, ErrorBound] | None = None  # bound on the position error: horizontal, vertical
     creep_tracking_m: Annotated[float, Meta(ge=0.01, le=10.0)] | None = None  # rover: tracking_m at a quarter speed
+    scanner: Scanner | tuple[Scanner, ...] | None = None  # one or several; None: it senses no obstacles
 
 
 class Origin(Strict, frozen=True):

@@ -15,11 +15,19 @@ class Obstacle(Strict, frozen=True):
     height_m: Positive = 3.0
     fly_over: bool = True  # false: robots stay out of the space above it too, as for a building of unknown height
     keep_out: bool = False  # true: a no-fly zone, closed at every altitude; it is not solid and blocks no radio
+    known: bool = True  # false: it is in the simulated world, but not on the robots' map
 
 
 def top_of(obstacle: Obstacle) -> float:
     """Return the altitude up to which robots must stay out of an obstacle, m; infinite if none may fly over it."""
     return obstacle.height_m if obstacle.fly_over and not obstacle.keep_out else math.inf
+
+
+class People(Strict, frozen=True):
+    """Passive safety: robots with a scanner are slow by the time that a person can reach them."""
+
+    walking_speed_m_s: Annotated[float, Meta(gt=0.0, le=10.0)] = 1.6  # that no person exceeds
+    contact_speed_m_s: Annotated[float, Meta(ge=0.02, le=2.0)] = 0.3  # that a robot does not exceed at a contact
 
 
 class Partition(Strict, frozen=True):

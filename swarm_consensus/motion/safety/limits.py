@@ -15,6 +15,9 @@ Kind: TypeAlias = Literal[
     "link",  # maximum length of a maintained link
     "sight",  # line of sight of a maintained link
     "obstacle",
+    "scan",  # something that a scanner sees, or the shadow behind it
+    "unseen",  # space outside the scanners' field of view
+    "people",  # a person could reach the robot before it has slowed down
     "fence",
     "floor",
     "ceiling",

@@ -1,0 +1,139 @@
+"""A planar range scanner and its scans."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+from typing import Final
+
+import numpy as np
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array
+
+MOST_BEAMS: Final = 8192
+_OVERLAP: Final = 0.5  # rad by which a sweep may exceed a full turn; the excess is ignored
+
+
+@dataclass(frozen=True, slots=True)
+class ScannerModel:
+    """The properties of a scanner that the guarantees rest on, and its mounting pose."""
+
+    range: float = 12.0  # m; space beyond it never counts as free
+    field_of_view: float = math.tau  # rad, centred on its heading
+    beams: int = 360
+    rate: float = 10.0  # scans per second
+    min_range: float = 0.05  # m
+    position: tuple[float, float] = (0.0, 0.0)  # m, forward and left of the body's centre
+    heading: float = 0.0  # rad, counter-clockwise from the body's
+    mask: tuple[tuple[float, float], ...] = ()  # rad from its heading, counter-clockwise: beams that hit the robot
+    error: float = 0.05  # m, bound on the error of a return, including that of the odometry which places it
+    thinnest: float = 0.07  # m, width of the thinnest obstacle
+    wide_beams: bool = False  # each range is the least of its whole sector, so nothing fits between two beams
+    timeout: float = 0.5  # s, age at which a scan is stale
+    memory: float = 10.0  # s for which free space and thin returns are remembered
+
+
+@dataclass(slots=True)  # not frozen: construction would take three times as long
+class Scan:
+    """One sweep, as in sensor_msgs/LaserScan, placed in the world frame by the odometry at its first beam.
+
+    Ranges follow REP 117: +inf means no return within `range_max`, and -inf a return nearer than `range_min`. NaN and
+    finite values outside these limits carry no information.
+    """
+
+    scanner: int  # index among the vehicle's scanners
+    time: float  # s on the swarm's clock, of the first beam
+    ranges: Array = field(default_factory=lambda: np.zeros(0))  # (k,) m
+    position: tuple[float, float, float] = (0.0, 0.0, 0.0)  # m, of the scanner
+    heading: float = 0.0  # rad, of the scanner, counter-clockwise from east
+    angle_min: float = 0.0  # rad, from that heading to the first beam
+    angle_increment: float = 0.0  # rad, positive
+    range_min: float = 0.0  # m
+    range_max: float = math.inf  # m
+    time_increment: float = 0.0  # s from one beam to the next; negative if the last beam is measured first
+    velocity: tuple[float, float] = (0.0, 0.0)  # m/s, of the scanner during the sweep, world frame
+    yaw_rate: float = 0.0  # rad/s, during the sweep
+    fault: str = ""  # why the message is unusable; the fields after `time` are then ignored
+
+    @property
+    def step(self) -> float:
+        """Angle between two beams in the world frame, rad."""
+        return self.angle_increment + self.yaw_rate * self.time_increment
+
+    def angles(self) -> Array:
+        """Return the direction of each beam in the world frame, (k,) rad."""
+        return self.heading + self.angle_min + self.step * np.arange(len(self.ranges), dtype=float)
+
+    def points(self) -> Array:
+        """Return where each beam ends, (k, 2) m, world frame; NaN for a beam without a return."""
+        ranges, angles = np.where(np.isfinite(self.ranges), self.ranges, np.nan), self.angles()
+        times = self.time_increment * np.arange(len(ranges))
+        x = self.position[0] + self.velocity[0] * times + ranges * np.cos(angles)
+        return np.column_stack((x, self.position[1] + self.velocity[1] * times + ranges * np.sin(angles)))
+
+
+class ScanError(ValueError):
+    """A scan is unusable."""
+
+
+def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
+    """Return which beams hit the robot's own body, (k,)."""
+    angles = scan.angle_min + scan.angle_increment * np.arange(len(scan.ranges))
+    masked = np.zeros(len(angles), dtype=bool)
+    for first, last in model.mask:
+        masked |= (angles - first) % math.tau <= (last - first) % math.tau
+    return masked
+
+
+def cleaned(scan: Scan, model: ScannerModel) -> Scan:
+    """Return a copy of at most one turn, in which each range is a return, +inf or NaN. Raises `ScanError`.
+
+    Masked and invalid beams become NaN, and -inf becomes a return at `range_min`.
+    """
+    _check(scan)
+    ranges = np.array(scan.ranges[: math.ceil(math.tau / scan.step - 1e-6)], dtype=float)
+    least, most = float(scan.range_min), min(float(scan.range_max), model.range)
+    ranges[ranges == -math.inf] = least
+    # zero is not a range: many drivers publish it for "no return", with a range_min of zero
+    ranges[
+        (ranges < least) | ((ranges > scan.range_max) & (ranges < math.inf)) | (scan.ranges[: len(ranges)] == 0.0)
+    ] = math.nan
+    ranges[ranges >= most] = math.inf
+    (x, y, z), (u, v) = scan.position, scan.velocity
+    clean = Scan(
+        scanner=int(scan.scanner),
+        time=float(scan.time),
+        ranges=ranges,
+        position=(float(x), float(y), float(z)),
+        heading=float(scan.heading),
+        angle_min=float(scan.angle_min),
+        angle_increment=float(scan.angle_increment),
+        range_min=least,
+        range_max=most,
+        time_increment=float(scan.time_increment),
+        velocity=(float(u), float(v)),
+        yaw_rate=float(scan.yaw_rate),
+    )
+    if model.mask:
+        ranges[masked_beams(clean, model)] = math.nan
+    if np.count_nonzero(np.isnan(ranges)) > len(ranges) - 2:
+        raise ScanError(f"fewer than 2 of its {len(ranges)} ranges are valid; check that the scanner is not covered")
+    return clean
+
+
+def _check(scan: Scan) -> None:
+    if scan.fault:
+        raise ScanError(scan.fault)
+    count = len(scan.ranges)
+    if not 2 <= count <= MOST_BEAMS:
+        raise ScanError(f"it has {count} ranges, must have 2 to {MOST_BEAMS}")
+    motion = sum(scan.velocity) + scan.yaw_rate + scan.time_increment
+    if not math.isfinite(scan.time + sum(scan.position) + scan.heading + scan.angle_min + motion):
+        raise ScanError("its time, its pose or angle_min is not finite")
+    if not (scan.angle_increment > 0.0 and scan.step > 1e-6):
+        raise ScanError(f"angle_increment is {scan.angle_increment:g}, must be positive: beams run counter-clockwise")
+    if not scan.angle_increment * (count - 1) <= math.tau + _OVERLAP:
+        raise ScanError(f"{count} beams at angle_increment {scan.angle_increment:g} exceed a full turn; use radians")
+    if not 0.0 <= scan.range_min < scan.range_max:
+        raise ScanError(f"range_min is {scan.range_min:g}, must be from 0 to below range_max, {scan.range_max:g}")
