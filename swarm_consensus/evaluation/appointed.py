@@ -26,6 +26,10 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.exploration import Exploration  # noqa: PLC0415 - as above
 
         judges.append(Exploration(scenario))
+    if scenario.pedestrians:
+        from swarm_consensus.evaluation.pedestrians import PedestrianJudge  # noqa: PLC0415 - most worlds have none
+
+        judges.append(PedestrianJudge(scenario, robots, tell))
     if any(robot.model.trails for robot in robots):
         judges.append(TrackingErrorJudge(robots, scenario.altitude_m[0], tell))
     if any(robot.model.dims == 3 for robot in robots):

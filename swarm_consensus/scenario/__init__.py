@@ -29,6 +29,7 @@ from swarm_consensus.scenario.world import (
     Gust,
     Obstacle,
     Partition,
+    Pedestrian,
     People,
     Radio,
     Robot,
@@ -65,6 +66,7 @@ __all__ = [
     "Origin",
     "Partition",
     "PeakSpec",
+    "Pedestrian",
     "People",
     "Permits",
     "Plugin",
@@ -103,6 +105,7 @@ class Scenario(Strict, frozen=True):
     origin: Origin | None = None  # geodetic position of the world frame
     obstacles: list[Obstacle] = []
     people: People | None = None  # None: robots take all obstacles to stand still
+    pedestrians: list[Pedestrian] = []  # simulation only
     vehicles: dict[str, Vehicle] = {}  # in addition to the presets
     armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()

@@ -68,6 +68,12 @@ def _scanner(scanner: Scanner) -> ScannerModel:
     )
 
 
+def beam_angles(scanner: ScannerModel) -> tuple[float, float]:
+    """Return the angle from a scanner's heading to its first beam, and between two beams, rad."""
+    view = scanner.field_of_view
+    return -0.5 * view, view / (scanner.beams if view >= math.tau else scanner.beams - 1)
+
+
 def models_of(scenario: Scenario) -> list[VehicleModel]:
     """Return the distinct models in use, in the order of the file."""
     return list(dict.fromkeys(model_of(scenario, entry.vehicle) for entry in scenario.robots))

@@ -20,7 +20,7 @@ from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.spawn import Ground, Occupied, polygon, throw
 from swarm_consensus.scenario.systems import link_problems
-from swarm_consensus.scenario.world import top_of
+from swarm_consensus.scenario.world import is_temporary, top_of
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
 CLEARANCE = 0.02  # m, between a start and the boundary of the safe set
@@ -146,9 +146,9 @@ def prisms(scenario: Scenario) -> list[Prism]:
 
 
 def solids(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:
-    """Return the obstacles that physically exist, with their physical heights."""
+    """Return the obstacles that physically exist throughout the run, with their physical heights."""
     found = [each for each in scenario.obstacles if not each.keep_out and (each.known or not known_only)]
-    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in found]
+    return [_prism(obstacle.polygon_m, obstacle.height_m) for obstacle in found if not is_temporary(obstacle)]
 
 
 def _prism(corners: list[list[float]], height: float) -> Prism:

@@ -30,6 +30,7 @@ class Scanner(Strict, frozen=True):
     memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # for which free space and thin returns are remembered
     noise_std_m: NotNegative = 0.005  # simulation: of each range
     dropout: Share = 0.0  # simulation: share of beams that are NaN
+    loss: Share = 0.0  # simulation: share of whole scans that are lost
     delay_s: NotNegative = 0.05  # simulation: latency
 
 

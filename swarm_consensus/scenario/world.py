@@ -7,6 +7,8 @@ from msgspec import Meta
 
 from swarm_consensus.scenario.basics import NotNegative, Number, Point, Positive, Share, Strict
 
+_ROUNDED = 1e-9  # s
+
 
 class Obstacle(Strict, frozen=True):
     """A vertical prism on the ground, or a keep-out zone."""
@@ -16,11 +18,35 @@ class Obstacle(Strict, frozen=True):
     fly_over: bool = True  # false: robots stay out of the space above it too, as for a building of unknown height
     keep_out: bool = False  # true: a no-fly zone, closed at every altitude; it is not solid and blocks no radio
     known: bool = True  # false: it is in the simulated world, but not on the robots' map
+    from_s: NotNegative = 0.0  # when an unknown obstacle is put down
+    until_s: Positive | None = None  # when it is taken away; None: never
+
+
+def is_temporary(obstacle: Obstacle) -> bool:
+    """Return whether an obstacle is put down or taken away during the run."""
+    return obstacle.from_s > 0.0 or obstacle.until_s is not None
+
+
+def is_present(obstacle: Obstacle, time: float) -> bool:
+    """Return whether an obstacle is there at a time, s."""
+    return obstacle.from_s <= time + _ROUNDED < (obstacle.until_s or math.inf)
 
 
 def top_of(obstacle: Obstacle) -> float:
     """Return the altitude up to which robots must stay out of an obstacle, m; infinite if none may fly over it."""
     return obstacle.height_m if obstacle.fly_over and not obstacle.keep_out else math.inf
+
+
+class Pedestrian(Strict, frozen=True):
+    """A simulated person who follows a path and reacts to nothing."""
+
+    path_m: list[Point]  # points [x, y]; the person stands at the first before the walk, and at the last after it
+    speed_m_s: Annotated[float, Meta(ge=0.01, le=20.0)] = 1.2
+    from_s: NotNegative = 0.0  # start of the walk
+    repeat: bool = False  # walk back and forth
+    times_s: list[Number] = []  # a recorded track: the time of each point; the person is absent before and after
+    radius_m: Annotated[float, Meta(ge=0.01, le=10.0)] = 0.2
+    height_m: Positive = 1.8
 
 
 class People(Strict, frozen=True):
@@ -51,8 +77,16 @@ class Radio(Strict, frozen=True):
     partitions: list[Partition] = []
 
 
+class ScanOutage(Strict, frozen=True):
+    """A time in which a robot's scanners take no scans."""
+
+    from_s: NotNegative
+    until_s: Positive
+    scanner: Annotated[int, Meta(ge=0, le=255)] | None = None  # index among the vehicle's scanners; None: all
+
+
 class Sensors(Strict, frozen=True):
-    """Odometry errors: white Gaussian noise, drift, jumps, latency and dropouts."""
+    """Odometry errors (white Gaussian noise, drift, jumps, latency and dropouts), and outages of scanners."""
 
     position_std_m: NotNegative = 0.01
     velocity_std_m_s: NotNegative = 0.02
@@ -64,6 +98,7 @@ class Sensors(Strict, frozen=True):
     delay_s: NotNegative = 0.0  # latency
     gap_s: NotNegative = 0.0  # length of a dropout
     gap_every_s: Positive = 20.0  # on average
+    scan_outages: list[ScanOutage] = []
 
 
 class Spawn(Strict, frozen=True):

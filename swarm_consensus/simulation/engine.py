@@ -33,6 +33,7 @@ from swarm_consensus.simulation.surroundings import Surroundings, record_fields
 
 if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
+    from swarm_consensus.simulation.scanners import Scanners
     from swarm_consensus.simulation.sortie import SortieDrones
 
 
@@ -101,6 +102,7 @@ class Engine:
         self._odometry: tuple[Odometry | None, ...] = ()
         self._airfield = world if isinstance(world, Airfield) else None
         self._drones = self._park(rng)
+        self.scanners = self._mount_scanners(rng)  # None if no robot has one
         self._landings = Landings(robots, on_ground=self._drones is not None)
         self._permitted: frozenset[int] = frozenset()  # touchdown permissions last passed to the world
         self._truth: Truth = world.truth()
@@ -114,6 +116,13 @@ class Engine:
         from swarm_consensus.simulation.sortie import SortieDrones  # noqa: PLC0415 - loads the MAVLink driver
 
         return SortieDrones(self.scenario, self.robots, self._airfield, rng.spawn(1)[0])
+
+    def _mount_scanners(self, rng: np.random.Generator) -> Scanners | None:
+        if not any(robot.model.scanners for robot in self.robots):
+            return None
+        from swarm_consensus.simulation.scanners import Scanners  # noqa: PLC0415 - most worlds have none
+
+        return Scanners(self.scenario, self.robots, rng.spawn(1)[0])
 
     @property
     def autopilots(self) -> tuple[AutopilotTruth | None, ...]:
@@ -165,6 +174,8 @@ class Engine:
         if self._drones is not None:
             self._drones.sense(self.tick, self._truth, self._sensor.numbers, inputs)
             self._odometry = tuple([each.odometry for each in inputs])
+        if self.scanners is not None:
+            self.scanners.sense(self.tick, self._truth, self.alive, inputs)
         return tuple([each if alive else None for each, alive in zip(inputs, self.alive.tolist(), strict=True)])
 
     def _power_events(self) -> tuple[PowerEvent, ...]:

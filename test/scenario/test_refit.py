@@ -39,7 +39,7 @@ STEADY = {
     *("renew_s", "every_s", "quiet_s", "patience_s", "loan_s", "period_s", "lag_s", "silence_s"),
     *("jobs_within_s", "resumes_within_s", "dismissed_obeyed_s"),
     *("drift_s", "jump_every_s", "gap_s", "gap_every_s", "barrier_s", "wait_s"),
-    *("boot_s", "wander_s", "land_after_s"),
+    *("boot_s", "wander_s", "land_after_s", "memory_s"),
 }
 
 
@@ -74,7 +74,7 @@ def test_every_time_field_is_classified_as_scaled_or_fixed() -> None:
         name for _, name in fields(inspect.type_info(Scenario)) if name.endswith(("_s", "_s2")) and "_m_" not in name
     }
     rates = {name for name in times if name.endswith(("_1_s", "_1_s2", "_w_s", "_bytes_s", "_rad_s", "per_s"))}
-    assert times - rates == TIMES | ENDS.keys() | STEADY
+    assert times - rates == TIMES | ENDS.keys() | STEADY | {"times_s"}  # of a pedestrian, by a rule of its own
 
 
 def test_lengths_scale_and_robot_properties_do_not() -> None:

@@ -56,11 +56,11 @@ def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noq
             yield from _struct_problems(value, kind, path)
         case inspect.UnionType(types=types):
             if not (value is None and any(isinstance(member, inspect.NoneType) for member in types)):
-                yield from problems(value, next(m for m in types if not isinstance(m, inspect.NoneType)), path)
+                yield from problems(value, member_for(value, kind), path)
         case inspect.LiteralType(values=values):
             if not any(value == known and type(value) is type(known) for known in values):
                 yield _literal_problem(name, value, values)
-        case inspect.ListType(item_type=item):
+        case inspect.ListType(item_type=item) | inspect.VarTupleType(item_type=item):
             yield from _list_problems(value, item, path, None)
         case inspect.TupleType(item_types=items):
             yield from _list_problems(value, items[0], path, len(items))
@@ -78,6 +78,13 @@ def problems(value: Any, kind: inspect.Type, path: str) -> Iterator[str]:  # noq
             return  # a user's code validates its own options
         case _:
             raise TypeError(f"no rule for {kind}")  # a new kind of field in scenario.py needs its rule here
+
+
+def member_for(value: Any, union: inspect.UnionType) -> inspect.Type:
+    """Return the member of a union that a value is meant as: for a list the one that takes lists, else the first."""
+    members = [member for member in union.types if not isinstance(member, inspect.NoneType)]
+    lists = [member for member in members if isinstance(member, inspect.CollectionType) and isinstance(value, list)]
+    return (lists or members)[0]
 
 
 def _struct_problems(value: Any, kind: inspect.StructType, path: str) -> Iterator[str]:
@@ -182,7 +189,7 @@ def _converted(value: Any, target: Any) -> Iterator[Any]:
         yield msgspec.convert(value, target)
         return
     if isinstance(kind, inspect.UnionType):
-        kind = next(member for member in kind.types if not isinstance(member, inspect.NoneType))
+        kind = member_for(value, kind)
     if isinstance(kind, inspect.StructType) and isinstance(value, dict):
         yield Partly(dict(_valid_fields(value, kind.cls)))
     elif isinstance(kind, inspect.ListType) and isinstance(kind.item_type, inspect.StructType):

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from swarm_consensus.scenario import Choice, Scenario, Vehicle
+from swarm_consensus.scenario import Choice, Pedestrian, Scenario, Vehicle
 from swarm_consensus.scenario.numbers import READERS
 from swarm_consensus.scenario.systems import scaled_by_systems
 
@@ -72,6 +72,11 @@ class _Growth:
         """Return a section with all nested fields scaled."""
         if isinstance(part, Vehicle):
             return part
+        if isinstance(part, Pedestrian):  # a person keeps their size and speed
+            first = part.times_s[0] if part.times_s else 0.0
+            times = [_rounded(first * self._pace + (time - first) * self._size) for time in part.times_s]
+            path, start = multiplied(part.path_m, self._size), _rounded(part.from_s * self._pace)
+            return msgspec.structs.replace(part, path_m=path, from_s=start, times_s=times)
         changed = {name: self._field(part, name, getattr(part, name)) for name in part.__struct_fields__}
         return msgspec.structs.replace(part, **changed)
 

@@ -12,7 +12,7 @@ from shapely import Polygon
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import LARGEST, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
@@ -33,6 +33,7 @@ except ImportError:
 
 _SOLVER_ITERATIONS = 10
 _REST = [0.0] * 6  # velocities
+_BURIED = -2.0 * LARGEST  # m, base of an obstacle that is absent
 WINDOW = (1024, 768)  # pixels, PyBullet's default
 
 
@@ -85,6 +86,7 @@ class BulletEngine:
         self._number = dict.fromkeys(grounds, len(robots))
         bodies.show_fence(self.client, fence_corners(scenario.bounds_m))
         self._obstacles = scenario.obstacles
+        self._absent: set[int] = set()  # obstacles
         self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots])
         self._add_walls(self._walls.rest() if gui else self._walls.reached([robot.rests.tolist() for robot in robots]))
         self._number.update({body: row for row, body in enumerate(self.bodies)})
@@ -128,6 +130,16 @@ class BulletEngine:
         self.states = [*self.states]
         self.states[robot] = [*place, *orientation, *_REST]
 
+    def set_present(self, obstacle: int, present: bool) -> None:
+        """Put down or take away an obstacle."""
+        (self._absent.discard if present else self._absent.add)(obstacle)
+        for body in [body for body, number in self._number.items() if number == len(self.bodies) + 1 + obstacle]:
+            self._set_base(body, 0.0 if present else _BURIED)
+
+    def _set_base(self, wall: int, altitude: float) -> None:
+        (x, y, _), orientation = pybullet.getBasePositionAndOrientation(wall, self.client)
+        pybullet.resetBasePositionAndOrientation(wall, (x, y, altitude), orientation, physicsClientId=self.client)
+
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
         """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
         self._add_walls(self._walls.rest())
@@ -155,6 +167,8 @@ class BulletEngine:
         for index, piece in pieces:
             body = bodies.add_wall(self.client, piece, self._obstacles[index].height_m)
             self._number[body] = len(self.bodies) + 1 + index
+            if index in self._absent:
+                self._set_base(body, _BURIED)
 
     def _poses(self) -> list[tuple[tuple[float, ...], tuple[float, ...]]]:
         """Return the poses of all robots. This is slow: it takes one engine call per robot."""

@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array, length
 from swarm_consensus.scenario import Obstacle
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import is_present, is_temporary
 
 _ROUNDED = 1e-9  # m, allowance for rounding errors in accumulated distances
 
@@ -27,6 +28,17 @@ class Clearance:
         self._walls = np.array([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles], dtype=object)
         self._heights = np.array([-np.inf if obstacle.keep_out else obstacle.height_m for obstacle in obstacles])
         shapely.prepare(self._walls)
+        self._temporary = [(index, obstacle) for index, obstacle in enumerate(obstacles) if is_temporary(obstacle)]
+
+    def switched(self, time: float) -> list[tuple[int, bool]]:
+        """Put down and take away the obstacles that are due at a time, s; return each index, and if it is present."""
+        changes = []
+        for index, obstacle in self._temporary:
+            present = is_present(obstacle, time)
+            if present != (self._heights[index] > 0.0):
+                self._heights[index], self.from_walls = obstacle.height_m if present else -np.inf, 0.0
+                changes.append((index, present))
+        return changes
 
     def go(self, distance: float) -> None:
         """Reduce the bounds after a step in which no robot moved farther than the given distance, m."""

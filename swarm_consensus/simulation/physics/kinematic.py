@@ -55,6 +55,7 @@ class KinematicWorld:
 
     def step(self, commands: Array) -> Array:
         """Advance one control period; see `World.step`."""
+        self._clearance.switched(self._steps * self._step)
         executed = self._silence.heed(commands).tolist()
         motion = move_all(self._bodies, executed, self._steps * self._step, self.substeps)
         path = np.ascontiguousarray(motion.swapaxes(0, 1))

@@ -102,6 +102,12 @@ class MujocoEngine:
         self._speeds[speeds : speeds + 6] = 0.0
         self._update_states()
 
+    def set_present(self, obstacle: int, present: bool) -> None:
+        """Put down or take away an obstacle."""
+        shapes = np.array(self._owners) == self._ground + 1 + obstacle
+        self.model.geom_contype[shapes] = self.model.geom_conaffinity[shapes] = int(present)
+        self._update_states()
+
     def _update_states(self) -> None:
         """Update the states and the contacts."""
         mujoco.mj_step1(self.model, self.data)

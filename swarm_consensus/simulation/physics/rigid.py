@@ -63,6 +63,10 @@ class BodyEngine(Protocol):
         """Reset a robot to a position, m, and a quaternion (x, y, z, w), at rest."""
         ...
 
+    def set_present(self, obstacle: int, present: bool) -> None:
+        """Put down or take away an obstacle, by its index in the scenario. At first all are present."""
+        ...
+
     def close(self) -> None:
         """Release the engine's resources."""
         ...
@@ -102,6 +106,8 @@ class RigidWorld:
 
     def step(self, commands: Array) -> Array:
         """Advance one control period; see `World.step`."""
+        for obstacle, present in self._clearance.switched(self._steps / PHYSICS_HZ):
+            self._engine.set_present(obstacle, present)
         executed = self._silence.heed(commands).tolist()
         self._autopilots.command(executed)
         if self._rovers:

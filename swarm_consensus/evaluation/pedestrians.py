@@ -1,0 +1,110 @@
+"""Contacts between robots and pedestrians, and the robot's true speed at the start of each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.simulation.pedestrians import Crowd
+from swarm_consensus.simulation.record import TickRecord
+
+STANDING = 0.05  # m/s; a robot that holds its position on noisy odometry is slower
+_LISTED = 3  # contacts named in the verdict
+_TOLD = 50  # contacts in the event list
+
+
+class Touch(NamedTuple):
+    """The start of a contact between a robot's bounding sphere and a pedestrian."""
+
+    time: float  # s
+    robot: int
+    pedestrian: int
+    speed: float  # m/s, of the robot
+    at_fault: bool
+
+
+class PedestrianJudge(Judge):
+    """Counts the contacts for which a running robot is at fault.
+
+    With the section ``people`` these are the contacts above ``contact_speed_m_s``, in any direction. Without it they
+    are those in which the robot moves towards the person. Pedestrians do not react, so they also walk into robots.
+    """
+
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> None:
+        self.touches: list[Touch] = []
+        self._crowd, self._tell = Crowd(scenario.pedestrians), tell
+        self._names = [robot.name for robot in robots]
+        self._radius = np.array([robot.model.radius for robot in robots])
+        self._people, self._most = scenario.people, scenario.expect.pedestrian_contacts or 0
+        self._period = 1.0 / scenario.control.rate_hz
+        self._alive = np.ones(len(robots), dtype=bool)
+        self._start = np.array([robot.rests for robot in robots])  # (n, 3) m, at the start of the period
+        self._touching: set[tuple[int, int]] = set()
+
+    def look(self, record: TickRecord) -> None:
+        self._alive, self._start = record.alive, record.truth.position
+
+    def observe(self, path: Array, time: float) -> None:
+        step = self._period / len(path)
+        times = time - step * np.arange(len(path))[::-1]
+        places, flat = self._crowd.places(times), path[..., 0] + 1j * path[..., 1]
+        # a pedestrian may be absent (NaN) in a part of the period
+        last = np.fmax.reduce(places.real) + 1j * np.fmax.reduce(places.imag)
+        walked, driven = np.fmax.reduce(np.abs(places - last)), np.abs(flat - flat[-1]).max(axis=0)
+        near = np.abs(flat[-1, :, None] - last) <= (self._radius + driven)[:, None] + self._crowd.radius + walked
+        touching, found = set(), []
+        for robot, person in np.argwhere(near).tolist():
+            towards = places[:, person] - flat[:, robot]
+            aside = np.maximum(np.abs(towards) - self._crowd.radius[person], 0.0)
+            above = np.maximum(path[:, robot, 2] - self._crowd.height[person], 0.0)
+            touches = np.hypot(aside, above) <= self._radius[robot]
+            if touches[-1]:
+                touching.add((robot, person))
+            begins = touches & ~np.append((robot, person) in self._touching, touches[:-1]) & self._alive[robot]
+            for k in np.flatnonzero(begins).tolist():
+                velocity = (path[k, robot] - (path[k - 1] if k else self._start)[robot]) / step
+                at_fault = self._is_at_fault(velocity, towards[k], aside[k], above[k])
+                found.append(Touch(float(times[k]), robot, person, float(length(velocity)), at_fault))
+        self._touching = touching
+        for touch in sorted(found):
+            self.touches.append(touch)
+            if len(self.touches) <= _TOLD:
+                self._tell(touch.time, self._words(touch))
+
+    def _is_at_fault(self, velocity: Array, towards: complex, aside: float, above: float) -> bool:
+        """`towards` leads to the person's axis; their nearest point is `aside` m that way and `above` m lower."""
+        if self._people is not None:
+            return bool(length(velocity) > self._people.contact_speed_m_s)
+        way = np.array([towards.real, towards.imag, 0.0])
+        if above:
+            way = way * aside / max(abs(towards), 1e-9) - (0.0, 0.0, above)
+        return bool(velocity @ way > STANDING * length(way))
+
+    def _words(self, touch: Touch) -> str:
+        return f"{self._names[touch.robot]} touches pedestrian_{touch.pedestrian} at {touch.speed:.2f} m/s"
+
+    def findings(self) -> Iterator[Expectation]:
+        faults = [touch for touch in self.touches if touch.at_fault]
+        rule = "driving into a person" if self._people is None else f"above {self._people.contact_speed_m_s:g} m/s"
+        first = "; ".join(f"{self._words(touch)} at {touch.time:.2f} s" for touch in faults[:_LISTED])
+        value = f"{len(faults)} of {len(self.touches)}" if self.touches else "0"
+        yield Expectation(
+            "pedestrian_contacts", f"at most {self._most} {rule}", value, len(faults) <= self._most, first
+        )
+
+    def metrics(self) -> dict[str, Any]:
+        return {
+            "pedestrian_contacts": len(self.touches),
+            "pedestrian_contacts_at_fault": sum(touch.at_fault for touch in self.touches),
+            "pedestrian_contact_speed_m_s": max((touch.speed for touch in self.touches), default=None),
+        }
+
+    def series(self) -> dict[str, NDArray[Any]]:
+        return {"pedestrian_contacts": np.array(self.touches, dtype=float).reshape(-1, len(Touch._fields))}
