@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.robot.states import LifeState, Reason, VehicleState
-
-if TYPE_CHECKING:
-    from swarm_consensus.motion.sensing.scan import Scan
 
 
 @dataclass(slots=True)  # not frozen: construction would take three times as long
