@@ -33,6 +33,7 @@ DRIVERS = {  # executable, and an example of `connection`
 MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of the MAVLink driver only
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
+TOPICS |= {name: name for name in ("scan", "scan_2", "scan_3", "scan_4")}
 TOPICS |= {"tx": "/swarm/air", "rx": "/swarm/air"}
 TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
 BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
@@ -74,6 +75,9 @@ def generate_launch_description() -> LaunchDescription:
             ),
             DeclareLaunchArgument("seal", default_value="", description="identity (default), group, none, simulated"),
             DeclareLaunchArgument("keys", default_value="", description="key directory ($SWARM_KEYS or ~/.swarm/keys)"),
+            DeclareLaunchArgument(
+                "scan_frames", default_value="", description="frame_id of each scanner that has no tf, comma-separated"
+            ),
             DeclareLaunchArgument(
                 "driver",
                 default_value="",
@@ -125,8 +129,8 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     for params in files:
         if not params.is_file():  # ROS would start the node without it
             raise InputError([f"params_file {params}: no such file"])
-    texts = {"scenario": str(scenario), "robot": robot}
-    texts |= {name: argument(name) for name in ("seal", "keys") if argument(name)}  # these override params_file
+    texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
+    texts |= {name: argument(name) for name in ("seal", "keys", "scan_frames") if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
     own |= {name: argument(name) == "true" for name in ("rejoin", "goals") if argument(name)}
     clock = [{"use_sim_time": argument("use_sim_time").lower() == "true"}] if argument("use_sim_time") else []

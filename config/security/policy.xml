@@ -3,7 +3,7 @@
      second line of defence in front of signed frames (docs/trust.md).
      Each robot needs two enclaves: copy the first two and replace `scout` with the robot's name. Topic names are
      those used on hardware, where `tx` and `rx` are both remapped to /swarm/air. Only a robot's driver may publish
-     its odometry, and only the robot node its commands. -->
+     its odometry and scans, and only the robot node its commands. -->
 <policy version="0.2.0">
   <enclaves>
     <enclave path="/swarm/scout">
@@ -29,6 +29,10 @@
             <topic>readings</topic>
             <topic>battery</topic>
             <topic>vehicle</topic>
+            <topic>scan</topic>
+            <topic>scan_2</topic>
+            <topic>/tf</topic>
+            <topic>/tf_static</topic>
             <topic>asked</topic>
             <topic>cmd_vel_in</topic>
             <topic>plan</topic>
@@ -66,6 +70,10 @@
             <topic>readings</topic>
             <topic>battery</topic>
             <topic>vehicle</topic>
+            <topic>scan</topic>
+            <topic>scan_2</topic>
+            <topic>/tf</topic>
+            <topic>/tf_static</topic>
             <topic>/rosout</topic>
             <topic>/parameter_events</topic>
           </topics>

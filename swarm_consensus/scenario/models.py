@@ -65,6 +65,9 @@ def _scanner(scanner: Scanner) -> ScannerModel:
         wide_beams=scanner.wide_beams,
         timeout=scanner.timeout_s or max(0.5, 3.0 / scanner.rate_hz),
         memory=scanner.memory_s,
+        no_return=scanner.no_return,
+        last_beam_first=scanner.last_beam_first,
+        cloud_heights=scanner.cloud_heights_m,
     )
 
 

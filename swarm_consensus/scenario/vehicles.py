@@ -28,6 +28,9 @@ class Scanner(Strict, frozen=True):
     wide_beams: bool = False  # each range is the least of its whole sector, as in MAVLink
     timeout_s: Annotated[float, Meta(gt=0.0, le=10.0)] | None = None  # age of a stale scan; None: 0.5, or 3 periods
     memory_s: Annotated[float, Meta(ge=0.0, le=60.0)] = 10.0  # for which free space and thin returns are remembered
+    no_return: Literal["inf", "zero", "nan", "above_max", "never"] = "inf"  # driver: its value for "nothing in range"
+    last_beam_first: bool = False  # driver: it lists the beams in reverse order of measurement
+    cloud_heights_m: tuple[Number, Number] | None = None  # driver: it gives point clouds, cut to this band of the body
     noise_std_m: NotNegative = 0.005  # simulation: of each range
     dropout: Share = 0.0  # simulation: share of beams that are NaN
     loss: Share = 0.0  # simulation: share of whole scans that are lost

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import cast
@@ -12,6 +13,7 @@ import pytest
 from fakes import orders
 from rclpy.node import Node
 
+from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.robot.preflight_probe import PreflightProbe
 from swarm_consensus.ros.robot.robot_node import RobotNode
@@ -38,7 +40,8 @@ def allowed(profile: ET.Element, what: str, way: str) -> set[str]:
 @pytest.fixture(params=["robot", "asker", "preflight"])
 def node(ros: int, request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Node]:
     if request.param == "robot":
-        agent = Agent(orders())
+        config = orders()
+        agent = Agent(replace(config, vehicle=replace(config.vehicle, scanners=(ScannerModel(), ScannerModel()))))
         made: Node = RobotNode(agent, "clock", namespace="scout")
         (tmp_path / "world.yaml").touch()
         PreflightProbe(made, agent, RobotParameters(tmp_path / "world.yaml", "scout"))

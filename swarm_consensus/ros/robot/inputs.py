@@ -8,7 +8,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from diagnostic_msgs.msg import DiagnosticStatus
 from nav_msgs.msg import Odometry as OdometryMessage
@@ -34,6 +34,10 @@ from swarm_consensus.ros.robot.tf import listen
 from swarm_consensus.ros.ticks import read_stamp, tick_at
 from swarm_consensus.ros.wire import frame_from_ros
 
+if TYPE_CHECKING:
+    from swarm_consensus.motion.sensing.scan import Scan
+    from swarm_consensus.ros.robot.scan_input import ScanInput
+
 OLD_CHARGE_S = 5.0  # s, age at which a battery state is stale; battery drivers publish slowly
 POLLS = 4  # clock polls per period, so that a tick starts at most a quarter of a period late
 COVARIANCE_S = 5.0  # s, between two checks of the odometry covariance
@@ -49,6 +53,7 @@ class DriverSettings:
     battery_full: float = 0.0  # `percentage` of a full battery, 1 or 100; 0: detect it
     bound: float = math.inf  # m, assumed bound on the distance between the body and its odometry
     simulated: bool = False  # a lockstep simulation provides a simulated driver
+    scan_frames: tuple[str, ...] = ()  # by scanner: a frame that is at the world file's mounting pose
 
 
 DEFAULT_DRIVERS = DriverSettings()
@@ -77,6 +82,8 @@ class FromWorld:
         Subscribe to ``battery``.
     driver
         Subscribe to ``vehicle`` and ``battery``, on which a simulated driver reports.
+    scans
+        Subscribe to ``scans``, on which the simulator sends the scans of each tick.
     """
 
     def __init__(
@@ -88,6 +95,7 @@ class FromWorld:
         readings: int = 0,
         battery: bool = False,
         driver: bool = False,
+        scans: bool = False,
     ) -> None:
         self.tick = -1  # the last tick delivered
         self._rate = rate
@@ -106,6 +114,12 @@ class FromWorld:
         if battery or driver:
             self._charged = (-1, None)
             node.create_subscription(BatteryState, "battery", self._on_battery, qualities.control)
+        self._scanned: tuple[int, tuple[Scan, ...]] | None = None  # likewise
+        if scans:
+            from swarm_consensus.ros.scan_messages import LOCKSTEP_SCANS, unpack_scans  # noqa: PLC0415 - optional
+
+            self._scanned, self._unpack_scans = (-1, ()), unpack_scans
+            node.create_subscription(UInt8MultiArray, LOCKSTEP_SCANS, self._on_scans, qualities.control, raw=True)
         node.create_subscription(OdometryMessage, "odom", self._on_odometry, qualities.control, raw=True)
         node.create_subscription(UInt8MultiArray, "rx", self._on_bundle, qualities.air, raw=True)
 
@@ -142,15 +156,22 @@ class FromWorld:
             self._driven = (tick, message.message, vehicle_state_from_ros(message))
             self._complete()
 
+    def _on_scans(self, data: bytes) -> None:
+        scanned = self._unpack_scans(frame_from_ros(data))
+        if self._scanned is not None and scanned[0] > self._scanned[0]:
+            self._scanned = scanned
+            self._complete()
+
     def _complete(self) -> None:
         tick, odometry = self._sensed
         received_at, frames = self._received
         read_at, readings = (tick, ()) if self._read is None else self._read
         charged_at, charge = (tick, None) if self._charged is None else self._charged
         driven_at, away, vehicle = self._driven or (tick, "", None)
-        if tick == received_at == read_at == charged_at == driven_at and tick > self.tick:
+        scanned_at, scans = self._scanned or (tick, ())
+        if tick == received_at == read_at == charged_at == driven_at == scanned_at and tick > self.tick:
             self.tick = tick
-            self._deliver(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle))
+            self._deliver(TickInput(tick, odometry, frames, readings, charge, away, vehicle=vehicle, scans=scans))
 
 
 class FromClock:
@@ -191,6 +212,7 @@ class FromClock:
         self._clock, self._logger = node.get_clock(), node.get_logger()
         self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
         self.frames = self._reader.frames
+        self.scans: ScanInput | None = None  # set by the node if the vehicle has a scanner
         self._batteries = BatteryReader(drivers.battery_full)
         self._odometry: Odometry | None = None
         self._fault = ""  # why the last unusable odometry message was rejected
@@ -226,6 +248,8 @@ class FromClock:
         self._odometry = None if isinstance(found, str) else found
         if isinstance(found, str):
             self._fault, self._faulty = found, now
+        elif self.scans is not None:
+            self.scans.add_odometry(data, found)
         if data != self._last_message or not self._reader.stamped:  # a repeated message is not a new measurement
             self._measured = now
         self._last_message = data
@@ -277,7 +301,10 @@ class FromClock:
         frames = (*self._frames, *self._bundled)
         self._frames.clear()
         self._bundled.clear()
-        self._deliver(TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle))
+        scans = () if self.scans is None else self.scans.take(tick / self._rate)
+        self._deliver(
+            TickInput(tick, odometry, frames, readings, charge, self._away, fault, self._vehicle, scans=scans)
+        )
 
 
 def without_numbers(text: str) -> str:

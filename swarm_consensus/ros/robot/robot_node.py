@@ -4,7 +4,8 @@ Names are relative to the namespace ``/<robot>``.
 
 ======================  =================================  ==========================================================
 in ``odom``             nav_msgs/Odometry                  m, m/s, rad/s; pose in the world frame, twist in body frame
-in ``/tf``              tf2_msgs/TFMessage                 and ``/tf_static``; only if ``odom`` is in another frame
+in ``/tf``              tf2_msgs/TFMessage                 and ``/tf_static``; only if an input is in another frame
+in ``scan``             sensor_msgs/LaserScan              or PointCloud2; ``scan_2``, ... for further scanners
 in ``rx``               std_msgs/UInt8MultiArray           one frame, or a bundle of frames (docs/frames.md)
 in ``readings``         std_msgs/Float64MultiArray         sensor readings in their own units, if there are sensors
 in ``battery``          sensor_msgs/BatteryState           ``percentage`` from 0 to 1, if there is a battery
@@ -81,6 +82,7 @@ from swarm_consensus.ros.robot.robot_parameters import (
     check_parameters,
     load_agent,
     read_scenario,
+    scan_frames,
     values_in_force,
     warning,
     with_start_checks,
@@ -95,6 +97,7 @@ from swarm_consensus.scenario.checks.sortie import has_autopilot
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.robot.external_inputs import ExternalInputs
+    from swarm_consensus.ros.robot.scan_input import ScanInput
 
 MESSAGES = (DiagnosticArray, MarkerArray, Trigger, Twist, TwistStamped, UInt8MultiArray)  # used by every robot
 REPORTS_HZ = 2  # Hz, of status and markers
@@ -169,6 +172,7 @@ class RobotNode(Node):
         self._unheard = 0  # consecutive watchdog periods without a subscriber to cmd_vel
         self.stopwatch = Stopwatch.of(self)
         self._inputs = self._source(qualities)
+        self.scans = self._scan_input()
         self._external = self._external_inputs(frame, goals)
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
@@ -183,9 +187,20 @@ class RobotNode(Node):
         config = self._agent.config
         needs: dict[str, Any] = {"readings": config.readings, "battery": config.battery is not None}
         if not self._real:
+            needs["scans"] = bool(config.vehicle.scanners)
             return FromWorld(self, self._rate, qualities, self._tick, driver=self._drivers.simulated, **needs)
         needs["battery"] = needs["battery"] or config.vehicle.dims == 3  # a drone returns home on low battery
         return FromClock(self, self._rate, qualities, self._tick, self.stopwatch, drivers=self._drivers, **needs)
+
+    def _scan_input(self) -> ScanInput | None:
+        """Subscribe to the vehicle's scanners. In lockstep, scans are part of the simulator's input."""
+        vehicle, source = self._agent.config.vehicle, self._inputs
+        if not vehicle.scanners or not isinstance(source, FromClock):
+            return None
+        from swarm_consensus.ros.robot.scan_input import ScanInput  # noqa: PLC0415 - not all robots have a scanner
+
+        source.scans = ScanInput(self, self._name, vehicle, source.frames, self._drivers.scan_frames)
+        return source.scans
 
     def _external_inputs(self, frame: str, goals: bool) -> ExternalInputs | None:
         """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
@@ -369,7 +384,8 @@ def _serve(orders: RobotParameters) -> None:
     agent = load_agent(orders)
     model = agent.config.vehicle
     simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
-    drivers = DriverSettings(orders.world_frame, orders.battery_full, model.tracking + model.localisation[0], simulated)
+    bound, frames = model.tracking + model.localisation[0], scan_frames(orders)
+    drivers = DriverSettings(orders.world_frame, orders.battery_full, bound, simulated, frames)
     node = RobotNode(
         agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers, orders.goals, namespace=orders.robot
     )

@@ -50,6 +50,7 @@ class RobotParameters:
     mtu: int = 1500
     swarm: str = ""
     goals: bool = True
+    scan_frames: str = ""
 
 
 PARAMETERS = {
@@ -67,6 +68,7 @@ PARAMETERS = {
     "mtu": (int, "MTU of the network that carries frames, bytes"),
     "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
     "goals": (bool, "Whether to serve goal_pose and navigate_to_pose while no other node does; false with Nav2"),
+    "scan_frames": (str, "frame_id of each scanner, comma-separated, to use the world file's mounting pose and not tf"),
 }
 
 
@@ -113,7 +115,13 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         mtu=packet,
         swarm=given.get("swarm", ""),
         goals=given.get("goals", True),
+        scan_frames=given.get("scan_frames", ""),
     )
+
+
+def scan_frames(orders: RobotParameters) -> tuple[str, ...]:
+    """Return the frames in the parameter ``scan_frames``, in the order of the scanners."""
+    return tuple(name.strip().lstrip("/") for name in orders.scan_frames.split(",")) if orders.scan_frames else ()
 
 
 def values_in_force(orders: RobotParameters, config: AgentConfig) -> dict[str, Any]:
@@ -171,6 +179,12 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
         raise SwarmError(f"{orders.scenario}: no robot is named '{orders.robot}'{nearest(orders.robot, names)}")
     folder = orders.storage or orders.scenario.parent / FOLDER
     config = agent_configs(scenario, robots, rejoin=orders.rejoin)[names.index(orders.robot)]
+    named, count = len(scan_frames(orders)), len(config.vehicle.scanners)
+    if named > count:
+        raise SwarmError(
+            f"parameter scan_frames is '{orders.scan_frames}', must name at most {count}: one frame for each scanner"
+            f" that {orders.scenario} gives the vehicle of {orders.robot}"
+        )
     trust, secrets = _trusted(orders, scenario, names, config.trust, folder)
     config = replace(config, trust=trust, room=room_in(orders.mtu))
     storage = None

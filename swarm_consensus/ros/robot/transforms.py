@@ -1,4 +1,4 @@
-"""A minimal tf buffer, for a robot whose odometry is not in the world frame.
+"""A minimal tf buffer, for odometry that is not in the world frame and scans that are not in the body frame.
 
 Frames form a tree (REP 105: map, odom, base_link). The localisation moves `odom` within `map` in jumps, which the
 setpoint does not follow.
@@ -96,13 +96,20 @@ class WorldFrames:
         frame = frame.lstrip("/")
         if frame in self.worlds:
             return None
-        if self._transforms is None:
-            self._transforms = Transforms()
-            self._listen(self._transforms, self._steady)
-        pose = self._transforms.place(frame, self.worlds, self._steady())
+        pose = self._buffer().place(frame, self.worlds, self._steady())
         if isinstance(pose, str):
             return (
                 f"it is in frame '{frame}', not in '{WORLDS[0]}', and {pose}."
                 f" If that frame has the world's origin, set world_frame:={frame}"
             )
         return pose
+
+    def within(self, frame: str, ancestor: str) -> Pose | str:
+        """Return the pose of a frame in one of its ancestors, or why it is unknown."""
+        return self._buffer().place(frame, (ancestor,), self._steady())
+
+    def _buffer(self) -> Transforms:
+        if self._transforms is None:
+            self._transforms = Transforms()
+            self._listen(self._transforms, self._steady)
+        return self._transforms

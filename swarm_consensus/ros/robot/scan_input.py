@@ -1,0 +1,98 @@
+"""The subscriptions to a robot's scanners, and the mounting poses of their frames."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+import numpy as np
+from nav_msgs.msg import Odometry as OdometryMessage
+from rclpy.node import Node
+from rclpy.qos import qos_profile_sensor_data
+from rclpy.serialization import deserialize_message
+from sensor_msgs.msg import LaserScan, PointCloud2
+
+from swarm_consensus.motion.sensing.scan import Scan, ScanError
+from swarm_consensus.robot.state import Odometry
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.ros.conversions import UNIT_TOLERANCE
+from swarm_consensus.ros.robot.transforms import WorldFrames
+from swarm_consensus.ros.wire import ODOMETRY, read_numbers
+from swarm_consensus.vehicles.scanners import scan_topic
+from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
+from swarm_consensus.vehicles.scanners.reader import ScanReader
+
+_HEADER = 4  # bytes; rmw_cyclonedds reads past the end of a shorter message
+
+
+class ScanInput:
+    """Collects a robot's scans between ticks.
+
+    `robot` is the prefix of its frames. `fixed` names one frame per scanner that is at the world file's mounting pose.
+    """
+
+    def __init__(
+        self, node: Node, robot: str, vehicle: VehicleModel, frames: WorldFrames, fixed: Sequence[str] = ()
+    ) -> None:
+        self._clock, self._frames, self._robot, self._fixed = node.get_clock(), frames, robot, fixed
+        self._models, self._poses = vehicle.scanners, PoseHistory()
+        self._body = ""  # the frame that odometry describes; "" until the first message
+        self._readers = []
+        for index, model in enumerate(vehicle.scanners):
+            self._readers.append(ScanReader(index, vehicle, self._poses, partial(self._locate, index)))
+            kind = LaserScan if model.cloud_heights is None else PointCloud2
+            receive = partial(self._on_message, index, kind)
+            node.create_subscription(kind, scan_topic(index), receive, qos_profile_sensor_data, raw=True)
+
+    def add_odometry(self, data: bytes, odometry: Odometry) -> None:
+        """Record valid odometry in the world frame, with the serialised message that it came from."""
+        stamp = read_numbers(data, ODOMETRY)[0]
+        self._poses.add(stamp * 1e-9 if stamp > 0 else self._now(), odometry)
+        self._body = self._body or _child_frame(data) or f"{self._robot}/base_link"
+
+    def take(self, time: float) -> tuple[Scan, ...]:
+        """Return the newest scan of each scanner that has one, for the tick that started at a time, s."""
+        now = self._now()
+        scans = [scan for reader in self._readers if (scan := reader.take(now)) is not None]
+        return tuple(replace(scan, time=min(scan.time, time)) for scan in scans)
+
+    def _now(self) -> float:
+        return float(self._clock.now().nanoseconds * 1e-9)
+
+    def _on_message(self, index: int, kind: type, data: bytes) -> None:
+        try:
+            message = deserialize_message(data, kind) if len(data) >= _HEADER else None
+        except (RuntimeError, ValueError, MemoryError):
+            message = None
+        self._readers[index].receive(message, self._now())
+
+    def _locate(self, index: int, frame: str) -> RigidPose:
+        """Return the pose of a scan's frame in the body frame, which is the frame that odometry describes."""
+        frame, model, base = frame.lstrip("/"), self._models[index], f"{self._robot}/base_link"
+        if not frame:
+            raise ScanError("it has no frame_id: set one in the scanner's driver")
+        if frame in (f"{self._robot}/{scan_topic(index)}", *self._fixed[index : index + 1]):
+            return RigidPose.level(*model.position, model.heading)
+        body = self._body or base
+        if frame in (body, base):
+            return RigidPose.level(0.0, 0.0, 0.0)
+        pose = self._frames.within(frame, body)
+        if isinstance(pose, str) and not isinstance(other := self._frames.within(frame, base), str):
+            pose = other
+        if isinstance(pose, str):
+            raise ScanError(
+                f"it is in frame '{frame}', not in '{body}', and {pose}. Publish that transform, or list the frame in"
+                " the parameter scan_frames if it is at the scanner's position_m and heading_rad"
+            )
+        if not (np.isfinite(pose.position).all() and abs(math.hypot(*pose.orientation) - 1.0) < UNIT_TOLERANCE):
+            raise ScanError(f"tf from '{body}' to '{frame}' is invalid: publish finite numbers and a unit quaternion")
+        return RigidPose.from_quaternion(pose.position, pose.orientation)
+
+
+def _child_frame(data: bytes) -> str:
+    try:
+        return str(deserialize_message(data, OdometryMessage).child_frame_id).lstrip("/")
+    except (RuntimeError, ValueError):
+        return ""

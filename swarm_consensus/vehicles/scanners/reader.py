@@ -1,0 +1,138 @@
+"""Turns one scanner's messages into scans in the world frame, or into the reason why they are unusable."""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import numpy as np
+
+from swarm_consensus.motion.sensing.scan import Scan, ScanError
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.vehicles.scanners.cloud import cloud_beams, cloud_points
+from swarm_consensus.vehicles.scanners.laser import laser_beams, sweep_time
+from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
+
+AHEAD_S = 0.1  # s by which a stamp may be in the future: /clock can arrive after a simulated scan
+_BACKLOG = 16  # messages that wait for odometry
+_SHIFT = 0.01  # m, and about rad: a mounting pose that changes more between two scans is in motion
+
+
+class ScanReader:
+    """Reads sensor_msgs/LaserScan, or PointCloud2 for a scanner with `cloud_heights`.
+
+    All times are in s on the robot's ROS clock.
+
+    Parameters
+    ----------
+    index
+        Of the scanner among those of `vehicle`.
+    poses
+        The robot's odometry, which the caller keeps up to date.
+    locate
+        Returns the pose of a message's frame in the body frame, or raises `ScanError`.
+    """
+
+    def __init__(
+        self, index: int, vehicle: VehicleModel, poses: PoseHistory, locate: Callable[[str], RigidPose]
+    ) -> None:
+        self._index, self._model, self._radius = index, vehicle.scanners[index], vehicle.radius
+        self._poses, self._locate = poses, locate
+        self._waiting: deque[tuple[Any, float]] = deque(maxlen=_BACKLOG)  # with their times of arrival
+        self._latest = 0.0  # stamp of the last message
+        self.mount: RigidPose | None = None  # of the last message's frame, in the body frame
+
+    def receive(self, message: Any, now: float) -> bool:
+        """Queue a message, or None for an unreadable one. Return False for a repetition, which is no measurement."""
+        stamp = 0.0 if message is None else stamp_of(message)
+        if stamp > 0.0 and stamp == self._latest:
+            return False
+        self._latest = stamp
+        self._waiting.append((message, now))
+        return True
+
+    def take(self, now: float) -> Scan | None:
+        """Return the newest scan for which odometry has arrived, or its fault, and discard all older messages."""
+        for place in reversed(range(len(self._waiting))):
+            try:
+                scan = self._read(*self._waiting[place], now)
+            except ScanError as error:
+                scan = Scan(self._index, now, fault=str(error))
+            if scan is not None:
+                for _ in range(place + 1):
+                    self._waiting.popleft()
+                return scan
+        return None
+
+    def _read(self, message: Any, arrived: float, now: float) -> Scan | None:
+        """Return a message's scan, or None while it waits for odometry."""
+        if message is None:
+            raise ScanError("the message cannot be deserialised: check the scanner's driver")
+        model = self._model
+        stamp = self._stamp(message, arrived, now)
+        duration = sweep_time(message) if model.cloud_heights is None else 0.0
+        # A sweep has ended when it arrives, although some drivers stamp it only then.
+        start = stamp - min(max(stamp + duration - arrived, 0.0), duration)
+        if not self._poses.reaches(start + duration) and now - start <= model.timeout:
+            return None
+        mount = self._mount(message.header.frame_id)
+        body = self._body(start)
+        last = self._body(start + duration) if duration else body
+        if model.cloud_heights is None:
+            scan = laser_beams(message, model, body.of(mount), self._radius)
+        else:
+            scan = self._cloud(message, body, mount, model.cloud_heights)
+        begin, end = body.of(mount), last.of(mount)
+        if duration:
+            u, v, _ = ((end.position - begin.position) / duration).tolist()
+            scan.velocity, scan.yaw_rate = (u, v), math.remainder(last.heading - body.heading, math.tau) / duration
+        if scan.time_increment < 0.0:
+            body, begin = last, end
+        heading = body.heading + model.heading  # masks are relative to the world file's heading, whatever tf says
+        if model.cloud_heights is None:
+            scan.angle_min += math.remainder(begin.heading - heading, math.tau)
+        x, y, z = begin.position.tolist()
+        return replace(scan, scanner=self._index, time=min(start, now), position=(x, y, z), heading=heading)
+
+    def _stamp(self, message: Any, arrived: float, now: float) -> float:
+        stamp, timeout = stamp_of(message), self._model.timeout
+        clocks = "synchronise the clocks, and give its driver the same use_sim_time"
+        if stamp <= 0.0:
+            raise ScanError("it has no stamp: set header.stamp to the time of the measurement")
+        if stamp - now > AHEAD_S:
+            raise ScanError(f"its stamp is {stamp - now:.2f} s ahead of ROS time, limit {AHEAD_S:g} s: {clocks}")
+        if arrived - stamp > timeout:
+            raise ScanError(f"its stamp is {arrived - stamp:.2f} s old on arrival, timeout_s is {timeout:g}: {clocks}")
+        return stamp
+
+    def _mount(self, frame: str) -> RigidPose:
+        mount = self._locate(frame)
+        before, self.mount = self.mount or mount, mount
+        moved = max(np.abs(mount.position - before.position).max(), np.abs(mount.rotation - before.rotation).max())
+        if moved > _SHIFT:  # only the latest transform is known, not the one at the stamp
+            raise ScanError(f"its frame '{frame}' moves on the robot: fix the scanner, and use one topic per scanner")
+        return mount
+
+    def _body(self, time: float) -> RigidPose:
+        body = self._poses.at(time)
+        if body is None:
+            raise ScanError("there is no odometry for the time of its stamp: check that odom arrives without gaps")
+        return body
+
+    def _cloud(self, message: Any, body: RigidPose, mount: RigidPose, heights: tuple[float, float]) -> Scan:
+        (low, high), height = heights, float(mount.position[2])
+        if not low <= height <= high:  # its rays would pass above or below what is near
+            raise ScanError(
+                f"the sensor is {height:.2f} m above the body frame, must be within cloud_heights_m, {low:g} to"
+                f" {high:g}: widen them, and publish the cloud in the sensor's own frame"
+            )
+        ahead = RigidPose.level(0.0, 0.0, -body.heading - self._model.heading).of(body).of(mount)
+        return cloud_beams(cloud_points(message), self._model, ahead, (low - height, high - height))
+
+
+def stamp_of(message: Any) -> float:
+    """Return the stamp of a message's header, s."""
+    return float(message.header.stamp.sec + 1e-9 * message.header.stamp.nanosec)
