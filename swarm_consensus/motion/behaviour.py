@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from importlib import import_module
-from typing import Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 import msgspec
 import numpy as np
@@ -28,6 +28,10 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.motion.safety.obstacles import Prism
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.mapping.site_map import SiteMap
+    from swarm_consensus.motion.sensing.scan import ScannerModel
 
 Aside: TypeAlias = Callable[[Array, Array], Array]
 """Maps a waypoint and its goal, (d,) m each, to an adjusted waypoint at which no wall cuts the robot's links."""
@@ -168,6 +172,12 @@ class Briefing(msgspec.Struct, frozen=True):
         ``rise(position, other)``, (d,) m each, returns the climb, m, needed to cross walls with another robot.
     speeds : tuple of float
         Speed limit of every robot, by robot index, m/s.
+    map : SiteMap or None
+        What the robots have seen so far. None if no robot has a scanner.
+    scanners : tuple of ScannerModel
+        Scanners of this robot.
+    walls_block : bool
+        Whether walls, known or not, block the radio.
     """
 
     task: Task
@@ -184,6 +194,9 @@ class Briefing(msgspec.Struct, frozen=True):
     way: Way
     rise: Rise = level
     speeds: tuple[float, ...] = ()
+    map: SiteMap | None = None
+    scanners: tuple[ScannerModel, ...] = ()
+    walls_block: bool = False
 
 
 def straight(ahead: Array, goal: Array) -> Array:

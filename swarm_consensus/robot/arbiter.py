@@ -210,4 +210,7 @@ class BehaviourArbiter:
             way=planner.ahead,
             rise=planner.rise,
             speeds=tuple([peer.speed for peer in config.roster]),
+            map=planner.map,
+            scanners=config.vehicle.scanners,
+            walls_block=config.walls_block,
         )

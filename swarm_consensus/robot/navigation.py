@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from functools import partial
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import shapely
@@ -26,6 +26,9 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.tick_context import TickContext
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.mapping.site_map import SiteMap
 
 GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
 SLACK: Final = 0.1  # m of extra distance, for the rounding, and because a path along the constraint's edge is slow
@@ -108,10 +111,20 @@ class PathPlanner:
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: ShortestPaths | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
+        self.map: SiteMap | None = None  # None if no robot has a scanner
+        if any(peer.sees for peer in config.roster):
+            from swarm_consensus.motion.mapping import site_map  # noqa: PLC0415
+            from swarm_consensus.robot.mapper import map_scans  # noqa: PLC0415
+
+            error = max([scanner.error for scanner in config.vehicle.scanners], default=0.0)
+            self.map, self._map_scans = site_map.SiteMap((), config.fence, clearance + error), map_scans
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
         config, altitude = self._config, _altitude(self._config, task)
+        if self.map is not None:
+            walls = blocking_walls(config.obstacles, altitude, self.clearance)
+            self.map.set_static([wall.polygon for wall in walls], fence)
         fence, closed = self._changes(fence)
         self.guidance = self._guidance(task, fence, closed)
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
@@ -145,6 +158,9 @@ class PathPlanner:
 
         In the open a robot slides past one lost robot, but it can get stuck between several.
         """
+        if self.map is not None:
+            self._map_scans(self.map, self._config, context)
+            self.map.advance(context.tick / self._config.rate, context.here.x, context.here.y)
         self._company.held_back.update(
             [limit.robot for limit in context.active if limit.kind == "link" and limit.robot is not None]
         )

@@ -1,0 +1,163 @@
+"""The map layer that holds one robot's own observations."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.sweep import Sweep
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
+from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
+
+MOST_TILES: Final = 2048  # 21,000 m2 in 55 MB; beyond that the tile that was seen longest ago is dropped
+RANGE: Final = 15.0  # m, up to which returns are mapped
+_FREE_RANGE: Final = 8.0  # m, up to which free space is; the cost grows with its square
+_HITS_EVERY, _FREE_EVERY = 0.09, 0.19  # s between the scans of a scanner that are used for each
+_PASSING: Final = 1.0  # s; something that entered free space and was seen there for less was passing through
+_GONE: Final = 2.0  # s after which it is dropped even if its cell is not seen again
+_AREA: Final = TILE * TILE
+
+
+class Observations:
+    """A cell is free if one scan showed all of it empty, and occupied if a beam ended in it after that.
+
+    Attributes
+    ----------
+    changes
+        For each tile, the `version` at which one of its cells last changed state.
+    """
+
+    def __init__(self) -> None:
+        self.changes: dict[Key, int] = {}
+        self.version = 0
+        self.touched: set[Key] = set()  # tiles that changed; the reader empties it
+        self._slots: dict[Key, int] = {}  # the place of each tile in the arrays below
+        self._keys: dict[int, Key] = {}  # the inverse
+        self._used: dict[tuple[int, float], float] = {}  # by scanner and interval: the time of the last scan used
+        self._states: Cells = np.zeros(0, np.uint8)
+        self._before: Cells = np.zeros(0, np.uint8)  # the state of an occupied cell before the first return
+        self._seen = np.zeros(0)  # s
+        self._since = np.zeros(0)  # s, of the first return
+        self._hits = np.zeros(0, np.complex64)  # m, the average return, from the corner of its cell
+
+    def states(self, key: Key) -> Cells | None:
+        """Return a view of a tile's states, (TILE, TILE)."""
+        slot = self._slots.get(key)
+        return None if slot is None else self._states.reshape(-1, TILE, TILE)[slot]
+
+    def seen(self, key: Key) -> Array | None:
+        """Return a view of when each cell of a tile was last observed, (TILE, TILE) s."""
+        slot = self._slots.get(key)
+        return None if slot is None else self._seen.reshape(-1, TILE, TILE)[slot]
+
+    def returns(self, key: Key, cells: NDArray[np.intp]) -> tuple[NDArray[np.bool_], Points, Array, Array]:
+        """Return which cells of a tile, by flat index, are occupied, and three arrays for these.
+
+        They hold the average return from the cell's corner, m, and the times of the first and the last one, s.
+        """
+        cells = cells + self._slots[key] * _AREA
+        occupied = self._states[cells] == OCCUPIED
+        cells = cells[occupied]
+        return occupied, self._hits[cells].astype(complex), self._since[cells], self._seen[cells]
+
+    def window(self, i: int, j: int, nx: int, ny: int) -> Cells:
+        """Return the states of the (nx, ny) cells from cell (i, j) on."""
+        return assemble(self.states, i, j, nx, ny)
+
+    def clear(self) -> None:
+        """Forget all observations, as after a jump of the localisation."""
+        self._states[:] = UNKNOWN
+        self.version += 1
+        self.changes = dict.fromkeys(self.changes, self.version)
+        self.touched.update(self._slots)
+
+    def is_due(self, scan: Scan, interval: float = _HITS_EVERY) -> bool:
+        """Return whether enough time has passed since the last scan that was used."""
+        return abs(scan.time - self._used.get((scan.scanner, interval), -math.inf)) >= interval
+
+    def add(self, scan: Scan, model: ScannerModel, robots: Array) -> None:
+        """Map a cleaned scan. Returns on `robots` are left out: (k, 5) m, both ends of a segment and a radius."""
+        self._used[scan.scanner, _HITS_EVERY] = scan.time
+        points = scan.points()[scan.ranges <= RANGE] @ np.array((1.0, 1.0j))
+        if len(robots):
+            start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ np.array((1.0, 1.0j))
+            offset = points[:, None] - start
+            share = np.clip((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12), 0.0, 1.0)
+            points = points[(np.abs(offset - share * along) > robots[:, 4] + model.error).all(axis=1)]
+        if len(points):
+            self._mark(points, scan.time)
+        if self.is_due(scan, _FREE_EVERY):
+            self._used[scan.scanner, _FREE_EVERY] = scan.time
+            self._carve(Sweep(scan, model), scan.time)
+
+    def _mark(self, points: Points, time: float) -> None:
+        i, j = np.floor(points.real / CELL).astype(np.intp), np.floor(points.imag / CELL).astype(np.intp)
+        cells, hits = self._indices(i, j), points - CELL * (i + 1j * j)
+        is_new = self._states[cells] != OCCUPIED
+        self._hits[cells] = np.where(is_new, hits, 0.75 * self._hits[cells] + 0.25 * hits)
+        self._seen[cells], new = time, cells[is_new]
+        self._before[new], self._since[new] = self._states[new], time
+        self._set(new, OCCUPIED)
+
+    def _carve(self, sweep: Sweep, time: float) -> None:
+        """Mark the free cells, and drop the returns of obstacles that have gone."""
+        west, south, east, north = [math.floor(side / CELL) for side in sweep.bounds(_FREE_RANGE)]
+        columns, rows = np.arange(west, east + 1), np.arange(south, north + 1)
+        free = sweep.covered(sweep.free, CELL * (columns[:, None] + 0.5), CELL * (rows + 0.5), CELL / math.sqrt(2.0))
+        if len(free):
+            i = free // len(rows)
+            cells = self._indices(west + i, south + free - i * len(rows))
+            self._seen[cells] = time
+            self._set(cells[self._states[cells] != FREE], FREE)
+        if not self._slots:
+            return
+        corners = SIDE * (np.array(list(self._slots)) @ np.array((1.0, 1.0j)))
+        near = np.abs(corners - complex(sweep.x, sweep.y)) < RANGE + 1.5 * SIDE
+        slots = np.array(list(self._slots.values()))[near]
+        tile, cell = np.divmod(np.flatnonzero(self._states.reshape(-1, _AREA)[slots] == OCCUPIED), _AREA)
+        cells = slots[tile] * _AREA + cell
+        hits = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
+        seen = self._seen[cells]
+        gone = (self._before[cells] == FREE) & (seen - self._since[cells] < _PASSING) & (seen < time - _GONE)
+        gone[sweep.covered(sweep.passed, hits.real, hits.imag, 0.0)] = True
+        self._set(cells[gone], self._before[cells[gone]])
+
+    def _set(self, cells: NDArray[np.intp], states: Cells | int) -> None:
+        if not len(cells):
+            return
+        self.version += 1
+        self._states[cells] = states
+        keys = [self._keys[slot] for slot in set((cells // _AREA).tolist())]
+        self.changes.update(dict.fromkeys(keys, self.version))
+        self.touched.update(keys)
+
+    def _indices(self, i: NDArray[np.intp], j: NDArray[np.intp]) -> NDArray[np.intp]:
+        """Return the places of cells in the arrays, and allocate their tiles."""
+        column, row = i // TILE, j // TILE
+        west, south = int(column.min()), int(row.min())
+        rows = int(row.max()) - south + 1
+        tiles = (column - west) * rows + (row - south)
+        slots = np.bincount(tiles)
+        for tile in np.flatnonzero(slots).tolist():
+            slots[tile] = self._slot((west + tile // rows, south + tile % rows))
+        return np.asarray(slots[tiles] * _AREA + (i - column * TILE) * TILE + (j - row * TILE))
+
+    def _slot(self, key: Key) -> int:
+        slot = self._slots.pop(key, len(self._slots))  # inserted again below, so that the order is that of use
+        if slot == MOST_TILES:
+            oldest = next(iter(self._slots))
+            slot = self._slots.pop(oldest)
+            self._states[slot * _AREA : (slot + 1) * _AREA] = UNKNOWN
+            self.changes.pop(oldest, None)
+            self.touched.add(oldest)
+        elif slot * _AREA == len(self._states):
+            more = (0, max(slot, 16) * _AREA)
+            self._states, self._before = np.pad(self._states, more), np.pad(self._before, more)
+            self._seen, self._since = np.pad(self._seen, more), np.pad(self._since, more)
+            self._hits = np.pad(self._hits, more)
+        self._slots[key], self._keys[slot] = slot, key
+        return slot

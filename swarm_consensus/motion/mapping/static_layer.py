@@ -1,0 +1,46 @@
+"""The map layer of the known walls and the geofence, rasterised tile by tile on demand."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from functools import lru_cache
+
+import numpy as np
+import shapely
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cells, Key, Points
+
+_CACHED = 1024  # tiles
+_EXPLAINS = 0.15  # m, within which a return belongs to a known wall
+_FAR = 1e7  # m, the extent of a site without a geofence
+_CENTRES = CELL * (np.indices((TILE, TILE)) + 0.5)
+
+
+class StaticLayer:
+    """`walls` and `fence` are polygons, each (m, 2) m. An empty fence means none."""
+
+    def __init__(self, walls: Collection[Array], fence: Array) -> None:
+        inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
+        room = inside.difference(shapely.union_all([shapely.Polygon(wall) for wall in walls]))
+        self._boundary = room.boundary
+        self._open, self._away = (room.buffer(-margin, join_style="mitre") for margin in (0.499 * CELL, _EXPLAINS))
+        shapely.prepare([self._open, self._away])
+        self.tile = lru_cache(_CACHED)(self._tile)
+        self.outline = lru_cache(_CACHED)(self._outline)
+
+    def _tile(self, key: Key) -> Cells:
+        """Return a tile in which the cells that walls cover or cross are occupied, and the others unknown."""
+        is_open = shapely.contains_xy(self._open, SIDE * key[0] + _CENTRES[0], SIDE * key[1] + _CENTRES[1])
+        return np.where(is_open, 0, OCCUPIED).astype(np.uint8)
+
+    def _outline(self, key: Key) -> Points:
+        """Return points at most one cell apart along the walls and the fence within a tile."""
+        west, south, rim = SIDE * key[0], SIDE * key[1], 1e-6  # clipping drops a line along the border
+        lines = shapely.clip_by_rect(self._boundary, west - rim, south - rim, west + SIDE, south + SIDE)
+        return np.asarray(shapely.get_coordinates(shapely.segmentize(lines, CELL)) @ np.array((1.0, 1.0j)))
+
+    def explains(self, points: Points) -> NDArray[np.bool_]:
+        """Return which points are on a known wall, or on or beyond the fence."""
+        return np.asarray(~shapely.contains_xy(self._away, points.real, points.imag))
