@@ -20,7 +20,8 @@ from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
 from swarm_consensus.motion.potential import shortened
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
-from swarm_consensus.motion.sensing.scan import cleaned
+from swarm_consensus.motion.safety.span import RobotPlace
+from swarm_consensus.motion.sensing.outline import UNSEEN
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.plugins import PluginError
@@ -44,6 +45,7 @@ from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
 from swarm_consensus.robot.odometry_checks import UNUSED, astray, twist_fault, usable
 from swarm_consensus.robot.pass_through import PassThrough
+from swarm_consensus.robot.perception import Perception
 from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.robot.roll_call import TOPIC as HERE
@@ -143,6 +145,8 @@ class Agent:
         self._way_out: tuple[int, Vector] | None = None  # the drone that it gives way to, and the velocity to do so
         self._body = Body(config)
         self._pass_through = PassThrough(config, self._body.traits) if self._components.take_commands else None
+        self._perception = Perception(config, self._safety.lookout) if config.vehicle.scanners else None
+        self._no_scan: Hold | None = None
         self._charge: float | None = None
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
@@ -266,12 +270,24 @@ class Agent:
             readings=tick_input.readings,
             external=tick_input.external,
         )
-        context.scans = tuple([cleaned(scan, self.config.vehicle.scanners[scan.scanner]) for scan in tick_input.scans])
+        if self._perception is not None:
+            self._scan(self._perception, context, tick_input)
         self._roll_call.observe(neighbours, tick)
         if self._started:
             self._arbiter.observe(context)
             self._components.observe(context)
         self._update_life_cycle(context)
+
+    def _scan(self, perception: Perception, context: TickContext, tick_input: TickInput) -> None:
+        """Update the free space about the segment, or about a vehicle that has left its segment."""
+        body, safety = self._body, self._safety
+        context.scans = perception.receive(context.tick, tick_input.scans)
+        is_off = body.off is not None
+        if body.away or not self._started or is_off != (safety.outline is None) or (is_off and context.scans):
+            perception.forget()
+        own = RobotPlace(*body.rests) if is_off else context.neighbours.here
+        perception.update(context.scans, own, safety.clearance, 0.0 if safety.margin is None else safety.margin.widest)
+        safety.outline, self._no_scan = None if is_off else perception.outline, perception.fault
 
     def _usable(self, tick_input: TickInput) -> VehiclePose | None:
         """Return the vehicle's pose; or None, and note why there is none."""
@@ -303,6 +319,9 @@ class Agent:
         if not self._roll_call.out:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
+        if self._perception is not None:
+            turned = self._perception.gaze.turned(command)
+            command = command if command is STOP else turned
         if self._dims == 2:
             self._stall.command(command)
         self._active, self.decision = decision.active, decision
@@ -391,7 +410,7 @@ class Agent:
         sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
         self._cut_off = cut_off(neighbours, self.names, context.tick)
         unfit = self._misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
-        sortie.observe(context, unfit, self._cut_off, None if self._roll_call.out else self._unacknowledged())
+        sortie.observe(context, unfit, self._cut_off, self._no_scan if self._roll_call.out else self._unacknowledged())
         if self._reserves and not sortie.reserves and not self._body.away:
             self._reference = self._body.retract(self._reference)
             neighbours.view_from(self._reference.numbers, context.tick, self._body.tail)
@@ -424,6 +443,8 @@ class Agent:
             cause = _STALLED if self._stall.blocked else Hold(Reason.TRACKING_ERROR, off.words)
             return TickDecision(cause.text, regains=off.regains and self._cut_off is None, cause=cause)
         waits = ordered or (None if sortie.insists else self._cut_off)
+        if waits is None and not (urgent or sortie.has_goal):
+            waits = self._no_scan
         if waits is None and not urgent:
             try:
                 alone = is_alone(neighbours, len(self.names)) and not sortie.has_goal
@@ -483,9 +504,11 @@ class Agent:
             return self._steer(preferred, context.neighbours, tick)
         if stop is not None:  # a rover may still turn on the spot
             constraints.add_stop(stop)
-        speed = GENTLE * self._speed if self._stall.blocked else self._speed
+        speed, perception = GENTLE * self._speed if self._stall.blocked else self._speed, self._perception
+        speed = speed if perception is None else max(perception.setpoint_limit(speed), 1e-3)
         through.begin(tick, pose, context.here.numbers, body.rests, speed, self._safety.margin)
         passed, active = through.filtered(command, constraints), tuple(through.active)
+        active = active if perception is None else perception.noted(active, spatial(command.linear))
         if passed is None:
             decision = self._steer(preferred, context.neighbours, tick)
             decision.active = decision.active or active
@@ -550,6 +573,8 @@ class Agent:
         constraints = self._safety.limits(neighbours, self._components.closed())
         if self._way_out is None:
             self._components.add_constraints(constraints)
+        if self._no_scan is not None and self._safety.outline is not None:  # a drone may still climb and land
+            constraints.add_stop(UNSEEN)
         if self._pass_through is not None:
             self._deadlock.excuse_if_apart(self._now, constraints)
         return constraints
@@ -580,8 +605,15 @@ class Agent:
         if self._stall.blocked:
             requested = shortened(requested[0], requested[1], requested[2], GENTLE * self._speed)
         requested = self._body.eased(requested, self._velocity)
+        perception = self._perception
+        if perception is not None:
+            requested = shortened(requested[0], requested[1], requested[2], perception.setpoint_limit(self._speed))
         result = constraints.nearest(requested[0], requested[1], requested[2])
         filtered, active = (result.x, result.y, result.z), result.limits
+        if perception is not None:
+            active = perception.noted(active, original)
+            if self._pose is not None and self._no_scan is None and not preferred.arrived:
+                perception.gaze.update(requested, result, self._pose.heading)
         if self._body.strayed:
             active = (*active, _STRAYED)
         return TickDecision(
@@ -619,6 +651,7 @@ class Agent:
         if body.off is not None and not regains:  # it lands or is to be disarmed: descend vertically
             rests, moves = (here[0], here[1], rests[2]), (0.0, 0.0, moves[2])
         speed = GENTLE * self._speed if self._stall.blocked else self._speed
+        speed = speed if self._perception is None else self._perception.tracking_limit(speed)
         share, command = 1.0, decision.command
         if command is None:
             margin = self._safety.margin
@@ -639,8 +672,18 @@ class Agent:
             return STOP
         if not recovery.returns:
             return VelocityCommand(_STILL, recovery.yaw_rate)
-        here, speed = self._reference.numbers, GENTLE * self._speed
-        return lead(body.traits, here, body.rests, (0.0, 0.0, 0.0), pose.heading, speed, self._period)[1]
+        here, speed, perception = self._reference.numbers, GENTLE * self._speed, self._perception
+        speed = speed if perception is None else perception.tracking_limit(speed)
+        command = lead(body.traits, here, body.rests, (0.0, 0.0, 0.0), pose.heading, speed, self._period)[1]
+        if perception is None:
+            return command
+        if self._no_scan is not None:
+            return STOP
+        forward = spatial(command.linear)[0]
+        x, y = forward * math.cos(pose.heading), forward * math.sin(pose.heading)
+        result = self._safety.scanned(perception.outline, RobotPlace(*body.rests)).along(x, y, 0.0)
+        perception.gaze.update((x, y, 0.0), result, pose.heading)
+        return VelocityCommand(np.array((math.copysign(norm(result.x, result.y), forward), 0.0, 0.0)), command.yaw_rate)
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""

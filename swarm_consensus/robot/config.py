@@ -77,6 +77,7 @@ class AgentConfig:
     land_after: int = 2**62  # ticks for which a drone is cut off before it lands
     drift: float = 5.0  # m/s, fastest drift of a drone without a position
     walls_block: bool = False  # solid obstacles block the radio, also those that are not in `blocking`
+    walls: tuple[Prism, ...] = ()  # the solid ones among `obstacles`
     people: PeopleModel | None = None  # None: all obstacles are taken to stand still
 
     @property

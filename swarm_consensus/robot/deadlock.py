@@ -25,7 +25,7 @@ from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.yield_requests import YieldRequests
 
-_STATIC: Final = frozenset({"obstacle", "fence", "floor", "ceiling"})
+_STATIC: Final = frozenset({"obstacle", "scan", "unseen", "fence", "floor", "ceiling"})
 # Share of its preferred velocity below which a robot turns further aside from a cylinder. A cylinder is so wide that
 # a robot which only slid along it would never get up to speed.
 _DEFLECTED: Final = 0.95
@@ -90,6 +90,6 @@ class DeadlockResolver:
 
 
 def _can_step_aside(active: Iterable[Limit], guided: bool) -> bool:
-    """Turning aside does not help against links alone, nor against walls alone if the path planner leads."""
-    kinds = {limit.kind for limit in active}
-    return bool(kinds) and kinds != {"link"} and not (guided and kinds <= _STATIC)
+    """Turning aside does not help against links or unseen space, nor against walls alone if the path planner leads."""
+    kinds = {limit.kind for limit in active if limit.kind != "people"}
+    return not kinds <= {"link", "unseen"} and not (guided and kinds <= _STATIC)

@@ -1,4 +1,4 @@
-"""Collects one tick's constraints for the safety filter: separation, links, walls, fence and altitude."""
+"""Collects one tick's constraints for the safety filter: separation, links, walls, scans, fence and altitude."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.safety.trail import off_by
 from swarm_consensus.motion.safety.walls import WallPiece
+from swarm_consensus.motion.sensing.outline import Outline
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.known_places import FOR_EVER
@@ -110,6 +111,10 @@ class Safety:
         self._ahead = config.period + silence  # s, for which each velocity must be safe
         self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
         self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
+        self.outline: Outline | None = None  # the space that scanners have shown to be free
+        margin = self.margin
+        # m beyond the clearance, within which a wall constrains or slows the robot
+        self.lookout = self._horizon if margin is None else max(margin.span, margin.widest + self._horizon)
         self._room = 0.0  # m, extra tracking error
         self._error = 0.0  # m, of position error beyond the world file's bound
         robots = range(len(config.roster))
@@ -139,7 +144,22 @@ class Safety:
 
     def off_walls(self, velocity: Vector) -> Vector:
         """Turn a preferred velocity, m/s, away from walls that would slow the robot down. Call it after `limits`."""
-        return velocity if self.margin is None else self.margin.steered(velocity, self._walls, self.clearance)
+        if self.margin is None:
+            return velocity
+        offsets = [wall.offset for wall in self._walls]
+        if self.outline is not None:
+            offsets.extend(self.outline.offsets())
+        return self.margin.steered(velocity, offsets, self.clearance)
+
+    def scanned(self, outline: Outline, own: RobotPlace) -> Constraints:
+        """Return the constraints of an outline alone, for a vehicle at `own` that is away from its setpoint."""
+        into = Constraints(self._dims, self._speed)
+        self._keep_inside(into, outline, own)
+        return into
+
+    def _keep_inside(self, into: Constraints, outline: Outline, own: RobotPlace) -> None:
+        outline.measure(own, self.clearance + self._horizon)
+        outline.keep_clear(into, self.clearance, self._gain)
 
     def limits(self, neighbours: Neighbours, closed: Sequence[Closed] = ()) -> Constraints:
         """Return the constraints that can be active in this tick. `neighbours` must be up to date."""
@@ -150,6 +170,8 @@ class Safety:
             self._space.keep_clear(into, own, self.clearance, self._horizon, self._gain)
             if self._ordered is not None:
                 self._ordered.keep_clear(into, own, self.clearance, self._horizon, self._gain)
+            if self.outline is not None:
+                self._keep_inside(into, self.outline, own)
         step = self._speed * self._ahead
         keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
         if neighbours.walls is not None and neighbours.links.held:
@@ -165,14 +187,17 @@ class Safety:
         return into
 
     def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
-        """Keep clear of walls and fences by the margin that the distance to the nearest one affords."""
-        reach = self.clearance + max(margin.span, margin.widest + self._horizon)
+        """Keep clear of walls, fences and unseen space by the margin that the distance to the nearest one affords."""
+        reach, outline = self.clearance + self.lookout, self.outline
         walls = self._walls = self._space.within(own, reach)
         if self._ordered is not None:
             walls.extend(self._ordered.within(own, reach))
-        margin.update(min([reach, *[wall.distance for wall in walls]]) - self.clearance)
+        nearest = reach if outline is None else outline.measure(own, reach)
+        margin.update(min([nearest, *[wall.distance for wall in walls]]) - self.clearance)
         for wall in walls:
             wall.keep_clear(into, own, self.clearance + margin.extra, self._gain)
+        if outline is not None:
+            outline.keep_clear(into, self.clearance + margin.extra, self._gain)
 
     def _keep_in_sight(self, into: Constraints, neighbours: Neighbours, walls: Sight) -> None:
         """Keep the line of sight of maintained links near walls that block the radio."""

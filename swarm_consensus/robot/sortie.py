@@ -118,7 +118,7 @@ class SortieControl:
 
         Each of the last three arguments is a reason to stop, or None. `unfit`: a start check fails. `cut_off`: the
         robot lacks recent states of a majority or of a linked neighbour. `unheard`: another robot has not acknowledged
-        this one yet.
+        this one yet, or its scanner does not deliver.
         """
         facts, active_orders, tick, vehicle = self._facts, self._active_orders, context.tick, self.vehicle.state
         self.stops = self.orders.halts(tick)

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import numpy as np
 from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector
 from swarm_consensus.motion.safety.limits import Limit
+from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.state import ExternalInput, Odometry
@@ -69,7 +68,7 @@ class TickContext:
         self.charge = charge
         self.readings = readings
         self.external = external
-        self.scans: tuple[Any, ...] = ()
+        self.scans: tuple[Scan, ...] = ()
 
     @property
     def reference(self) -> Array:

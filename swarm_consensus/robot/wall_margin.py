@@ -12,7 +12,6 @@ import math
 from typing import Final
 
 from swarm_consensus.arrays import Vector
-from swarm_consensus.motion.safety.walls import WallPiece
 from swarm_consensus.robot.vehicle import VehicleModel
 
 SPENT: Final = 0.6  # share of the spare distance from walls that goes to the tracking error bound
@@ -53,19 +52,18 @@ class WallMargin:
         decayed = spent + (self.extra - spent) * self._decay
         self.extra = max(spent, decayed, min(self._error - self._least, self.widest))
 
-    def steered(self, velocity: Vector, walls: list[WallPiece], clearance: float) -> Vector:
+    def steered(self, velocity: Vector, offsets: list[Vector], clearance: float) -> Vector:
         """Turn a preferred velocity, m/s, away from nearby walls, or to the middle between them.
 
-        Shortest paths run along the creeping `clearance`, m, where a rover is slowest. The turn is less than a right
-        angle and vanishes head on, so a rover still reaches every free point.
+        `offsets` lead from the walls to the rover, m. Shortest paths run along the creeping `clearance`, m, where a
+        rover is slowest. The turn is less than a right angle and vanishes head on, so a rover reaches every free point.
         """
         x, y, z = velocity
         speed = math.sqrt(x * x + y * y)
         if speed == 0.0:
             return velocity
         left = right = 0.0
-        for wall in walls:
-            u, v, _ = wall.offset
+        for u, v, _ in offsets:
             distance = math.sqrt(u * u + v * v)
             if distance > 0.0:
                 nearness = min(max(1.0 - (distance - clearance) / self.span, 0.0), 1.0)

@@ -14,7 +14,7 @@ from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer, People
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.identities import trust_of
-from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, start_links
+from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by
 from swarm_consensus.scenario.systems import systems_of
 
@@ -31,6 +31,7 @@ def agent_configs(
     links = start_links(scenario, robots)
     roster = tuple(_peer(robot) for robot in robots)
     obstacles = tuple(prisms(scenario))
+    walls = tuple(solids(scenario, known_only=True))
     fence = fence_corners(scenario.bounds_m)
     trust = trust_of(scenario)
     systems = systems_of(scenario) if equipped else ()
@@ -61,6 +62,7 @@ def agent_configs(
             trust=trust,
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
+            walls=walls,
             people=people and PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
             systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
