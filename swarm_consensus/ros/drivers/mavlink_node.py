@@ -1,5 +1,6 @@
 """The driver node for ArduPilot and PX4 multirotors, with the topics of `swarm_consensus.ros.drivers.driver_node`.
 
+It also publishes OBSTACLE_DISTANCE as ``scan`` (`swarm_consensus.ros.drivers.obstacle_relay`).
 Its parameters are in `PARAMETERS`. The state machine is `swarm_consensus.vehicles.mavlink.pilot`.
 """
 
@@ -9,7 +10,7 @@ import math
 import sys
 import time
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from diagnostic_msgs.msg import DiagnosticStatus
 from sensor_msgs.msg import BatteryState
@@ -24,12 +25,15 @@ from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.parameters import read_parameters
 from swarm_consensus.ros.processes import die_with_parent, single_instance
 from swarm_consensus.ros.wire import ODOMETRY, WORLD_FRAME, pack_stamp, pack_texts, write_numbers
-from swarm_consensus.vehicles.mavlink.frames import GeoPlace
-from swarm_consensus.vehicles.mavlink.link import Link, dialect
+from swarm_consensus.vehicles.mavlink.frames import GeoPlace, heading
+from swarm_consensus.vehicles.mavlink.link import OBSTACLES, Link, dialect
 from swarm_consensus.vehicles.mavlink.pilot import FlightReport, FlightTask, Pilot
 from swarm_consensus.vehicles.mavlink.place import Seen
 from swarm_consensus.vehicles.mavlink.requests import Request, Write
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES, connect
+
+if TYPE_CHECKING:
+    from swarm_consensus.ros.drivers.obstacle_relay import ObstacleRelay
 
 POLL_S = 0.01  # polling period of the link
 PARAMETERS = {
@@ -54,6 +58,11 @@ class MavlinkNode(DriverNode):
         super().__init__("mavlink", pilot, steady, POLL_S, **node)
         self._flight, self._link, self._robot = pilot, link, robot
         self._frames = pack_texts(WORLD_FRAME, f"{robot}/base_link")
+        self._obstacles: ObstacleRelay | None = None
+        if pilot.scanners:
+            from swarm_consensus.ros.drivers import obstacle_relay  # noqa: PLC0415 - not all drones have a scanner
+
+            self._obstacles = obstacle_relay.ObstacleRelay(self, robot, pilot.scanners)
 
     def send(self, request: Request) -> None:
         """Send a request to the autopilot."""
@@ -62,11 +71,15 @@ class MavlinkNode(DriverNode):
             self.get_logger().info(f"sets the autopilot's {request.name} to {request.value:g}")
 
     def listen(self, now: float) -> None:
-        """Read the autopilot's messages, and publish odometry and battery state."""
+        """Read the autopilot's messages, and publish odometry, scans and battery state."""
         heard = set()
         for message in self._link.poll(now):
-            self._flight.take_message(message, now)
-            heard.add(message.get_type())
+            if message.get_type() != OBSTACLES:  # which does not show that the autopilot is alive
+                self._flight.take_message(message, now)
+                heard.add(message.get_type())
+            elif self._obstacles is not None:
+                motion = self._flight.heard.motion
+                self._obstacles.forward(message, now, None if motion is None else heading(motion.attitude))
         self._flight.others = tuple(sorted(self._link.others))
         if "LOCAL_POSITION_NED" in heard:
             seen = self._flight.see()

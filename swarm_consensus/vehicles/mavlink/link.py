@@ -30,6 +30,7 @@ CLOCK_S = 0.2  # between two TIMESYNC requests
 MOST = 256  # reads in one poll, so that a flood of packets cannot starve the node
 LOCAL = 1  # MAV_FRAME_LOCAL_NED
 ONLY_VELOCITY, ONLY_PLACE, ALL_BUT_YAW = 0b0101_1100_0111, 0b1001_1111_1000, 0b0100_0000_0000  # fields to ignore
+OBSTACLES = "OBSTACLE_DISTANCE"  # the only message that is accepted from the vehicle's other components
 _HEADER = 10  # bytes of a MAVLink 2 frame before its payload
 
 
@@ -75,7 +76,7 @@ class Link:
             if not data:
                 break
             selected = [message for message in self._parse(data) if self._is_selected(message)]
-            if selected:
+            if any(message.get_srcComponent() == AUTOPILOT for message in selected):
                 self._transport.keep()
             messages += selected
         return messages
@@ -116,8 +117,10 @@ class Link:
         return [decoded(message) for message in self._mav.parse_buffer(data) or ()]
 
     def _is_selected(self, message: Any) -> bool:
-        """Return whether a message is from the selected autopilot."""
-        if message.get_type() == "BAD_DATA" or message.get_srcComponent() != AUTOPILOT:
+        """Return whether a message is from the selected autopilot, or from a range sensor of its vehicle."""
+        if message.get_type() == "BAD_DATA":
+            return False
+        if message.get_srcComponent() != AUTOPILOT and message.get_type() != OBSTACLES:
             return False
         if message.get_type() == "TIMESYNC" and message.ts1 not in self._asked:  # a reply to another client
             return False

@@ -85,6 +85,7 @@ class Pilot:
         self.heard = Telemetry()
         self.others: tuple[int, ...] = ()  # systems on the link, if there are several and none is chosen
         self._task = task
+        self.scanners = task.model.scanners
         self._orders = MotorOrders()
         self._throttle = Throttle()
         self._accuracy = Accuracy(task.origin is not None, task.level)
