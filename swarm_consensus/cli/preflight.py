@@ -15,8 +15,8 @@ def add_preflight(subcommands: Any) -> None:
     """Add the ``preflight`` subcommand."""
     parser = subcommands.add_parser("preflight", help="check that all robots of a world are ready to start")
     parser.description = (
-        "Query every robot's node for the state of its keys, clock, odometry, commands, battery, radio and "
-        "disk. Exit status: 0 all are ready, 1 one is not, 2 bad input."
+        "Query every robot's node for the state of its keys, clock, odometry, scanner, commands, battery, radio "
+        "and disk. Exit status: 0 all are ready, 1 one is not, 2 bad input."
     )
     parser.add_argument("world", metavar="WORLD", help="world file that the robots run, or a world's name")
     parser.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")

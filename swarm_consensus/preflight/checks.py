@@ -9,15 +9,19 @@ from hashlib import blake2b
 
 import numpy as np
 
-from swarm_consensus.preflight.readiness import LinkStats, Readiness
+from swarm_consensus.motion.sensing.scan import ScannerModel
+from swarm_consensus.preflight.readiness import LinkStats, Readiness, ScanStats
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED, astray
 from swarm_consensus.robot.state import Odometry
+from swarm_consensus.vehicles.scanners import scan_topic
 
 SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
 LOW, EMPTY = 0.3, 0.15  # state of charge
 MIN_FREE_BYTES = 50e6  # required free disk space
 SLOW_DISK_S = 0.1  # two ticks; a tick blocks on disk writes
+SHORTFALL = 0.8  # share of a scanner's stated rate, field of view and beam density that it must reach
+MOST_INVALID = 0.3  # share of a scanner's beams
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +81,46 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
         elsewhere = astray(Odometry(0, np.array(measured.place), turn, still, still), config)
         if elsewhere:
             yield Problem("odometry", f"{elsewhere}: move the robot there, or publish odometry in the world frame")
+
+
+def _scanner(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
+    # not strict: a robot with another world file has its own error
+    for index, (model, stats) in enumerate(zip(config.vehicle.scanners, measured.scanners, strict=False)):
+        topic = scan_topic(index)
+        if stats is None:
+            kind = "LaserScan" if model.cloud_heights is None else "PointCloud2"
+            yield Problem(
+                "scanner", f"no {kind} on {topic}: start the scanner's driver, or set the topic ({topic}:=...)"
+            )
+        elif stats.fault:
+            yield Problem("scanner", f"{topic} is unusable: {stats.fault}")
+        else:
+            yield from (Problem("scanner", f"{topic} {words}", red) for words, red in _scan_problems(stats, model))
+
+
+def _scan_problems(stats: ScanStats, model: ScannerModel) -> Iterator[tuple[str, bool]]:
+    """Yield each difference from the world file, and whether it is an error."""
+    oldest, view = max(stats.age, 0.0) + 1.0 / max(stats.rate, 1e-3), model.field_of_view
+    if oldest > model.timeout:
+        words = f"comes at {stats.rate:.1f} Hz with a latency of {stats.age:.2f} s, so its age reaches {oldest:.2f} s"
+        yield f"{words}, must stay below timeout_s, {model.timeout:g}: raise the rate, or correct rate_hz", True
+    elif stats.rate < SHORTFALL * model.rate:
+        yield f"comes at {stats.rate:.1f} Hz, but rate_hz is {model.rate:g}: correct one of them", False
+    if stats.field_of_view < view - 2.0 * stats.spacing - 0.1:
+        words = f"covers {stats.field_of_view:.2f} rad of field_of_view_rad, {view:.2f}"
+        yield f"{words}: correct that and heading_rad, or the driver's angles", stats.field_of_view < SHORTFALL * view
+    if SHORTFALL * stats.spacing > view / model.beams:
+        count = view / stats.spacing
+        yield f"has {count:.0f} beams in its field of view, but beams is {model.beams}: correct one of them", False
+    if math.dist(stats.position, model.position) > model.error:
+        words = "is at [{:.2f}, {:.2f}], but position_m is [{:g}, {:g}]".format(*stats.position, *model.position)
+        yield f"{words}: correct that, or the scan's frame", False
+    if stats.invalid > MOST_INVALID:
+        words = f"has {stats.invalid:.0%} invalid beams, in whose directions the robot will not move"
+        yield f"{words}: if they mean that nothing is in range, set no_return", False
+    if stats.body:
+        mask = [list(sector) for sector in (*model.mask, *stats.body)]
+        yield f"has returns on the robot itself: if nothing else is that close, set mask_rad: {mask}", True
 
 
 def _commands(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
@@ -180,6 +224,7 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
     "keys": _keys,
     "clock": _clock,
     "odometry": _odometry,
+    "scanner": _scanner,
     "commands": _commands,
     "vehicle": _vehicle,
     "battery": _battery,
@@ -187,7 +232,7 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
     "disk": _disk,
 }
 # Checks that must pass before the robot moves. Their errors become its status, whose opening words programs match.
-BLOCKING = ("odometry", "commands", "clock", "disk")
+BLOCKING = ("odometry", "commands", "clock", "disk", "scanner")
 
 
 def agreed(config: AgentConfig) -> str:

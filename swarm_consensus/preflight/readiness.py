@@ -23,6 +23,19 @@ class LinkStats(msgspec.Struct, frozen=True):
     believed: bool  # a state update from that robot was accepted
 
 
+class ScanStats(msgspec.Struct, frozen=True):
+    """Statistics of one scanner over the last few seconds. Angles are in rad, from its heading in the world file."""
+
+    rate: float  # Hz
+    fault: str = ""  # why the last scan is unusable; the fields below are then not measured
+    age: float = 0.0  # s, median from stamp to arrival
+    field_of_view: float = 0.0  # how much of the world file's field of view the beams span
+    spacing: float = 0.0  # between two beams
+    invalid: float = 0.0  # median share of the unmasked beams in that field of view that carry no information
+    position: tuple[float, float] = (0.0, 0.0)  # m, of the scan's frame: forward and left of the body's centre
+    body: tuple[tuple[float, float], ...] = ()  # unmasked sectors with returns on the robot itself
+
+
 class Readiness(msgspec.Struct, frozen=True):
     """All preflight measurements of one robot."""
 
@@ -48,6 +61,7 @@ class Readiness(msgspec.Struct, frozen=True):
     store: float | None = None  # s, duration of a synchronous write; None: the write failed
     synchronised: bool | None = None  # clock state according to the kernel; None: unknown
     battery_pending: bool = False  # `battery` has a publisher, whose first message is not overdue yet
+    scanners: tuple[ScanStats | None, ...] = ()  # None: no messages received
 
 
 encode = msgspec.json.Encoder().encode

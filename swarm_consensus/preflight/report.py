@@ -21,11 +21,12 @@ def page(
 
     The arguments map robot names to their measurements, their problems (for every robot) and their status modes.
     """
-    table = Table("robot", *CHECKS, box=None, padding=(0, 1, 0, 0))
+    checks = [check for check in CHECKS if check != "scanner" or any(each.scanners for each in reports.values())]
+    table = Table("robot", *checks, box=None, padding=(0, 1, 0, 0))
     offsets = clock_offsets(reports)
     for name, wrong in found.items():
         values = _values(reports[name], offsets.get(name)) if name in reports else {}
-        cells = [_cell(values.get(check, "-"), [each for each in wrong if each.check == check]) for check in CHECKS]
+        cells = [_cell(values.get(check, "-"), [each for each in wrong if each.check == check]) for check in checks]
         table.add_row(_cell(name, wrong), *cells)
     return table, [*_sentences(found), *_links(reports), *_modes(modes)]
 
@@ -79,6 +80,9 @@ def _values(reports: Readiness, offset: float | None) -> dict[str, str]:
         values["clock"] = f"{round(1e3 * offset):+d} ms"
     if reports.odometer is not None:
         values["odometry"] = f"{reports.odometer.rate:.0f} Hz"
+    rates = [stats.rate for stats in reports.scanners if stats is not None]
+    if rates:
+        values["scanner"] = f"{min(rates):.0f} Hz"
     if reports.takers:
         values["commands"] = "ok"
     if reports.driver and not reports.vehicle:

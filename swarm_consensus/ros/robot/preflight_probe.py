@@ -15,7 +15,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from nav_msgs.msg import Odometry
@@ -40,6 +40,9 @@ from swarm_consensus.ros.robot.commands import driver_types
 from swarm_consensus.ros.robot.robot_parameters import RobotParameters
 from swarm_consensus.ros.wire import frame_from_ros
 
+if TYPE_CHECKING:
+    from swarm_consensus.ros.robot.scan_input import ScanInput
+
 TOPIC, MEASURED = "preflight", "measured"
 POLL_S = 0.5  # period of the checks
 REPORT_S = 2.0  # publishing period; with 100 robots a message is 12 kB
@@ -52,6 +55,7 @@ class PreflightProbe:
 
     After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
     `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
+    `scans` is the node's scan input, if the vehicle has a scanner.
     """
 
     def __init__(
@@ -62,9 +66,10 @@ class PreflightProbe:
         steady: Callable[[], float] = time.monotonic,
         *,
         simulated: bool = False,
+        scans: ScanInput | None = None,
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
-        self._name = orders.robot
+        self._name, self._scans = orders.robot, scans
         self._folder = orders.storage or orders.scenario.parent / FOLDER
         self._store = store_time(self._folder)
         self._text, self._world = digest(orders.scenario.read_bytes()), agreed(agent.config)
@@ -91,6 +96,8 @@ class PreflightProbe:
         self._since = self._steady()
         self._odometry = OdometryMeter(config.roster[config.index].speed)
         self._air = RadioMeter(config.index, config.names, config.rate)
+        if self._scans is not None:
+            self._scans.measure(True)
         self._subscriptions = [
             node.create_subscription(Odometry, "odom", self._on_odometry, CLOCK.control),
             node.create_subscription(UInt8MultiArray, "rx", self._on_frame, CLOCK.air, raw=True),
@@ -101,6 +108,8 @@ class PreflightProbe:
         for subscription in self._subscriptions:
             self._node.destroy_subscription(subscription)
         self._subscriptions = []
+        if self._scans is not None:
+            self._scans.measure(False)
 
     def look(self) -> None:
         """Update whether the robot may move, and publish a report if there is a subscriber."""
@@ -155,6 +164,7 @@ class PreflightProbe:
             free=free_bytes(self._folder),
             store=self._store,
             synchronised=self._simulated or synchronised(),
+            scanners=() if self._scans is None else self._scans.measured(),
         )
 
     def _publish(self, measured: Readiness) -> None:

@@ -392,7 +392,7 @@ def _serve(orders: RobotParameters) -> None:
     used = values_in_force(orders, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=orders.seal == "simulated")
     if orders.pace == "clock" and orders.seal != "simulated":
-        PreflightProbe(node, agent, orders, node.stopwatch, simulated=node.stopwatch.is_simulated)
+        PreflightProbe(node, agent, orders, node.stopwatch, simulated=node.stopwatch.is_simulated, scans=node.scans)
     serve(node, agent, orders)
 
 

@@ -15,6 +15,8 @@ from rclpy.serialization import deserialize_message
 from sensor_msgs.msg import LaserScan, PointCloud2
 
 from swarm_consensus.motion.sensing.scan import Scan, ScanError
+from swarm_consensus.preflight.readiness import ScanStats
+from swarm_consensus.preflight.scan_meter import ScanMeter
 from swarm_consensus.robot.state import Odometry
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.ros.conversions import UNIT_TOLERANCE
@@ -22,7 +24,7 @@ from swarm_consensus.ros.robot.transforms import WorldFrames
 from swarm_consensus.ros.wire import ODOMETRY, read_numbers
 from swarm_consensus.vehicles.scanners import scan_topic
 from swarm_consensus.vehicles.scanners.poses import PoseHistory, RigidPose
-from swarm_consensus.vehicles.scanners.reader import ScanReader
+from swarm_consensus.vehicles.scanners.reader import ScanReader, stamp_of
 
 _HEADER = 4  # bytes; rmw_cyclonedds reads past the end of a shorter message
 
@@ -39,6 +41,8 @@ class ScanInput:
         self._clock, self._frames, self._robot, self._fixed = node.get_clock(), frames, robot, fixed
         self._models, self._poses = vehicle.scanners, PoseHistory()
         self._body = ""  # the frame that odometry describes; "" until the first message
+        self._radius = vehicle.radius
+        self._meters: list[ScanMeter] = []  # empty unless preflight is measuring
         self._readers = []
         for index, model in enumerate(vehicle.scanners):
             self._readers.append(ScanReader(index, vehicle, self._poses, partial(self._locate, index)))
@@ -56,7 +60,19 @@ class ScanInput:
         """Return the newest scan of each scanner that has one, for the tick that started at a time, s."""
         now = self._now()
         scans = [scan for reader in self._readers if (scan := reader.take(now)) is not None]
+        for scan in scans if self._meters else ():
+            mount = self._readers[scan.scanner].mount
+            x, y, _ = (0.0, 0.0, 0.0) if mount is None else mount.position.tolist()
+            self._meters[scan.scanner].take(now, scan, (x, y))
         return tuple(replace(scan, time=min(scan.time, time)) for scan in scans)
+
+    def measure(self, enabled: bool) -> None:
+        """Start or end the preflight measurements."""
+        self._meters = [ScanMeter(model, self._radius) for model in self._models if enabled]
+
+    def measured(self) -> tuple[ScanStats | None, ...]:
+        """Return the preflight measurements of each scanner."""
+        return tuple(meter.measured(self._now()) for meter in self._meters)
 
     def _now(self) -> float:
         return float(self._clock.now().nanoseconds * 1e-9)
@@ -66,7 +82,9 @@ class ScanInput:
             message = deserialize_message(data, kind) if len(data) >= _HEADER else None
         except (RuntimeError, ValueError, MemoryError):
             message = None
-        self._readers[index].receive(message, self._now())
+        now = self._now()
+        if self._readers[index].receive(message, now) and self._meters:
+            self._meters[index].arrived(now, now if message is None else stamp_of(message))
 
     def _locate(self, index: int, frame: str) -> RigidPose:
         """Return the pose of a scan's frame in the body frame, which is the frame that odometry describes."""

@@ -55,8 +55,8 @@ def laser(ranges: Any = (2.0,) * 360, time: float = START, frame: str = "r0/base
 class ScanRig:
     """The robot ``r0``, which starts at the origin and moves at a constant velocity in the world frame."""
 
-    def __init__(self, *scanners: ScannerModel, fixed: tuple[str, ...] = (), node: FakeNode | None = None) -> None:
-        self.node, self.transforms = node or FakeNode(), Transforms()
+    def __init__(self, *scanners: ScannerModel, fixed: tuple[str, ...] = ()) -> None:
+        self.node, self.transforms = FakeNode(), Transforms()
         self.node.clock.nanoseconds = round(START * 1e9) - 500_000_000
         self.velocity, self.yaw_rate, self.pitch = np.zeros(2), 0.0, 0.0
         self.inputs: list[TickInput] = []
@@ -79,11 +79,11 @@ class ScanRig:
         for _ in range(round(seconds * RATE)):
             self.node.clock.pass_s(1.0 / RATE)
             if odometry:
-                self.node.hear("odom", self._odometry(child))
+                self.node.hear("odom", self.odometry(child))
             self.node.timers[0]()
         return self
 
-    def _odometry(self, child: str) -> Odometry:
+    def odometry(self, child: str = "r0/base_link") -> Odometry:
         message, time = stamped(Odometry(child_frame_id=child), self.now, "map"), self.now - START
         pose, twist = message.pose.pose, message.twist.twist
         turn = Rotation.from_euler("xyz", (0.0, self.pitch, self.yaw_rate * time))
