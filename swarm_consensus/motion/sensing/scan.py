@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 
 MOST_BEAMS: Final = 8192
+_CONTACT: Final = 1e-3  # m
 _OVERLAP: Final = 0.5  # rad by which a sweep may exceed a full turn; the excess is ignored
 
 
@@ -93,16 +94,15 @@ def masked_beams(scan: Scan, model: ScannerModel) -> NDArray[np.bool_]:
 def cleaned(scan: Scan, model: ScannerModel) -> Scan:
     """Return a copy of at most one turn, in which each range is a return, +inf or NaN. Raises `ScanError`.
 
-    Masked and invalid beams become NaN, and -inf becomes a return at `range_min`.
+    Masked and invalid beams become NaN, and -inf becomes a return at the scanner itself.
     """
     _check(scan)
     ranges = np.array(scan.ranges[: math.ceil(math.tau / scan.step - 1e-6)], dtype=float)
     least, most = float(scan.range_min), min(float(scan.range_max), model.range)
-    ranges[ranges == -math.inf] = least
-    # zero is not a range: many drivers publish it for "no return", with a range_min of zero
-    ranges[
-        (ranges < least) | ((ranges > scan.range_max) & (ranges < math.inf)) | (scan.ranges[: len(ranges)] == 0.0)
-    ] = math.nan
+    is_too_near = ranges == -math.inf
+    # Zero is not a range: many drivers publish it for "no return", with a range_min of zero.
+    ranges[(ranges < max(least, _CONTACT)) | ((ranges > scan.range_max) & (ranges < math.inf))] = math.nan
+    ranges[is_too_near] = _CONTACT
     ranges[ranges >= most] = math.inf
     (x, y, z), (u, v) = scan.position, scan.velocity
     clean = Scan(

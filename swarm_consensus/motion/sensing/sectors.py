@@ -64,6 +64,7 @@ class Sectors:
         self.free: vec[float] = vec[float]([0.0] * COUNT)
         self._limit: vec[float] = vec[float]([0.0] * COUNT)  # m; a newer view has ruled out anything beyond
         self._stop: vec[float] = vec[float]([0.0] * COUNT)  # m, first edge of the view in progress
+        self._seen: vec[float] = vec[float]([0.0] * COUNT)  # m, first obstacle in that view
         self._inside: vec[bool] = vec[bool]([False] * COUNT)  # that view contains the sector's end
 
     def begin(self, tail: tuple[float, float], head: tuple[float, float], clearance: float, horizon: float) -> None:
@@ -98,7 +99,7 @@ class Sectors:
     def extend(self, view: ScanView) -> None:
         """Extend the sectors through a view. What it has seen limits the views that follow."""
         for sector in range(i64(COUNT)):
-            self._stop[sector], self._inside[sector] = self.horizon, False
+            self._stop[sector], self._seen[sector], self._inside[sector] = self.horizon, self.horizon, False
         xs, ys, kinds = view.xs, view.ys, view.kinds
         count: i64 = len(xs)
         x, y = xs[count - 1] - self.x, ys[count - 1] - self.y
@@ -113,6 +114,7 @@ class Sectors:
         for sector in range(i64(COUNT)):
             if self._inside[sector]:
                 self.free[sector] = max(self.free[sector], min(self._stop[sector], self._limit[sector]))
+            self._limit[sector] = min(self._limit[sector], self._seen[sector])
 
     def close(self, first: float, last: float) -> None:
         """Keep the views that follow from extending the sectors between two directions, rad."""
@@ -151,5 +153,5 @@ class Sectors:
         near = _CHORD * min(first, second)
         if max(first, second) >= self.free[sector] and near < self._stop[sector]:
             self._stop[sector] = near
-        if is_seen and near < self._limit[sector]:
-            self._limit[sector] = near
+        if is_seen and near < self._seen[sector]:
+            self._seen[sector] = near

@@ -134,6 +134,14 @@ def test_remembered_free_space_does_not_fill_invalid_beams():
     assert robot.step((1.0, 0.0), [scan]).x < 1e-9
 
 
+def test_a_return_below_the_least_range_blocks_its_direction_and_no_other():
+    robot = ScannedSetpoint(EXACT | {"position_m": [0.1, 0.0]})
+    (scan,) = robot.scans([])
+    scan.range_min, scan.ranges[265:276] = 0.8, -np.inf  # on the left
+    assert robot.step((0.1, 0.3), [scan]).limits == (SCAN,)
+    assert robot.step((0.7, -0.7)).limits == ()
+
+
 def test_a_camera_frees_the_way_by_looking_to_both_sides():
     robot = ScannedSetpoint(CAMERA)
     robot.drive((1.0, 0.0), [], 4)
