@@ -34,6 +34,7 @@ from swarm_consensus.scenario.world import (
     Radio,
     Robot,
     Sensors,
+    SharedMap,
     Spawn,
 )
 
@@ -81,6 +82,7 @@ __all__ = [
     "Sensors",
     "ShapeSpec",
     "Share",
+    "SharedMap",
     "Sortie",
     "SortieFault",
     "Spawn",
@@ -107,6 +109,7 @@ class Scenario(Strict, frozen=True):
     people: People | None = None  # None: robots take all obstacles to stand still
     pedestrians: list[Pedestrian] = []  # simulation only
     vehicles: dict[str, Vehicle] = {}  # in addition to the presets
+    shared_map: SharedMap = SharedMap()  # used if a vehicle has a scanner
     armed: bool = True  # False: no robot moves before an `arm` order
     mission: Mission = Mission()
     external: External = External()

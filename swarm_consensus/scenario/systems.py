@@ -43,6 +43,7 @@ SHIPPED = {
     "expect.flown_within_m_s expect.overloaded expect.mapped_within",
     "routes": "mission.routes_m mission.stay_s mission.repeat expect.visited_at_least",
     "right_of_way": "obstacles mission.routes_m mission.behaviour=external external",
+    "shared_map": "vehicles.*.scanner shared_map expect.map_known_share expect.map_wrong_share",
 }
 
 
@@ -105,10 +106,16 @@ def _module(system: str, name: str) -> Any:
 
 
 def _is_given(scenario: Any, path: str) -> bool:
-    """Return whether a field differs from its default, has the value after ``=``, or is unreadable."""
+    """Return whether a field differs from its default, has the value after ``=``, or is unreadable.
+
+    ``section.*.name`` asks whether any entry of a mapping has that field.
+    """
     usual: Any = _USUAL
     field, _, value = path.partition("=")
     try:
+        if ".*." in field:
+            section, name = field.split(".*.")
+            return any(getattr(entry, name) for entry in getattr(scenario, section).values())
         for step in field.split("."):
             scenario, usual = getattr(scenario, step), getattr(usual, step)
     except Unread:

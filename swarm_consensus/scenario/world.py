@@ -56,6 +56,12 @@ class People(Strict, frozen=True):
     contact_speed_m_s: Annotated[float, Meta(ge=0.02, le=2.0)] = 0.3  # that a robot does not exceed at a contact
 
 
+class SharedMap(Strict, frozen=True):
+    """How robots with a scanner share what they have seen."""
+
+    budget_bytes_s: Annotated[int, Meta(ge=100, le=20_000)] = 1000  # per robot, digests and relayed tiles included
+
+
 class Partition(Strict, frozen=True):
     """A network partition: frames pass only within a group. Unlisted robots form one more group."""
 

@@ -1,0 +1,147 @@
+"""One copy of the shared map: validates messages, and records which versions of each layer it has."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, insort
+from collections import Counter
+from dataclasses import dataclass, field
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.merge import Layer, SharedLayers, Tile, unpack
+from swarm_consensus.motion.mapping.tiles import SIDE, Key
+from swarm_consensus.network.frame import Note
+from swarm_consensus.systems.shared_map.intervals import Intervals
+from swarm_consensus.systems.shared_map.messages import LIVES, Digest, Span, read
+
+MOST_TILES = 300_000  # of all layers together, divided evenly; one takes at most 1 kB
+MOST_GAPS = 512  # per layer; what is not recorded as received is sent again
+
+
+@dataclass(slots=True)
+class History:
+    """The versions of one layer."""
+
+    floor: int = 0  # lower versions are withdrawn
+    has: Intervals = field(default_factory=Intervals)  # versions that are stored, or known to be obsolete or unused
+    owes: Intervals = field(default_factory=Intervals)  # those of them that a neighbour lacks
+    live: list[tuple[int, Key]] = field(default_factory=list)  # the stored tiles, by ascending version
+
+
+class Replica:
+    """Stores valid tiles in `layers`, for a swarm of `count` robots in the polygon `fence`, (m, 2) m."""
+
+    def __init__(self, layers: SharedLayers, count: int, fence: Array) -> None:
+        self.layers, self.count = layers, count
+        self.histories: dict[Layer, History] = {}
+        self.refused: Counter[str] = Counter()
+        self._boots: list[list[int]] = [[] for _ in range(count)]
+        self._most = MOST_TILES // (LIVES * count)
+        corners = fence if len(fence) else np.array([[-1e7, -1e7], [1e7, 1e7]])
+        reach = (corners.min(axis=0) - 1.0, corners.max(axis=0) + 1.0)  # a wall may stand just outside the fence
+        self._low, self._high = (np.floor(each / SIDE).astype(int).tolist() for each in reach)
+
+    def of(self, robot: int) -> list[tuple[int, History]]:
+        """Return a robot's layers, each with the tick of its start."""
+        return [(boot, self.histories[robot, boot]) for boot in self._boots[robot]]
+
+    def take(self, note: Note, tick: int) -> Span | Digest | None:
+        """Apply a note from a frame with this tick and return its message, or count it as refused and return None."""
+        message = read(note)
+        cause = "garbage" if message is None else self._fault(message, tick)
+        if cause:
+            self.refused[f"map {cause}"] += 1
+            return None
+        if isinstance(message, Digest):
+            for robot, summaries in enumerate(message.robots, message.first):
+                for each in summaries:
+                    if (robot, each.boot) != self.layers.own:
+                        self.withdraw((robot, each.boot), each.floor)
+        elif message is not None and (message.robot, message.boot) != self.layers.own:
+            self.store(message)
+        return message
+
+    def has_room(self, layer: Layer, key: Key) -> bool:
+        """Return whether a layer may have this tile."""
+        return self._is_inside(key) and (self.layers.size(layer) < self._most or bool(self.layers.tile(layer, key)))
+
+    def history(self, layer: Layer) -> History | None:
+        """Return the history of a layer, which may displace its author's oldest; None if it is too old itself."""
+        if layer not in self.histories:
+            boots = self._boots[layer[0]]
+            if len(boots) == LIVES:
+                oldest = (layer[0], boots[0])
+                if layer < oldest or oldest == self.layers.own:
+                    return None
+                for _, key in self.histories.pop(oldest).live:
+                    self.layers.put(oldest, key, None)
+                del boots[0]
+            insort(boots, layer[1])
+            self.histories[layer] = History()
+        return self.histories[layer]
+
+    def store(self, span: Span) -> None:
+        """Apply a valid span."""
+        layer = (span.robot, span.boot)
+        history = self.history(layer)
+        if history is None:
+            return
+        history.has.add(span.start, span.end)
+        del history.has.bounds[2 * MOST_GAPS :]
+        if span.tile is None or span.end <= history.floor:
+            return
+        key, version = span.tile[:2], span.end - 1
+        old, place = self.layers.tile(layer, key), bisect_left(history.live, (version,))
+        if place < len(history.live) and history.live[place][0] == version:
+            return
+        if not self.has_room(layer, key):
+            self.refused["map crowded"] += 1
+        elif old is None or old.tick < span.boot + version:
+            history.live.insert(place, (version, key))
+            if old is not None:
+                del history.live[bisect_left(history.live, (old.tick - span.boot,))]
+            self.layers.put(layer, key, Tile(span.boot + version, span.tile[2]))
+
+    def withdraw(self, layer: Layer, floor: int) -> None:
+        """Remove the tiles of a layer whose versions are below `floor`."""
+        history = self.history(layer)
+        if history is not None and floor > history.floor:
+            history.floor, count = floor, bisect_left(history.live, (floor,))
+            history.has.add(0, floor)
+            for _, key in history.live[:count]:
+                self.layers.put(layer, key, None)
+            del history.live[:count]
+
+    def span(self, layer: Layer, start: int, end: int) -> Span:
+        """Return the first span of the versions [start, end), which this replica must have."""
+        live = self.histories[layer].live
+        place = bisect_left(live, (start,))
+        if place == len(live) or live[place][0] >= end:
+            return Span(*layer, start, end)
+        version, key = live[place]
+        tile = self.layers.tile(layer, key)
+        assert tile is not None
+        return Span(*layer, start, version + 1, (*key, tile.data))
+
+    def _is_inside(self, key: Key) -> bool:
+        return self._low[0] <= key[0] <= self._high[0] and self._low[1] <= key[1] <= self._high[1]
+
+    def _fault(self, message: Span | Digest, tick: int) -> str:
+        """Return why a message is refused, or ''."""
+        if isinstance(message, Digest):
+            summaries = [each for robot in message.robots for each in robot]
+            last, odd = message.first + len(message.robots) - 1, any(len(each.steps) % 2 for each in summaries)
+            newest = max([each.boot + max(each.floor, sum(each.steps)) for each in summaries], default=0)
+        else:
+            last, odd, newest = message.robot, message.start >= message.end, message.boot + message.end
+        if odd or last >= self.count or newest > tick:
+            return "garbage" if odd else "stranger" if last >= self.count else "future"
+        if isinstance(message, Span) and message.tile is not None:
+            if not self._is_inside(message.tile[:2]):
+                return "outside"
+            try:
+                unpack(message.tile[2])
+            except ValueError:
+                return "garbage"
+        return ""
