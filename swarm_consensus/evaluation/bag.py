@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cache, lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from rosbags.interfaces import Connection, Qos, QosDurability, QosHistory, QosLiveliness, QosReliability, QosTime
@@ -20,6 +20,9 @@ from rosbags.rosbag2 import CompressionFormat, CompressionMode, StoragePlugin, W
 from rosbags.typesys import Stores, get_typestore
 
 from swarm_consensus.robot.shapes import DrawnShape
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.mapping.grid import Grid
 
 WORLD = "map"  # the world frame, as on the live topics
 _FOREVER = QosTime(2**31 - 1, 0)
@@ -31,7 +34,8 @@ _Point, _Quaternion, _Vector3, _Pose, _Twist = (
     _TYPES[f"geometry_msgs/msg/{name}"] for name in ("Point", "Quaternion", "Vector3", "Pose", "Twist")
 )
 _UNKNOWN = np.zeros(36)  # a covariance of zeros means unknown
-_KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "text": 9, "triangles": 11}  # as in Marker.msg
+# as in Marker.msg
+_KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "spheres": 7, "text": 9, "triangles": 11}
 _ADD, _DELETE = 0, 2
 _STATE, _POSE_BYTES = struct.Struct("=13d"), 7 * 8  # the numbers of an odometry message; the pose comes first
 _PROBE_TIME = 2_123_456_789_987_654_321  # ns; a placeholder that occurs nowhere else in a message
@@ -205,6 +209,13 @@ def battery(now: int, name: str, charge: float) -> Any:
     )
 
 
+def occupancy_grid(now: int, grid: Grid) -> Any:
+    """Return a nav_msgs/OccupancyGrid."""
+    origin = _Pose(_Point(*grid.origin, 0.0), _Quaternion(0.0, 0.0, 0.0, 1.0))
+    info = _TYPES["nav_msgs/msg/MapMetaData"](_stamp(now), grid.resolution, *grid.cells.shape, origin)
+    return _TYPES["nav_msgs/msg/OccupancyGrid"](_header(now, WORLD), info, grid.occupancy())
+
+
 def markers(items: Sequence[Any]) -> Any:
     """Return a visualization_msgs/MarkerArray."""
     return _TYPES["visualization_msgs/msg/MarkerArray"](items)
@@ -227,7 +238,7 @@ def _markers_template(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: D
 def marker(shape: DrawnShape, frame: str = WORLD, *, gone: bool = False) -> Any:
     """Return the visualization_msgs/Marker that adds a shape, or deletes it if it is gone or has no points."""
     colour = _TYPES["std_msgs/msg/ColorRGBA"](*shape.colour)
-    empty = shape.kind in ("lines", "strip", "triangles") and not shape.points
+    empty = shape.kind in ("lines", "strip", "triangles", "spheres") and not shape.points
     return _TYPES["visualization_msgs/msg/Marker"](
         header=_header(0, frame),
         ns=shape.space,

@@ -4,19 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from importlib import resources
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from swarm_consensus.arrays import Array
 from swarm_consensus.geodesy import GeoPlace, from_origin
 from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.robot.shapes import DrawnShape, ground
-from swarm_consensus.scenario import Origin, Scenario
+from swarm_consensus.robot.shapes import DrawnShape, ground, pedestrians, unmapped
+from swarm_consensus.scenario import Obstacle, Origin, Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import is_present, is_temporary
+
+if TYPE_CHECKING:
+    from swarm_consensus.simulation.pedestrians import Crowd
 
 # files that draw the map, and their media types
 PAGE = {"map.css": "text/css", "map.js": "text/javascript", "player.js": "text/javascript"}
+DISCOVERED, MOVING = "/swarm/discovered_map", "/swarm/moving"  # topics of a simulation
 _STEP_DEG = 1e-3  # degrees: about 100 m, the typical extent of a swarm
 
 
@@ -33,7 +39,9 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
         "name": scenario.name,
         "fence": fence_corners(scenario.bounds_m).tolist(),
         "walls": [
-            {"corners": [list(c[:2]) for c in each.polygon_m], "zone": each.keep_out} for each in scenario.obstacles
+            {"corners": _corners(each).tolist(), "zone": each.keep_out}
+            | ({} if each.known else {"unmapped": [each.from_s, each.until_s]})
+            for each in scenario.obstacles
         ],
         "docks": [
             {"name": each.name, "at": list(each.position_m[:2]), "reach": each.reach_m} for each in scenario.docks
@@ -49,12 +57,43 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
 
 def ground_of(scenario: Scenario) -> list[DrawnShape]:
     """Return the geofence, walls and docks for RViz and Foxglove."""
-    walls = [
-        (np.array([corner[:2] for corner in each.polygon_m]), 0.01 if each.keep_out else each.height_m)  # zones: flat
-        for each in scenario.obstacles
+    known = [each for each in scenario.obstacles if each.known]
+    walls = [(_corners(each), 0.01 if each.keep_out else each.height_m) for each in known]  # zones are flat
+    others = [
+        unmapped(number, _corners(each), each.height_m)
+        for number, each in enumerate(scenario.obstacles)
+        if not each.known and not is_temporary(each)
     ]
     docks = [(each.position_m, each.reach_m) for each in scenario.docks]
-    return list(ground(fence_corners(scenario.bounds_m), walls, docks))
+    return [*ground(fence_corners(scenario.bounds_m), walls, docks), *others]
+
+
+class MovingScenery:
+    """The pedestrians of a simulated world and the obstacles that come and go; false if it has none."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._obstacles = [(number, each) for number, each in enumerate(scenario.obstacles) if is_temporary(each)]
+        self.crowd: Crowd | None = None
+        if scenario.pedestrians:
+            from swarm_consensus.simulation import pedestrians as walking  # noqa: PLC0415 - few worlds have any
+
+            self.crowd = walking.Crowd(scenario.pedestrians)
+
+    def __bool__(self) -> bool:
+        return bool(self._obstacles) or self.crowd is not None
+
+    def at(self, time: float) -> list[DrawnShape]:
+        """Return the shapes for RViz and Foxglove at a time, s."""
+        found = [
+            unmapped(n, _corners(each), each.height_m, present=is_present(each, time)) for n, each in self._obstacles
+        ]
+        if self.crowd is not None:
+            found.append(pedestrians(self.crowd.at(time), float(self.crowd.radius.mean())))
+        return found
+
+
+def _corners(obstacle: Obstacle) -> Array:
+    return np.array([corner[:2] for corner in obstacle.polygon_m])
 
 
 def _geodetic(origin: Origin) -> Mapping[str, Sequence[float]]:

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TypeAlias
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.ground_map import ground_of
+from swarm_consensus.evaluation.ground_map import MovingScenery, ground_of
 from swarm_consensus.robot.shapes import DrawnShape, body, links
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -21,6 +21,7 @@ class MarkerRecord:
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self._scenario = scenario
+        self.moving = MovingScenery(scenario)
         self.bodies = {
             f"{robot.name}/base_link": body(robot.name, robot.model.radius, flies=robot.model.dims == 3)
             for robot in robots

@@ -27,6 +27,7 @@ MOST_NAMED = 12  # robots in a legend
 MOST_ON_MAP = 30  # robots that are labelled at the ends of their paths
 Series = Mapping[str, Any]
 _WALL, _DOCK = "#d9d9d9", "#d7efe6"
+_UNMAPPED: dict[str, Any] = {"fc": f"{RED}30", "ec": RED, "linewidth": 0.6}
 
 
 def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
@@ -34,7 +35,13 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     axes.fill(*fence_corners(scenario.bounds_m).T, facecolor="none", edgecolor=GREY, linestyle="--")
     for obstacle in scenario.obstacles:
         face, hatch = ("none", "//") if obstacle.keep_out else (_WALL, None)
-        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, fc=face, ec=GREY, hatch=hatch)
+        looks = {"fc": face, "ec": GREY, "hatch": hatch} if obstacle.known else _UNMAPPED
+        axes.fill(*np.array([corner[:2] for corner in obstacle.polygon_m]).T, **looks)
+    if not all(obstacle.known for obstacle in scenario.obstacles):
+        axes.fill([], [], **_UNMAPPED, label="unmapped obstacle")
+    if scenario.pedestrians:
+        walks = [point for each in scenario.pedestrians for point in (*each.path_m, (np.nan, np.nan))]
+        axes.plot(*np.array(walks).T, color=PALETTE[4], linestyle=":", label="pedestrian")
     angle = np.linspace(0.0, 2.0 * np.pi, 48)
     for dock in scenario.docks:
         x, y = dock.position_m[0] + dock.reach_m * np.cos(angle), dock.position_m[1] + dock.reach_m * np.sin(angle)

@@ -9,16 +9,21 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING
 from swarm_consensus.evaluation.marker_record import LinkChange, MarkerRecord
 from swarm_consensus.robot.state import Status
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
 from swarm_consensus.simulation.record import TickRecord
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.mapping.grid import Grid
 
 _STATUS_S = 1.0  # s, between two recorded statuses of a robot
 _MARKERS_HZ = 10  # rate of transforms and markers
@@ -74,8 +79,11 @@ class Recorder:
         """Return the true positions tick by tick, shape (ticks, n, 3), m."""
         return np.array([record.truth.position for record in self._records]).reshape(-1, len(self._names), 3)
 
-    def write(self, folder: Path, links: Sequence[LinkChange] = ()) -> None:
-        """Write ``recording.mcap`` and ``metadata.yaml`` into a run folder; `links` lists the maintained links."""
+    def write(self, folder: Path, links: Sequence[LinkChange] = (), maps: Mapping[int, Grid] | None = None) -> None:
+        """Write ``recording.mcap`` and ``metadata.yaml`` into a run folder.
+
+        `links` lists the maintained links, and `maps` has the discovered map at some ticks.
+        """
         from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
 
         if self._markers is not None:
@@ -83,10 +91,14 @@ class Recorder:
         with bag.create(folder) as out:
             for topic, kind in self._topics().items():
                 out.add(topic, kind, latched=topic == "/swarm/map")
+            if maps:
+                out.add(DISCOVERED, "nav_msgs/msg/OccupancyGrid", latched=True)
             for record, measured in zip(self._records, self._odometry, strict=True):
                 now = record.tick * 1_000_000_000 // self._rate
                 for topic, message in self._messages(record, measured, now):
                     out.write(topic, now, message)
+                if maps and record.tick in maps:
+                    out.write(DISCOVERED, now, bag.occupancy_grid(now, maps[record.tick]))
 
     def _topics(self) -> dict[str, str]:
         """Return the message type of each topic."""
@@ -102,6 +114,8 @@ class Recorder:
             own["battery"] = "sensor_msgs/msg/BatteryState"
         if self._markers is not None:
             shared["/swarm/markers"] = shared["/swarm/map"] = "visualization_msgs/msg/MarkerArray"
+            if self._markers.moving:
+                shared[MOVING] = shared["/swarm/map"]
         return shared | {f"/{name}/{topic}": kind for topic, kind in own.items() for name in self._names}
 
     def _messages(self, record: TickRecord, measured: Array, now: int) -> Iterator[tuple[str, object]]:
@@ -148,6 +162,8 @@ def _marker_messages(markers: MarkerRecord, record: TickRecord) -> Iterator[tupl
 
     if record.tick == 0:
         yield "/swarm/map", bag.markers([bag.marker(shape) for shape in markers.ground])
+    if markers.moving:
+        yield MOVING, bag.markers([bag.marker(shape) for shape in markers.moving.at(record.time)])
     bodies = tuple(
         (shape, frame, not alive)
         for (frame, shapes), alive in zip(markers.bodies.items(), record.alive, strict=True)

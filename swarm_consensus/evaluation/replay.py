@@ -13,7 +13,7 @@ import msgspec
 import numpy as np
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.ground_map import map_of, page_file
+from swarm_consensus.evaluation.ground_map import MovingScenery, map_of, page_file
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
@@ -65,7 +65,23 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
             for each in verdict.expectations
         ],
         "events": [[round(event.time, 2), event.what] for event in verdict.events],
+        **_sensed(scenario, series, np.asarray(time)[rows], tick),
     }
+
+
+def _sensed(scenario: Scenario, series: Mapping[str, Any], times: Array, tick: float) -> dict[str, Any]:
+    """Return the ``discovered`` map, and ``people``: each one's radius, first sample and later positions, m."""
+    found: dict[str, Any] = {}
+    if "map_tiles" in series:
+        from swarm_consensus.evaluation.discovered import for_replay  # noqa: PLC0415 - only with scanners
+
+        found["discovered"] = for_replay(series, tick)
+    if (crowd := MovingScenery(scenario).crowd) is not None:
+        found["people"] = []
+        for radius, track in zip(crowd.radius.tolist(), crowd.at(times).swapaxes(0, 1), strict=True):
+            present = ~np.isnan(track[:, 0])
+            found["people"].append([radius, int(present.argmax()), track[present].round(2).tolist()])
+    return found
 
 
 def linked(words: str) -> str:

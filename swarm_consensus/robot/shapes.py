@@ -18,6 +18,7 @@ Colour: TypeAlias = tuple[float, float, float, float]  # red, green, blue and op
 Place: TypeAlias = Sequence[float]  # x, y, z, m
 BLUE, ORANGE, GREY = (0.0, 0.45, 0.7, 1.0), (0.9, 0.62, 0.0, 1.0), (0.5, 0.5, 0.5, 1.0)
 WALL, GREEN, RED = (0.6, 0.6, 0.6, 0.6), (0.0, 0.62, 0.45, 1.0), (0.84, 0.37, 0.0, 1.0)
+UNMAPPED, PURPLE = (0.84, 0.37, 0.0, 0.35), (0.8, 0.47, 0.65, 1.0)
 LINE = 0.03  # m, line width
 _LETTER = 0.35  # m, text height
 _LOW = 0.02  # m, height of lines on the ground
@@ -28,7 +29,7 @@ class DrawnShape:
     """One marker. A line or triangle list without points deletes the marker."""
 
     space: str  # namespace: robot/what or ground/what
-    kind: Literal["cube", "sphere", "cylinder", "lines", "strip", "triangles", "text"]
+    kind: Literal["cube", "sphere", "cylinder", "lines", "strip", "triangles", "spheres", "text"]
     colour: Colour
     size: tuple[float, float, float]  # m; the width of lines, the height of text
     at: Place = (0.0, 0.0, 0.0)
@@ -65,6 +66,19 @@ def ground(
         yield DrawnShape(
             f"ground/dock_{number}", "cylinder", (*GREEN[:3], 0.3), (2 * reach, 2 * reach, _LOW), (x, y, 0.0)
         )
+
+
+def unmapped(number: int, corners: Array, height: float, *, present: bool = True) -> DrawnShape:
+    """Return a simulated obstacle that is not on the robots' map."""
+    points = list(_prism(corners, height)) if present else []
+    return DrawnShape(f"ground/unmapped_{number}", "triangles", UNMAPPED, (1.0,) * 3, points=points)
+
+
+def pedestrians(positions: Array, radius: float) -> DrawnShape:
+    """Return a column of spheres for each position, (p, 2) m, that is not NaN."""
+    present = positions[~np.isnan(positions[:, 0])].tolist()
+    points = [(x, y, z) for x, y in present for z in (0.2, 0.55, 0.9, 1.25, 1.6)]
+    return DrawnShape("ground/pedestrians", "spheres", PURPLE, (2 * radius,) * 3, points=points)
 
 
 def _prism(corners: Array, height: float) -> Iterator[Place]:

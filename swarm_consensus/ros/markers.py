@@ -26,6 +26,7 @@ _KINDS = {
     "lines": Marker.LINE_LIST,
     "strip": Marker.LINE_STRIP,
     "triangles": Marker.TRIANGLE_LIST,
+    "spheres": Marker.SPHERE_LIST,
     "text": Marker.TEXT_VIEW_FACING,
 }
 
@@ -81,7 +82,7 @@ def _shape(shape: DrawnShape, tick: int, rate: int, fades: int) -> Marker:
     marker.text, marker.lifetime = shape.text, Duration(sec=fades)
     if shape.kind == "triangles":  # RViz draws walls black without vertex colours
         marker.colors = [marker.color] * len(marker.points)
-    if shape.kind in ("lines", "strip", "triangles") and not shape.points:
+    if shape.kind in ("lines", "strip", "triangles", "spheres") and not shape.points:
         marker.action = Marker.DELETE  # RViz rejects lines without points and would keep showing the old ones
     return marker
 

@@ -5,6 +5,9 @@ out ``/swarm/map``  visualization_msgs/MarkerArray  geofence, walls and docks, m
 out ``/tf``         tf2_msgs/TFMessage              ``map`` to ``<robot>/base_link``, m; in simulation, and
                                                     only if tf2_msgs (which has no wheel) is installed
 ==================  ==============================  ========================================================
+
+A simulation with scanners adds ``/swarm/discovered_map`` (nav_msgs/OccupancyGrid), and one with pedestrians or
+temporary obstacles ``/swarm/moving`` (MarkerArray); both are latched.
 """
 
 from __future__ import annotations
@@ -18,7 +21,7 @@ from rclpy.node import Node
 from visualization_msgs.msg import MarkerArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.ground_map import ground_of
+from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING, MovingScenery, ground_of
 from swarm_consensus.ros.markers import shape_markers
 from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.ticks import write_stamp
@@ -45,12 +48,23 @@ class WorldView:
         self._rate = simulation.scenario.control.rate_hz
         self._kind: Any = import_module("tf2_msgs.msg").TFMessage if find_spec("tf2_msgs") else None
         self._tf = None if self._kind is None else node.create_publisher(self._kind, "/tf", 100)
+        self._moving = MovingScenery(simulation.scenario)
+        self._movers = node.create_publisher(MarkerArray, MOVING, LATCHED) if self._moving else None
+        self._discovered = None
+        if any(robot.model.scanners for robot in simulation.robots):
+            from swarm_consensus.ros.discovered_map import OverheardMap  # noqa: PLC0415 - only with scanners
+
+            self._discovered = OverheardMap(node, DISCOVERED, simulation.scenario, len(self._names))
 
     def observe(self, path: Array) -> None:
         """Physics steps are not shown."""
 
     def record(self, record: TickRecord) -> None:
-        """Publish the ground-truth poses of a tick."""
+        """Publish the ground-truth poses of a tick, the moving scenery and the discovered map."""
+        if self._discovered is not None:
+            self._discovered.record(record)
+        if self._movers is not None and record.tick % max(1, self._rate // 10) == 0:
+            self._movers.publish(shape_markers(self._moving.at(record.time), record.tick, self._rate))
         if self._tf is not None and self._tf.get_subscription_count():
             self._tf.publish(self._kind(transforms=transforms(self._names, record.truth, record.tick, self._rate)))
 

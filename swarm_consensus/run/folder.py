@@ -18,7 +18,7 @@ logger = logging.getLogger("swarm_consensus")
 
 _FIRST = {"world.yaml", "log.txt"}  # written before the first tick
 _FILES = _FIRST | {"verdict.json", "series.npz", "recording.mcap", "metadata.yaml", "report.html"}
-_FILES |= {"world.png", "video.mp4"}
+_FILES |= {"world.png", "video.mp4", "map.yaml", "map.pgm"}
 _created: set[Path] = set()  # the named folders of this process's runs
 
 

@@ -32,6 +32,8 @@ from swarm_consensus.simulation.engine import Engine
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
+    from swarm_consensus.motion.mapping.grid import Grid
+
 
 @dataclass(frozen=True, slots=True, repr=False)
 class Run:
@@ -69,6 +71,16 @@ def _result(folder: Path, scenario: Scenario, verdict: Verdict, series: Mapping[
     return Run(verdict, folder, tuple(sheets), scenario, series)
 
 
+def _save_map(folder: Path, series: Mapping[str, NDArray[Any]]) -> dict[int, Grid]:
+    """Write the discovered map as a Nav2 map, and return it at some ticks for the recording."""
+    from swarm_consensus.evaluation.discovered import final_map, maps_over_time  # noqa: PLC0415 - only with scanners
+
+    if grid := final_map(series):
+        for name, data in grid.nav2_files().items():
+            (folder / name).write_bytes(data)
+    return dict(maps_over_time(series))
+
+
 class RunRecord:
     """Observes an engine from its first tick. It can be evaluated and saved between any two ticks."""
 
@@ -104,12 +116,13 @@ class RunRecord:
         (folder / "world.yaml").write_text(dump(self.scenario), encoding="utf-8")
 
     def save(self, folder: Path, verdict: Verdict) -> Run:
-        """Write the verdict, the series, the robots' disks, the recording and the report."""
+        """Write the verdict, the series, the robots' disks, the discovered map, the recording and the report."""
         (folder / "verdict.json").write_bytes(to_json(verdict))
         series = self.series()
         save_series(folder, series)
         self._disks.keep(folder / FOLDER, self.monitor.names)
+        maps = _save_map(folder, series) if "map_tiles" in series else None
         with infrequent_collection():
-            self.recorder.write(folder, self.monitor.held_changes)
+            self.recorder.write(folder, self.monitor.held_changes, maps)
             write_report(folder, (self.scenario, verdict, series))
         return _result(folder, self.scenario, verdict, series)

@@ -21,7 +21,7 @@ from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.scenery import publish_map, transforms
 
 CONFIG = Path(__file__).parents[2] / "config"
-SHOWN = {"/swarm/map", "/swarm/markers"}
+SHOWN = {"/swarm/map", "/swarm/markers", "/swarm/moving", "/swarm/discovered_map"}
 
 
 def test_late_subscriber_receives_the_map(ros: int) -> None:

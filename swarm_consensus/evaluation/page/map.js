@@ -171,19 +171,30 @@ export class GroundMap {
       pen.beginPath();
       corners.forEach(([x, y], i) => pen[i ? "lineTo" : "moveTo"](...this.pixel(x, y)));
     };
+    (this.moment.tiles || []).forEach(({ x, y, side, picture }) => {
+      const [left, top] = this.pixel(x, y + side).map(Math.round), [right, bottom] = this.pixel(x + side, y).map(Math.round);
+      pen.imageSmoothingEnabled = right - left < picture.width;
+      pen.drawImage(picture, left, top, right - left, bottom - top);
+    });
     pen.strokeStyle = soft;
     pen.setLineDash([6, 4]);
     shape(plan.fence), pen.closePath(), pen.stroke();
     pen.setLineDash([]);
-    pen.fillStyle = line;
     plan.walls.forEach((wall) => {
-      pen.globalAlpha = wall.zone ? 0.4 : 1;
+      const { unmapped } = wall, { time } = this.moment;
+      if (unmapped && (time < unmapped[0] || time >= (unmapped[1] ?? Infinity))) return;
+      [pen.fillStyle, pen.strokeStyle] = unmapped ? ["#D55E00", "#D55E00"] : [line, soft];
+      pen.globalAlpha = unmapped ? 0.2 : wall.zone ? 0.4 : 1;
       pen.setLineDash(wall.zone ? [6, 4] : []);
       shape(wall.corners), pen.closePath(), pen.fill();
       pen.globalAlpha = 1;
       pen.stroke();
     });
     pen.setLineDash([]);
+    [pen.fillStyle, pen.strokeStyle] = ["#CC79A7", soft];
+    (this.moment.people || []).forEach(([x, y, radius]) => {
+      pen.beginPath(), pen.arc(...this.pixel(x, y), Math.max(radius * this.view.scale, 3), 0, 7), pen.fill();
+    });
     plan.docks.forEach((dock) => {
       const [x, y] = this.pixel(...dock.at);
       pen.beginPath(), pen.arc(x, y, dock.reach * this.view.scale, 0, 7), pen.stroke();

@@ -2,6 +2,7 @@
 
 const SPEEDS = [0.5, 1, 2, 5, 10, 30]; // simulated seconds per second
 const BEHIND = 400; // samples per trail
+const STATES = [[0, 0, 0, 0], [86, 180, 233, 70], [0, 114, 178, 255]]; // RGBA of unknown, free and occupied cells
 
 export class Player {
   constructor(map, box, run) {
@@ -73,7 +74,28 @@ export class Player {
     const [at, what] = run.events.filter(([at]) => at <= this.time + 0.001).pop() || [];
     this.caption.textContent = what ? `${at} s: ${what}` : "";
     this.map.aims = this.aims();
-    this.map.take({ robots: this.robots(), links: this.links() }, this.trails());
+    this.map.take({ time: this.time, robots: this.robots(), links: this.links(), tiles: this.tiles(), people: this.people() }, this.trails());
+  }
+
+  tiles() {
+    const { side, cells, changes = [] } = this.run.discovered || {}, shown = new Map();
+    for (const change of changes) if (change[0] <= this.time + 0.001) shown.set(`${change[1]} ${change[2]}`, change);
+    return [...shown.values()].map((change) => {
+      if (!change.picture) {
+        change.picture = Object.assign(document.createElement("canvas"), { width: cells, height: cells });
+        const colours = new Uint8ClampedArray([...change[3]].flatMap((state) => STATES[state]));
+        change.picture.getContext("2d").putImageData(new ImageData(colours, cells), 0, 0);
+      }
+      return { x: side * change[1], y: side * change[2], side, picture: change.picture };
+    });
+  }
+
+  people() {
+    const row = Math.floor(this.time / this.run.step), share = this.time / this.run.step - row;
+    return (this.run.people || []).flatMap(([radius, first, track]) => {
+      const here = track[row - first], next = track[row - first + 1] || here;
+      return here ? [[here[0] + share * (next[0] - here[0]), here[1] + share * (next[1] - here[1]), radius]] : [];
+    });
   }
 
   robots() {

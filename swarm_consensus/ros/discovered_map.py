@@ -1,0 +1,75 @@
+"""Publishes the shared map as a latched nav_msgs/OccupancyGrid, for RViz and Nav2's ``map_saver_cli``."""
+
+from __future__ import annotations
+
+from array import array
+from typing import TYPE_CHECKING
+
+from nav_msgs.msg import OccupancyGrid
+from rclpy.node import Node
+
+from swarm_consensus.motion.mapping.grid import Grid, grid_of
+from swarm_consensus.motion.mapping.merge import SharedLayers
+from swarm_consensus.motion.mapping.tiles import Cells, Key
+from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.ros.qos import LATCHED
+from swarm_consensus.ros.ticks import write_stamp
+from swarm_consensus.ros.wire import WORLD_FRAME
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.systems.shared_map.component import SharedMapComponent
+from swarm_consensus.systems.shared_map.messages import MapNote
+from swarm_consensus.systems.shared_map.replica import Replica
+
+if TYPE_CHECKING:  # a robot does not import the simulator
+    from swarm_consensus.simulation.record import TickRecord
+
+PERIOD_S = 2  # between two messages
+MOST_CELLS = 1_100_000  # about 100 x 100 m at full resolution
+
+
+def grid_message(grid: Grid, tick: int, rate: int) -> OccupancyGrid:
+    message = OccupancyGrid()
+    message.header.frame_id = WORLD_FRAME
+    write_stamp(message.header.stamp, tick, rate)
+    info = message.info
+    info.resolution, (info.width, info.height) = grid.resolution, grid.cells.shape
+    info.origin.position.x, info.origin.position.y = grid.origin
+    message.data = array("b", grid.occupancy().tobytes())
+    return message
+
+
+class MapOutput:
+    """A robot's topic ``discovered_map``. It is kept current without subscribers: a saver takes the first message."""
+
+    def __init__(self, node: Node, agent: Agent) -> None:
+        self._map, self._rate = agent.part(SharedMapComponent), agent.config.rate
+        self._publisher = node.create_publisher(OccupancyGrid, "discovered_map", LATCHED)
+        self._due, self._version = 0, -1
+
+    def update(self, tick: int) -> None:
+        """Publish the map if it has changed. Call it between two ticks."""
+        part = self._map
+        if part is not None and tick >= self._due and part.version != self._version:
+            self._due, self._version = tick + PERIOD_S * self._rate, part.version
+            if grid := part.grid(MOST_CELLS):
+                self._publisher.publish(grid_message(grid, tick, self._rate))
+
+
+class OverheardMap:
+    """Publishes the map that a simulation's `count` robots have sent, on `topic`."""
+
+    def __init__(self, node: Node, topic: str, scenario: Scenario, count: int) -> None:
+        self._rate = scenario.control.rate_hz
+        self._replica = Replica(SharedLayers(self._rate), count, fence_corners(scenario.bounds_m))
+        self._publisher = node.create_publisher(OccupancyGrid, topic, LATCHED)
+        self._tiles: dict[Key, Cells] = {}
+
+    def record(self, record: TickRecord) -> None:
+        layers = self._replica.layers
+        for each in record.observed(MapNote):
+            self._replica.take(each.note, each.tick)
+        if record.tick % (PERIOD_S * self._rate) == 0 and (changed := layers.drain()):
+            self._tiles |= {key: layers.merged(key) for key in changed}
+            if grid := grid_of(self._tiles, MOST_CELLS):
+                self._publisher.publish(grid_message(grid, record.tick, self._rate))
