@@ -160,7 +160,7 @@ class PathPlanner:
         """
         if self.map is not None:
             self._map_scans(self.map, self._config, context)
-            self.map.advance(context.tick / self._config.rate, context.here.x, context.here.y)
+            self.map.advance(context.tick / self._config.rate, *context.here.numbers[:2])
         self._company.held_back.update(
             [limit.robot for limit in context.active if limit.kind == "link" and limit.robot is not None]
         )

@@ -49,6 +49,14 @@ class Observations:
         slot = self._slots.get(key)
         return None if slot is None else self._states.reshape(-1, TILE, TILE)[slot]
 
+    def ever_free(self, key: Key) -> Cells | None:
+        """Return 1 for the cells of a tile that a scan has shown to be empty, even if they are occupied by now."""
+        states = self.states(key)
+        if states is None:
+            return None
+        before = self._before.reshape(-1, TILE, TILE)[self._slots[key]]
+        return (np.where(states == OCCUPIED, before, states) == FREE).astype(np.uint8)
+
     def seen(self, key: Key) -> Array | None:
         """Return a view of when each cell of a tile was last observed, (TILE, TILE) s."""
         slot = self._slots.get(key)
