@@ -10,6 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.state import STOP, Status, TickOutput
 from swarm_consensus.run.memory import TickLoop
@@ -42,6 +43,9 @@ class SwarmState:
         Each robot's status, with `state`, `reason`, `active` and `text`. None without power and before the first step.
     goals : tuple of GoalProgress or None
         Progress towards the last goal given to `step`, with `state`, `remaining` in m and `reason`. None without one.
+    scans : tuple of tuple of Scan
+        For each robot, the last scan that it received from each of its scanners, with `ranges` in m and `points()` in
+        the world frame. Empty before the first scan and without a scanner.
     """
 
     time: float
@@ -53,6 +57,7 @@ class SwarmState:
     commands: Array
     status: tuple[Status | None, ...] = field(repr=False)
     goals: tuple[GoalProgress | None, ...] = field(repr=False)
+    scans: tuple[tuple[Scan, ...], ...] = field(default=(), repr=False)
 
 
 def state_of(loop: TickLoop, outputs: Sequence[TickOutput | None]) -> SwarmState:
@@ -70,4 +75,5 @@ def state_of(loop: TickLoop, outputs: Sequence[TickOutput | None]) -> SwarmState
         commands=np.column_stack([[each.linear for each in commands], [each.yaw_rate for each in commands]]),
         status=tuple([None if each is None else each.status for each in outputs]),
         goals=tuple([None if each is None else copy(each.progress) for each in controls]),
+        scans=((),) * len(outputs) if engine.scanners is None else engine.scanners.latest_copies(),
     )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.unmapped import unmapped_notes
 from swarm_consensus.scenario.losses import losses
 from swarm_consensus.scenario.systems import systems_of
 
@@ -20,6 +21,7 @@ def weaker(scenario: Scenario) -> tuple[str, ...]:
             notes.append(f"radio.partitions[{index}] lasts longer than control.lost_after_s: {what}")
     notes.append(weakness(scenario))
     notes += losses(scenario)
+    notes += unmapped_notes(scenario)
     for system in systems_of(scenario):
         notes += system.notes(scenario)
     return tuple(filter(None, notes))

@@ -6,7 +6,9 @@ import math
 from dataclasses import replace
 from functools import lru_cache
 
-from swarm_consensus.motion.sensing.scan import ScannerModel
+import numpy as np
+
+from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
 from swarm_consensus.robot.presets import CAUTIOUS, presets
 from swarm_consensus.robot.vehicle import VehicleModel, pace
 from swarm_consensus.scenario import Control, Robot, Scanner, Scenario, Vehicle
@@ -71,10 +73,11 @@ def _scanner(scanner: Scanner) -> ScannerModel:
     )
 
 
-def beam_angles(scanner: ScannerModel) -> tuple[float, float]:
-    """Return the angle from a scanner's heading to its first beam, and between two beams, rad."""
+def blank_scan(scanner: ScannerModel) -> Scan:
+    """Return a scan that has the beams of a scanner, and no pose or ranges."""
     view = scanner.field_of_view
-    return -0.5 * view, view / (scanner.beams if view >= math.tau else scanner.beams - 1)
+    step = view / (scanner.beams if view >= math.tau else scanner.beams - 1)
+    return Scan(0, 0.0, np.zeros(scanner.beams), angle_min=-0.5 * view, angle_increment=step)
 
 
 def models_of(scenario: Scenario) -> list[VehicleModel]:

@@ -140,9 +140,10 @@ def start_links(scenario: Scenario, robots: Sequence[PlacedRobot]) -> NDArray[np
     return np.asarray(links)
 
 
-def prisms(scenario: Scenario) -> list[Prism]:
-    """Return the space that robots know that they must stay out of."""
-    return [_prism(obstacle.polygon_m, top_of(obstacle)) for obstacle in scenario.obstacles if obstacle.known]
+def prisms(scenario: Scenario, *, known_only: bool = True) -> list[Prism]:
+    """Return the space that robots know that they must stay out of; or all that is closed throughout the run."""
+    found = [each for each in scenario.obstacles if each.known or not (known_only or is_temporary(each))]
+    return [_prism(obstacle.polygon_m, top_of(obstacle)) for obstacle in found]
 
 
 def solids(scenario: Scenario, *, known_only: bool = False) -> list[Prism]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Sequence
+from dataclasses import replace
 
 import numpy as np
 from numpy.typing import NDArray
@@ -20,7 +21,7 @@ from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.state import Odometry, TickInput
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.robots import LIKELY
-from swarm_consensus.scenario.models import beam_angles, scanners_of
+from swarm_consensus.scenario.models import blank_scan, scanners_of
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.scenario.world import is_present, is_temporary
 from swarm_consensus.simulation.pedestrians import Crowd
@@ -74,11 +75,11 @@ class _Scanner:
         self._model = model = robot.model.scanners[index]
         self._errors = scanners_of(scenario.vehicles[robot.vehicle])[index]
         self._outages = [each for each in robot.sensors.scan_outages if each.scanner in (None, index)]
-        self._first, self._step = beam_angles(model)
+        blank = blank_scan(model)
+        self._first, self._step = blank.angle_min, blank.angle_increment
         # a wide beam is the nearest of enough rays that the thinnest obstacle cannot pass between two
         rays = min(math.ceil(self._step * model.range / model.thinnest), MOST_BEAMS // model.beams)
         self._rays = rays if model.wide_beams else 1
-        blank = Scan(index, 0.0, np.zeros(model.beams), angle_min=self._first, angle_increment=self._step)
         self._masked = np.flatnonzero(masked_beams(blank, model))
         self._delay = math.ceil(self._errors.delay_s * self._rate - _ROUNDED)  # ticks
         self._swept = -1  # number of the last sweep
@@ -135,11 +136,11 @@ class Scanners:
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot], rng: np.random.Generator) -> None:
         self._scene, self._rate = Scene(scenario, robots), scenario.control.rate_hz
-        self._scanners = [
-            _Scanner(scenario, robot, row, index, rng.spawn(1)[0])
+        self._by_robot = [
+            [_Scanner(scenario, robot, row, index, rng.spawn(1)[0]) for index in range(len(robot.model.scanners))]
             for row, robot in enumerate(robots)
-            for index in range(len(robot.model.scanners))
         ]
+        self._scanners = [scanner for scanners in self._by_robot for scanner in scanners]
 
     def sense(self, tick: int, truth: Truth, alive: NDArray[np.bool_], inputs: Sequence[TickInput]) -> None:
         """Take the scans that are due, and add those that arrive in this tick to the robots' inputs."""
@@ -157,6 +158,11 @@ class Scanners:
             if (scan := scanner.arrived(tick)) is not None:
                 tick_input.scans += (scan,)
 
+    def latest_copies(self) -> tuple[tuple[Scan, ...], ...]:
+        """Return `latest` for all robots, with ranges that the caller may change."""
+        latest = map(self.latest, range(len(self._by_robot)))
+        return tuple([tuple([replace(scan, ranges=scan.ranges.copy()) for scan in scans]) for scans in latest])
+
     def latest(self, robot: int) -> tuple[Scan, ...]:
         """Return the last scan that a robot received from each of its scanners that has delivered one."""
-        return tuple([each.latest for each in self._scanners if each.row == robot and each.latest is not None])
+        return tuple([each.latest for each in self._by_robot[robot] if each.latest is not None])

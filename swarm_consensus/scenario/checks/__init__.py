@@ -20,6 +20,7 @@ from swarm_consensus.scenario.checks.shapes import goal_problems, shape_problems
 from swarm_consensus.scenario.checks.sortie import sortie_problems
 from swarm_consensus.scenario.checks.starts import start_problems
 from swarm_consensus.scenario.checks.systems import system_problems
+from swarm_consensus.scenario.checks.unmapped import unmapped_problems
 from swarm_consensus.scenario.checks.vehicles import stopping_problems, vehicle_problems
 from swarm_consensus.scenario.limits import PROBLEMS
 from swarm_consensus.scenario.partly import path_of, sure, without
@@ -37,6 +38,7 @@ _PARTS = (
     mission_problems,
     formation_problems,
     sortie_problems,
+    unmapped_problems,
     system_problems,
 )
 _PLACES = (stopping_problems, goal_problems, start_problems, chain_problems, sight_problems)
@@ -58,6 +60,7 @@ _ASIDE = (
     reference_problems,
     mission_problems,
     sortie_problems,
+    unmapped_problems,
     sight_problems,
     start_problems,
     stopping_problems,

@@ -83,13 +83,15 @@ def limit_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_limit_problems, scenario, f"robots[{index}]", entry)
 
 
+def angle_problems(path: str, angle: float) -> Iterator[str]:
+    """Report an angle of more than a full turn, which is probably in degrees."""
+    if abs(angle) > _TURN:
+        turned = math.radians(math.remainder(angle, 360.0))
+        yield f"{path} is {angle:g}, must be between -{_TURN:g} and {_TURN:g}; if you meant degrees, write {turned:.4g}"
+
+
 def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
-    if abs(entry.heading_rad) > _TURN:
-        turned = math.radians(math.remainder(entry.heading_rad, 360.0))
-        yield (
-            f"{path}.heading_rad is {entry.heading_rad:g}, must be between -{_TURN:g} and {_TURN:g}; if you "
-            f"meant degrees, write {turned:.4g}"
-        )
+    yield from angle_problems(f"{path}.heading_rad", entry.heading_rad)
     model = model_of(scenario, entry.vehicle)
     if entry.speed_m_s is not None and entry.speed_m_s > model.speed:
         yield f"{path}.speed_m_s is {entry.speed_m_s:g}, must be at most {model.speed:g} for a {entry.vehicle}"

@@ -121,7 +121,7 @@ def _goal_problems(
         yield f"{path} is {goal}, outside the geofence; move it inside bounds_m"
     for index, obstacle in obstacles.near(goal[0], goal[1], 0.0):
         above = len(goal) == 3 and goal[2] > top_of(obstacle)
-        if not above and shapely.Polygon(obstacle.polygon_m).contains(point):
+        if obstacle.known and not above and shapely.Polygon(obstacle.polygon_m).contains(point):
             yield f"{path} is {goal}, inside obstacles[{index}]; move it into free space"
     low, high = scenario.altitude_m
     grounded = len(goal) == 3 and not goal[2] and all(model.dims == 2 for model in models_of(scenario))

@@ -29,7 +29,7 @@ from swarm_consensus.scenario.placement import (
     start_links,
 )
 from swarm_consensus.scenario.systems import link_problems
-from swarm_consensus.scenario.world import top_of
+from swarm_consensus.scenario.world import is_present, top_of
 
 _TOLERANCE = 1e-9  # m, rounding tolerance: a start exactly at a bound is valid
 _LISTED = 20  # overlapping pairs that are listed; the rest are counted
@@ -115,6 +115,8 @@ def _fence_problems(scenario: Scenario, path: str, robot: PlacedRobot) -> Iterat
 
 def _obstacle_problems(path: str, robot: PlacedRobot, number: int, obstacle: Obstacle) -> Iterator[str]:
     """Check the distance in space, so that a drone may start above an obstacle."""
+    if not is_present(obstacle, robot.joins):
+        return
     shape, needed = shapely.Polygon(obstacle.polygon_m), room(robot.model)
     distance = min(_distance(shape, top_of(obstacle), spot) for spot in (robot.position, robot.reference))
     if distance == 0:

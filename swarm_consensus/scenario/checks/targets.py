@@ -71,7 +71,7 @@ def _walls(
         own = entry.spawn.altitude_m if entry.spawn else (entry.position_m or [0.0])[-1]
         altitude = target[2] if len(target) == 3 else own
     for index, obstacle in obstacles.near(target[0], target[1], needed):
-        if top_of(obstacle) + needed > altitude:
+        if top_of(obstacle) + needed > altitude and obstacle.until_s is None:
             yield shapely.Polygon(obstacle.polygon_m).distance(shapely.Point(target[:2])), f"obstacles[{index}]"
 
 

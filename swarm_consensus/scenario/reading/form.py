@@ -142,8 +142,10 @@ def _number_problems(value: Any, kind: inspect.IntType | inspect.FloatType, name
         (kind.lt, operator.ge, "less than"),
     ):
         if bound is not None and broken(value, bound):
-            grid = "_m[" in name and abs(value) > LARGEST
-            yield f"{name} is {spell(value)}, must be {words} {bound:.7g}{_GRID if grid else ''}"
+            hint = _GRID if "_m[" in name and abs(value) > LARGEST else ""
+            if name.endswith("_rad") and math.tau < value <= 360:
+                hint = f"; if you meant degrees, write {math.radians(value):.5g}"
+            yield f"{name} is {spell(value)}, must be {words} {bound:.7g}{hint}"
 
 
 def _typed_otherwise(value: Any, name: str) -> str:

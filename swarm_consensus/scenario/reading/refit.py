@@ -12,11 +12,11 @@ import msgspec
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.robot.presets import presets
 from swarm_consensus.robot.vehicle import VehicleModel, pace
-from swarm_consensus.scenario import Robot, Scenario
+from swarm_consensus.scenario import Robot, Scenario, Vehicle
 from swarm_consensus.scenario.checks import check
-from swarm_consensus.scenario.models import model_of, pace_of
+from swarm_consensus.scenario.models import model_of, pace_of, scanners_of
 from swarm_consensus.scenario.placement import room, separation
-from swarm_consensus.scenario.reading.growth import grown
+from swarm_consensus.scenario.reading.growth import grown, multiplied
 from swarm_consensus.scenario.roster import names_of
 
 SIZES = (1.0, 1.25, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 8.0, 10.0, 12.0, 15.0, 20.0, 25.0, 30.0, 40.0, 50.0, 100.0)
@@ -64,7 +64,7 @@ def with_vehicle(scenario: Scenario, vehicle: str, source: str = "") -> Refit:
         _replaced(entry, old, vehicle, model) if old.kind == model.kind else entry
         for entry, old in zip(scenario.robots, before, strict=True)
     ]
-    change = _Change(scenario, _cruising(scenario, robots), vehicle)
+    change = _Change(scenario, _with_scanners(scenario, _cruising(scenario, robots)), vehicle)
     unmended: list[str] | None = None
     for size in SIZES:
         if size * _NEARLY < change.crowding:
@@ -143,6 +143,23 @@ def _cruising(scenario: Scenario, robots: list[Robot]) -> Scenario:
     before, now = (min(pace_of(each, entry) for entry in each.robots) for each in (scenario, other))
     cruise = min(float(f"{mission.cruise_m_s / before * now:.4g}"), now)
     return msgspec.structs.replace(other, mission=msgspec.structs.replace(mission, cruise_m_s=cruise))
+
+
+def _with_scanners(before: Scenario, after: Scenario) -> Scenario:
+    """Move the scanners of each replaced vehicle onto the preset that replaces it, in proportion to the radius."""
+    vehicles, robots = dict(after.vehicles), []
+    for old, new in zip(before.robots, after.robots, strict=True):
+        name, was, model = new.vehicle, model_of(before, old.vehicle), model_of(after, new.vehicle)
+        if was.scanners and name not in after.vehicles:
+            described, size = before.vehicles[old.vehicle], model.radius / was.radius
+            scanners = [
+                msgspec.structs.replace(each, position_m=multiplied(each.position_m, size))
+                for each in scanners_of(described)
+            ]
+            name = f"{name}_as_{old.vehicle}"
+            vehicles[name] = Vehicle(kind=described.kind, like=new.vehicle, scanner=tuple(scanners))
+        robots.append(msgspec.structs.replace(new, vehicle=name))
+    return msgspec.structs.replace(after, vehicles=vehicles, robots=robots)
 
 
 def _replaced(entry: Robot, old: VehicleModel, vehicle: str, new: VehicleModel) -> Robot:

@@ -205,11 +205,13 @@ def _reach(scenario: Scenario) -> float:
 def _place_problems(scenario: Scenario, path: str, dock: Dock) -> Iterator[str]:
     """Check that a dock is clear of walls, fits its robots, and has an exit."""
     fence = shapely.Polygon(fence_corners(scenario.bounds_m))
-    centre, walls = shapely.Point(dock.position_m), [shapely.Polygon(each.polygon_m) for each in scenario.obstacles]
+    centre = shapely.Point(dock.position_m)
+    known = {number: shapely.Polygon(each.polygon_m) for number, each in enumerate(scenario.obstacles) if each.known}
+    walls = known.values()
     if not fence.contains(centre):
         yield f"{path}.position_m is {dock.position_m}, outside the geofence; move it inside bounds_m"
         return
-    inside = next((number for number, wall in enumerate(walls) if wall.intersects(centre)), None)
+    inside = next((number for number, wall in known.items() if wall.intersects(centre)), None)
     if inside is not None:
         yield f"{path}.position_m is {dock.position_m}, inside obstacles[{inside}]; move it into free space"
         return

@@ -1,0 +1,149 @@
+"""Checks of scanners, and notes on what they cannot see."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+import numpy as np
+import shapely
+
+from swarm_consensus.motion.sensing.scan import ScannerModel, masked_beams
+from swarm_consensus.robot.vehicle import VehicleModel
+from swarm_consensus.scenario import Robot, Scanner, Scenario
+from swarm_consensus.scenario.checks.robots import LIKELY, angle_problems
+from swarm_consensus.scenario.checks.vehicles import rounded_down, rounded_up
+from swarm_consensus.scenario.models import blank_scan, model_of, pace_of, scanners_of
+from swarm_consensus.scenario.partly import sure
+from swarm_consensus.scenario.placement import room
+
+MOST_SCANNERS = 8
+_STRIDE = 0.1  # m of free space beyond its clearance, without which a vehicle hardly moves
+
+
+def scanner_problems(scenario: Scenario) -> Iterator[str]:
+    for name, vehicle in scenario.vehicles.items():
+        if vehicle.scanner is not None and not 1 <= len(scanners_of(vehicle)) <= MOST_SCANNERS:
+            yield f"vehicles.{name}.scanner lists {len(scanners_of(vehicle))} scanners, must list 1 to {MOST_SCANNERS}"
+        else:
+            yield from sure(_vehicle_problems, scenario, name)
+
+
+def _scanners(scenario: Scenario, name: str) -> Iterator[tuple[str, Scanner, ScannerModel]]:
+    """Yield each scanner of a vehicle: its path in the file, its section and its model."""
+    for index, model in enumerate(model_of(scenario, name).scanners):
+        vehicle = scenario.vehicles[name]  # no preset has a scanner
+        number = "" if isinstance(vehicle.scanner, Scanner) else f"[{index}]"
+        yield f"vehicles.{name}.scanner{number}", scanners_of(vehicle)[index], model
+
+
+def _vehicle_problems(scenario: Scenario, name: str) -> Iterator[str]:
+    vehicle = model_of(scenario, name)
+    for path, _, scanner in _scanners(scenario, name):
+        yield from angle_problems(f"{path}.heading_rad", scanner.heading)
+        yield from _mask_problems(f"{path}.mask_rad", scanner)
+        if scanner.min_range >= scanner.range:
+            yield f"{path}.min_range_m is {scanner.min_range:g}, must be below range_m, which is {scanner.range:g}"
+        if scanner.timeout <= 1.0 / scanner.rate:
+            yield (
+                f"{path}.timeout_s is {scanner.timeout:g}, must be above 1 / rate_hz, which is "
+                f"{1.0 / scanner.rate:.3g}: the robot would stop between two scans"
+            )
+        if (off := math.hypot(*scanner.position)) > vehicle.radius:
+            yield (
+                f"{path}.position_m is {list(scanner.position)}, {off:.3g} m from the body's centre, must be within "
+                f"radius_m, which is {vehicle.radius:g}; measure from the centre, or increase radius_m"
+            )
+        else:
+            yield from _reach_problems(path, scanner, room(vehicle) + off + _STRIDE)
+
+
+def _mask_problems(path: str, scanner: ScannerModel) -> Iterator[str]:
+    for index, (first, last) in enumerate(scanner.mask):
+        wrong = [*angle_problems(f"{path}[{index}][0]", first), *angle_problems(f"{path}[{index}][1]", last)]
+        if not wrong and not 0.0 < abs(last - first) < math.tau:
+            wrong = [f"{path}[{index}] is [{first:g}, {last:g}], must span more than 0 and less than a full turn"]
+        if wrong:
+            yield from wrong
+            return
+    left = np.count_nonzero(~masked_beams(blank_scan(scanner), scanner))
+    if left < 2:
+        yield f"{path} leaves {left} beams, must leave at least 2; a sector runs counter-clockwise from its first angle"
+
+
+def _reach_problems(path: str, scanner: ScannerModel, needed: float) -> Iterator[str]:
+    """Report a scanner that cannot show `needed` m to be free, by the formula of `motion.sensing.view`."""
+    step = blank_scan(scanner).angle_increment
+    slit = 1e-9 if scanner.wide_beams else step
+    why = f"so the vehicle cannot move: it needs {needed:.2f} m"
+    if (resolved := max(scanner.thinnest / slit * (1.0 - slit), 0.0)) < needed:
+        least = math.ceil(scanner.field_of_view * (needed + scanner.thinnest) / scanner.thinnest) + 1
+        yield (
+            f"{path}.beams is {scanner.beams}, must be at least {least}: an obstacle of thinnest_m, "
+            f"{scanner.thinnest:g} m, can hide between two beams beyond {resolved:.2f} m, {why}; or increase "
+            "thinnest_m, or set wide_beams if each range covers its whole sector"
+        )
+    elif (free := max(scanner.range - scanner.error, 0.0) * (1.0 - slit)) < needed:
+        yield (
+            f"{path}.range_m is {scanner.range:g}, must be at least "
+            f"{rounded_up(needed / (1.0 - slit) + scanner.error):g}: less error_m, only {free:.2f} m count as free, "
+            f"{why}"
+        )
+
+
+def scanner_notes(scenario: Scenario) -> Iterator[str]:
+    """Yield where a simulated world breaks what its scanners assume. A sentence may repeat."""
+    for index, entry in enumerate(scenario.robots):
+        vehicle = model_of(scenario, entry.vehicle)
+        for path, given, scanner in _scanners(scenario, entry.vehicle):
+            yield from _timing_notes(path, given, scanner, scenario.control.rate_hz)
+            error = _likely_error(scenario, entry, given, scanner)
+            if error > scanner.error:
+                yield (
+                    f"{path}.error_m is {scanner.error:g}, but noise_std_m and the odometry errors of robots[{index}] "
+                    f"misplace a return by up to {rounded_up(error):g} m, so the clearance is not guaranteed"
+                )
+            if (spare := room(vehicle) + scanner.error - math.hypot(*scanner.position)) < scanner.min_range:
+                yield (
+                    f"{path}.min_range_m is above {rounded_down(spare):g}: the robot may come so near to an obstacle "
+                    "that the scanner cannot measure it, and then stays there"
+                )
+    for name in dict.fromkeys(entry.vehicle for entry in scenario.robots):
+        yield from _hidden_notes(scenario, name, model_of(scenario, name))
+
+
+def _timing_notes(path: str, given: Scanner, scanner: ScannerModel, rate: int) -> Iterator[str]:
+    if scanner.rate > rate:
+        yield f"{path}.rate_hz is above control.rate_hz: the simulator takes one scan per tick, {rate} per second"
+    oldest = (math.ceil(given.delay_s * rate - 1e-9) + math.ceil(rate / scanner.rate - 1e-9) - 1) / rate
+    if oldest > scanner.timeout:
+        yield (
+            f"{path}.delay_s is {given.delay_s:g}, so the newest scan is up to {oldest:.3g} s old: the robot stops "
+            f"whenever that is above timeout_s, {scanner.timeout:.3g}"
+        )
+
+
+def _likely_error(scenario: Scenario, entry: Robot, given: Scanner, scanner: ScannerModel) -> float:
+    """Return the error, m, of the farthest return for which a robot must stop without another scan.
+
+    Slow drift displaces the scan and the robot alike, and does not count.
+    """
+    vehicle, sensors, speed = model_of(scenario, entry.vehicle), entry.sensors, pace_of(scenario, entry)
+    distance = vehicle.radius + speed * scanner.timeout + vehicle.stopping(speed)
+    noise = math.hypot(given.noise_std_m, sensors.position_std_m, distance * sensors.heading_std_rad)
+    return LIKELY * noise + sensors.jump_m + sensors.delay_s * (speed + distance * vehicle.yaw_rate)
+
+
+def _hidden_notes(scenario: Scenario, name: str, vehicle: VehicleModel) -> Iterator[str]:
+    """Yield the first unknown obstacle that is too low for a vehicle's scanners, and the first that is too thin."""
+    unknown = [(index, each) for index, each in enumerate(scenario.obstacles) if not each.known]
+    if not (unknown and vehicle.scanners):
+        return
+    low = [index for index, each in unknown if vehicle.dims == 2 and each.height_m < vehicle.height]
+    if low:
+        plane = f"the scan plane of a {name}, at {vehicle.height:g} m"
+        yield f"obstacles[{low[0]}] is unknown and lower than {plane}: it may be hit"
+    width = min(0.0 if scanner.wide_beams else scanner.thinnest for scanner in vehicle.scanners)
+    cores = shapely.buffer([shapely.Polygon(each.polygon_m) for _, each in unknown], -0.49 * width)
+    for thin in np.flatnonzero(shapely.is_empty(cores))[:1].tolist():
+        yield f"obstacles[{unknown[thin][0]}] is unknown and thinner than thinnest_m of a {name}: it may be hit"
