@@ -76,8 +76,9 @@ def _scanner(scanner: Scanner) -> ScannerModel:
 def blank_scan(scanner: ScannerModel) -> Scan:
     """Return a scan that has the beams of a scanner, and no pose or ranges."""
     view = scanner.field_of_view
-    step = view / (scanner.beams if view >= math.tau else scanner.beams - 1)
-    return Scan(0, 0.0, np.zeros(scanner.beams), angle_min=-0.5 * view, angle_increment=step)
+    is_cloud = scanner.cloud_heights is not None  # its beams are the centres of equal sectors
+    step = view / (scanner.beams if view >= math.tau or is_cloud else scanner.beams - 1)
+    return Scan(0, 0.0, np.zeros(scanner.beams), angle_min=0.5 * (step * is_cloud - view), angle_increment=step)
 
 
 def models_of(scenario: Scenario) -> list[VehicleModel]:

@@ -103,7 +103,7 @@ class _Scanner:
         ranges[ranges > model.range] = math.inf
         if errors.noise_std_m:
             ranges += errors.noise_std_m * rng.standard_normal(model.beams).clip(-LIKELY, LIKELY)
-        ranges[ranges > model.range] = math.inf
+        ranges[ranges > model.range] = math.nan if model.no_return == "never" else math.inf
         ranges[blinded | (ranges <= model.min_range)] = ranges[self._masked] = -math.inf
         if errors.dropout:
             ranges[rng.random(model.beams) < errors.dropout] = math.nan

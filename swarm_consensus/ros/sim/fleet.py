@@ -73,6 +73,8 @@ class Fleet:
     def _open(self, robot: int, rejoin: bool) -> None:
         name, rate = self._simulation.robots[robot].name, self._simulation.scenario.control.rate_hz
         self.ports[robot] = self._port(self._node, name, rate, self._qualities, lambda: self._heard(robot))
+        if scanners := self._simulation.robots[robot].model.scanners:
+            self.ports[robot].add_scanners(scanners)
         self.newcomers.add(robot)
         self._processes.start(robot, rejoin)
 

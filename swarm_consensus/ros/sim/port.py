@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 from collections import deque
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any
 
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus
 from geometry_msgs.msg import TwistStamped
@@ -14,6 +14,7 @@ from rclpy.node import Node
 from sensor_msgs.msg import BatteryState
 from std_msgs.msg import Float64MultiArray, UInt8MultiArray
 
+from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.network.frame import MTU
 from swarm_consensus.network.tick_batch import bundle
 from swarm_consensus.robot.state import STOP, Status, TickInput, VelocityCommand
@@ -30,6 +31,9 @@ from swarm_consensus.ros.drivers.driver_node import vehicle_to_ros
 from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.ticks import read_stamp
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros, pack_texts
+
+if TYPE_CHECKING:
+    from swarm_consensus.ros.sim.scan_topics import ScanTopics
 
 _BACKLOG = 4  # frames buffered per robot; one is transmitted per tick
 
@@ -59,9 +63,16 @@ class Port:
         self._battery = BatteryState()
         self._charges: Any = None  # publisher of the battery state, likewise
         self._vehicle: Any = None  # publisher of a simulated driver's report, likewise
+        self._scans: ScanTopics | None = None
         self._qualities = qualities
         self._rx = node.create_publisher(UInt8MultiArray, f"/{name}/rx", qualities.air)
         self._subscriptions = self._listen()
+
+    def add_scanners(self, scanners: Sequence[ScannerModel]) -> None:
+        """Create the topics of the robot's scanners."""
+        from swarm_consensus.ros.sim.scan_topics import ScanTopics  # noqa: PLC0415 - most robots have none
+
+        self._scans = ScanTopics(self._node, self.name, scanners, self._qualities)
 
     def _listen(self) -> list[Any]:
         """Subscribe to the robot's output."""
@@ -88,6 +99,8 @@ class Port:
             self._publish_charge(math.nan if tick_input.charge is None else tick_input.charge, tick_input.tick)
         if self._wants(self._odom) and not (silent and tick_input.odometry is None):
             self._odom.publish(odometry_to_ros(tick_input.odometry, tick_input.tick, self._rate, self._coordinates))
+        if self._scans is not None:
+            self._scans.send(tick_input, self._wants)
         if self._wants(self._rx):
             self._rx.publish(frame_to_ros(bundle(tick_input.tick, tick_input.frames)))
 
@@ -127,7 +140,8 @@ class Port:
             self._node.destroy_subscription(subscription)
         self._node.destroy_publisher(self._odom)
         self._node.destroy_publisher(self._rx)
-        for publisher in filter(None, (self._senses, self._charges, self._vehicle)):
+        scans = () if self._scans is None else self._scans.publishers
+        for publisher in filter(None, (self._senses, self._charges, self._vehicle, *scans)):
             self._node.destroy_publisher(publisher)
 
     def _on_command(self, data: bytes) -> None:

@@ -1,8 +1,8 @@
 """The world node: a simulation for robot nodes that are started separately, for example by ``ros2 launch``.
 
 In each namespace ``/<robot>`` it publishes the inputs of `swarm_consensus.ros.robot.robot_node` (``odom``, ``rx`` and,
-where they apply, ``readings``, ``battery`` and ``vehicle``) and subscribes to ``cmd_vel``, ``tx`` and ``status``. It
-also publishes ``/clock`` (rosgraph_msgs/Clock, s) and the topics of `swarm_consensus.ros.scenery`.
+where they apply, ``readings``, ``battery``, ``vehicle`` and the scans) and subscribes to ``cmd_vel``, ``tx`` and
+``status``. It also publishes ``/clock`` (rosgraph_msgs/Clock, s) and the topics of `swarm_consensus.ros.scenery`.
 
 Its parameters are in `swarm_consensus.ros.sim.hosting.PARAMETERS`.
 

@@ -44,6 +44,9 @@ def _vehicle_problems(scenario: Scenario, name: str) -> Iterator[str]:
         yield from _mask_problems(f"{path}.mask_rad", scanner)
         if scanner.min_range >= scanner.range:
             yield f"{path}.min_range_m is {scanner.min_range:g}, must be below range_m, which is {scanner.range:g}"
+        low, high = scanner.cloud_heights or (0.0, 1.0)
+        if not low < high:
+            yield f"{path}.cloud_heights_m is [{low:g}, {high:g}], the first must be below the second"
         if scanner.timeout <= 1.0 / scanner.rate:
             yield (
                 f"{path}.timeout_s is {scanner.timeout:g}, must be above 1 / rate_hz, which is "

@@ -9,6 +9,7 @@ from itertools import pairwise
 from swarm_consensus.scenario import Obstacle, Pedestrian, Robot, Scenario
 from swarm_consensus.scenario.models import model_of, models_of
 from swarm_consensus.scenario.partly import sure
+from swarm_consensus.scenario.roster import names_of
 from swarm_consensus.scenario.world import ScanOutage, is_temporary
 
 _WALK = ("speed_m_s", "from_s", "repeat")  # fields that `times_s` replaces
@@ -22,7 +23,7 @@ def unmapped_problems(scenario: Scenario) -> Iterator[str]:
         yield from sure(_pedestrian_problems, f"pedestrians[{index}]", pedestrian)
     for index, entry in enumerate(sure(lambda: scenario.robots)):
         yield from sure(_outage_problems, scenario, f"robots[{index}].sensors.scan_outages", entry)
-    for find in (_people_problems, _expect_problems, _scanner_problems):
+    for find in (_people_problems, _sight_problems, _expect_problems, _scanner_problems):
         yield from sure(find, scenario)
 
 
@@ -71,6 +72,22 @@ def _outage_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[st
 def _people_problems(scenario: Scenario) -> Iterator[str]:
     if scenario.people is not None and not any(model.scanners for model in models_of(scenario)):
         yield "people is given, but no robot has a scanner to see them; give a vehicle a scanner, or remove people"
+
+
+def _sight_problems(scenario: Scenario) -> Iterator[str]:
+    """Report unknown walls that could cut a maintained link, because a robot cannot keep its line of sight."""
+    count = sum(len(names_of(entry)) for entry in scenario.robots)
+    if scenario.radio.walls != "block" or not scenario.control.redundancy or count < 2:
+        return
+    walls = [index for index, each in enumerate(scenario.obstacles) if not (each.known or is_temporary(each))]
+    models = {entry.name or entry.group: model_of(scenario, entry.vehicle) for entry in scenario.robots}
+    unfit = [name for name, model in models.items() if model.dims == 3 or not model.scanners]
+    if walls and unfit:
+        yield (
+            f"obstacles[{walls[0]}].known is false and radio.walls is block, but '{unfit[0]}' is not a rover with a "
+            "scanner, so its links cannot be kept clear of that obstacle; use such a rover, or set known to true, "
+            "radio.walls to pass or control.redundancy to 0"
+        )
 
 
 def _expect_problems(scenario: Scenario) -> Iterator[str]:
