@@ -39,7 +39,7 @@ class ScanMeter:
         ranges = self._last.ranges
         angles = (scan.angle_min + scan.angle_increment * np.arange(len(ranges)) + math.pi) % math.tau - math.pi
         counted = (np.abs(angles) <= 0.5 * model.field_of_view) & ~masked_beams(self._last, model)
-        invalid = np.count_nonzero(np.isnan(ranges[counted])) / max(np.count_nonzero(counted), 1)
+        invalid = np.isnan(ranges[counted]).mean() if counted.any() else 1.0
         hit = np.isfinite(ranges)
         ends = complex(*position) + ranges[hit] * np.exp(1j * (model.heading + angles[hit]))
         own = (np.abs(ends) <= self._radius) | (scan.ranges[: len(ranges)][hit] == -math.inf)
