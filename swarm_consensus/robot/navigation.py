@@ -1,4 +1,4 @@
-"""One robot's path planning: around or over walls, and around lost robots.
+"""One robot's path planning: around or over walls, and around sensed obstacles and lost robots.
 
 The position of a lost robot is uncertain, so the safety filter keeps a wide distance from it. In the open, other robots
 slide past. Between walls it can block a passage, so the planner treats it as a wall wherever a path around it exists.
@@ -29,6 +29,8 @@ from swarm_consensus.robot.tick_context import TickContext
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
+    from swarm_consensus.motion.planning.guidance import Guidance
+    from swarm_consensus.robot.mapper import Mapper
 
 GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
 SLACK: Final = 0.1  # m of extra distance, for the rounding, and because a path along the constraint's edge is slow
@@ -109,31 +111,32 @@ class PathPlanner:
         self._config, self.clearance = config, clearance
         self._dims = config.vehicle.dims
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
-        self._back: ShortestPaths | None = None
+        self._back: Guidance | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
         self.map: SiteMap | None = None  # None if no robot has a scanner
+        self._mapper: Mapper | None = None
         if any(peer.sees for peer in config.roster):
-            from swarm_consensus.motion.mapping import site_map  # noqa: PLC0415
-            from swarm_consensus.robot.mapper import map_scans  # noqa: PLC0415
+            from swarm_consensus.robot import mapper  # noqa: PLC0415 - other worlds start faster without it
 
-            error = max([scanner.error for scanner in config.vehicle.scanners], default=0.0)
-            self.map, self._map_scans = site_map.SiteMap((), config.fence, clearance + error), map_scans
+            self._mapper = mapper.Mapper(config, clearance)
+            self.map = self._mapper.site
 
     def reconfigure(self, task: Task, fence: Array, ceiling: float) -> None:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
         config, altitude = self._config, _altitude(self._config, task)
-        if self.map is not None:
-            walls = blocking_walls(config.obstacles, altitude, self.clearance)
-            self.map.set_static([wall.polygon for wall in walls], fence)
+        mapper, ordered = self._mapper, fence
         fence, closed = self._changes(fence)
-        self.guidance = self._guidance(task, fence, closed)
+        known = self._guidance(task, fence, closed)
+        sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered)
+        self.guidance: Guidance = known if sensed is None else sensed
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
-        walled = config.obstacles or not self.guidance.open  # concave corners of a fence are walls too
+        walled = config.obstacles or not known.open  # concave corners of a fence are walls too
         self._among_dead = partial(
             PathsAroundFailed, altitude, highest, config.obstacles, fence, self.clearance, closed
         )
         self._paths = self._among_dead() if walled else None
-        self._company = HomotopyAlignment(config.index, self.guidance, config.obstacles, through=not config.blocking)
+        blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
+        self._company = HomotopyAlignment(config.index, known, config.obstacles, not blocks, sensed)
 
     def _changes(self, fence: Array) -> tuple[Array, tuple[Prism, ...]]:
         """Return the world's fence, and what an ordered geofence closes of it as walls, so that the map is reused."""
@@ -154,13 +157,12 @@ class PathPlanner:
         return guidance
 
     def update(self, context: TickContext) -> None:
-        """Update the lost robots once per second, since a new map is expensive.
+        """Map the scans. Update the lost robots once per second, since a new map is expensive.
 
         In the open a robot slides past one lost robot, but it can get stuck between several.
         """
-        if self.map is not None:
-            self._map_scans(self.map, self._config, context)
-            self.map.advance(context.tick / self._config.rate, *context.here.numbers[:2])
+        if self._mapper is not None:
+            self._mapper.update(context, self.dead)
         self._company.held_back.update(
             [limit.robot for limit in context.active if limit.kind == "link" and limit.robot is not None]
         )
@@ -184,10 +186,14 @@ class PathPlanner:
     def ahead(self, position: Array, goal: Array) -> Array:
         """Return the next waypoint towards any point, (d,) m."""
         self.asked = goal
-        return goal if self._paths is None else self._paths.waypoint(position, goal)
+        return self._waypoint(position, goal)
+
+    def _waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
+        ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
+        return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
 
     def past_walls(self, position: Array, goal: Array) -> Array:
-        """Return the next waypoint, ignoring lost robots."""
+        """Return the next waypoint, ignoring sensed obstacles and lost robots."""
         return goal if self._paths is None else self._paths.past_walls(position, goal)
 
     def leads(self, position: Array, goal: Array) -> bool:
@@ -200,16 +206,17 @@ class PathPlanner:
 
     def to_goal(self, neighbours: Neighbours, goal: Array | None) -> Way | None:
         """Return the waypoint function for the mission's goal; None without a goal or without walls."""
-        if goal is None or self._paths is None:
+        if goal is None or (self._paths is None and self._mapper is None):
             return None
         if self._goes_alone:
-            return self._paths.waypoint
-        return partial(self._paths.waypoint, followers=neighbours.positions(neighbours.links.held))
+            return self._waypoint
+        return partial(self._waypoint, followers=neighbours.positions(neighbours.links.held))
 
     def back_inside(self, aim: Array) -> Way:
         """Return the waypoint function from outside an ordered geofence to a point inside, (3,) m."""
         if self._back is None:
-            self._back = self._guidance(Task("go_to", goal=aim), self._config.fence)
+            known = self._guidance(Task("go_to", goal=aim), self._config.fence)
+            self._back = known if self._mapper is None else self._mapper.way_back(known)
         return self._back.waypoint
 
     def beside(self, context: TickContext) -> Aside:
@@ -225,7 +232,7 @@ class PathPlanner:
         aim = ahead.copy()  # keep the altitude: the path may lead over a wall
         aim[:2] = context.neighbours.positions([followed])[0, :2]
         # a link through a wall is not a path
-        return aim if self._config.blocking else self.guidance.waypoint(context.reference, aim)
+        return aim if self._config.blocking and self._mapper is None else self.guidance.waypoint(context.reference, aim)
 
 
 def _altitude(config: AgentConfig, task: Task) -> float:

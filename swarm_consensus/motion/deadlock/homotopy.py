@@ -16,6 +16,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,6 +25,11 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.motion.planning.path_planner import GRAZED, ShortestPaths
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.motion.safety.tangents import Pieces, pieces_of
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.sensed_paths import SensedPaths
+
+_SAMPLES: Final = 200  # of the sensed obstacles, that are tested against a loop
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -38,10 +44,19 @@ class HomotopyAlignment:
     """Decides whether the robot with index `own` must follow a neighbour around a wall.
 
     `guidance` is its path planner, and `walls` are those that a link can catch on. If the radio passes `through` walls,
-    only links that hold the robot back are considered.
+    only links that hold the robot back are considered. `sensed` adds the obstacles that scanners have seen. The robot
+    nearest to the goal is chosen without them, so that robots with different maps choose the same one.
     """
 
-    def __init__(self, own: int, guidance: ShortestPaths, walls: Sequence[Prism], through: bool = False) -> None:
+    def __init__(
+        self,
+        own: int,
+        guidance: ShortestPaths,
+        walls: Sequence[Prism],
+        through: bool = False,
+        sensed: SensedPaths | None = None,
+    ) -> None:
+        self._sensed = sensed
         self._own = own
         self._through = through
         self.held_back: set[int] = set()  # robots whose link has held this one back since the last network update
@@ -82,8 +97,14 @@ class HomotopyAlignment:
 
     def _is_split(self, position: Array, chain: Array, goal: Array) -> bool:
         """Return whether a wall lies between this robot's path and that of the last robot of `chain`, (k, 3) m."""
-        leading = self._guidance.way(chain[-1], goal)
-        loop = np.concatenate((self._guidance.way(position, goal), leading[::-1], chain[::-1, :2]))
+        sensed = self._sensed
+        way = self._guidance.way if sensed is None else sensed.way
+        loop = np.concatenate((way(position, goal), way(chain[-1], goal)[::-1], chain[::-1, :2]))
+        if sensed is not None:
+            points = sensed.within(loop)
+            points = points[:: 1 + len(points) // _SAMPLES]
+            if windings(loop, np.column_stack((points.real, points.imag))).any():
+                return True
         # a link with both ends above a wall passes over it, which frees the chain
         altitude = np.concatenate((position[2:], chain[:, 2]))
         if self._pieces is None:

@@ -23,10 +23,11 @@ class StaticLayer:
 
     def __init__(self, walls: Collection[Array], fence: Array) -> None:
         inside = shapely.Polygon(fence) if len(fence) else shapely.box(-_FAR, -_FAR, _FAR, _FAR)
-        room = inside.difference(shapely.union_all([shapely.Polygon(wall) for wall in walls]))
+        solid = shapely.union_all([shapely.Polygon(wall) for wall in walls])
+        room = inside.difference(solid)
         self._boundary = room.boundary
-        self._open, self._away = (room.buffer(-margin, join_style="mitre") for margin in (0.499 * CELL, _EXPLAINS))
-        shapely.prepare([self._open, self._away])
+        self._open, self._near = room.buffer(-0.499 * CELL, join_style="mitre"), solid.buffer(_EXPLAINS, quad_segs=2)
+        shapely.prepare([self._open, self._near])
         self.tile = lru_cache(_CACHED)(self._tile)
         self.outline = lru_cache(_CACHED)(self._outline)
 
@@ -42,5 +43,5 @@ class StaticLayer:
         return np.asarray(shapely.get_coordinates(shapely.segmentize(lines, CELL)) @ np.array((1.0, 1.0j)))
 
     def explains(self, points: Points) -> NDArray[np.bool_]:
-        """Return which points are on a known wall, or on or beyond the fence."""
-        return np.asarray(~shapely.contains_xy(self._away, points.real, points.imag))
+        """Return which points are on a known wall."""
+        return np.asarray(shapely.contains_xy(self._near, points.real, points.imag))

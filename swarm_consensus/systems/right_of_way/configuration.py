@@ -1,4 +1,4 @@
-"""Enables right of way in worlds with walls or routes."""
+"""Enables right of way in worlds with walls, routes or scanners."""
 
 from __future__ import annotations
 

@@ -11,10 +11,11 @@ robots", 2015, and the inheritance K. Okumura et al., "Priority inheritance with
 from __future__ import annotations
 
 import math
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 
+from swarm_consensus.motion.planning.guidance import Guidance
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField
@@ -36,6 +37,7 @@ _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
 _GAIN: Final = 3.0  # s that this must save in all
 _ESCAPE: Final = 30.0  # s, the longest escape
 _PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
+_REMAPPED: Final = 5.0  # s after which the roadmap follows a change of the sensed obstacles that blocks no course
 
 
 class Other:
@@ -63,11 +65,14 @@ class _Escape:
 class PrioritisedPlanner:
     """The planner of the robot with this `index`, whose minimum separation from its own kind is `apart`, m."""
 
-    def __init__(self, index: int, apart: float, paths: ShortestPaths) -> None:
+    def __init__(self, index: int, apart: float, paths: Guidance) -> None:
         self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
         self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
         self._plan_field: PlanField | None = None  # replaces it while the robot follows a user's plan
+        self._sensed: Any = None if isinstance(paths, ShortestPaths) else paths  # `SensedPaths`
+        self._own_roadmap: Roadmap | None = None  # with the sensed obstacles
+        self._mapped = (-math.inf, -1)  # when it was begun, s, and their version then
         self._found: Found | None = None
         self._elastic = False  # it squeezes past an oncoming robot
         self._planned = -math.inf  # s, time of the last search
@@ -102,6 +107,8 @@ class PrioritisedPlanner:
         on its target to leave.
         """
         now, self._target = direct[0][0], trip.target
+        if self._sensed is not None:
+            self._follow_map(now)
         left = (direct[-1][0] - now) * speed
         stays = left <= HORIZON and not trip.passes
         if left > HORIZON:
@@ -167,7 +174,19 @@ class PrioritisedPlanner:
 
     @property
     def _roadmap(self) -> Roadmap:
-        return roadmap_of(self.paths, self._cell)
+        if self._sensed is None:
+            return roadmap_of(self.paths, self._cell)
+        if self._own_roadmap is None:
+            self._own_roadmap = Roadmap(self.paths.free, self._cell, self._sensed)
+        return self._own_roadmap
+
+    def _follow_map(self, now: float) -> None:
+        """Drop the roadmap if it is out of date: at once if the course leads into a sensed obstacle."""
+        (since, version), sensed, course = self._mapped, self._sensed, self.course or []
+        if sensed.version == version:
+            return
+        if now - since > _REMAPPED or (len(course) > 1 and not sensed.is_clear(np.array(course)[:, 1:])):
+            self._own_roadmap, self._field, self._found, self._mapped = None, None, None, (now, sensed.version)
 
     def _field_along(self, direct: Trajectory) -> DistanceField:
         """Return the distances to the end of the direct trajectory."""

@@ -10,13 +10,16 @@ from __future__ import annotations
 import math
 from functools import lru_cache
 from heapq import heappop, heappush
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import shapely
 
 from swarm_consensus.motion.planning.edge_grid import EdgeGrid
 from swarm_consensus.motion.planning.path_planner import MAPS, ShortestPaths
+
+if TYPE_CHECKING:
+    from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 
 _TILE: Final = 12  # cells along the side of a tile
 _RIM: Final = 4  # cells around a tile that its edges can cross
@@ -40,10 +43,13 @@ class Vertex:
 
 
 class Roadmap:
-    """The graph of the free space `free`, with cells of side `cell`, m."""
+    """The graph of the free space `free`, with cells of side `cell`, m.
 
-    def __init__(self, free: shapely.Geometry, cell: float) -> None:
-        self._free, self._cell = free, cell
+    Each tile leaves out the obstacles that were `sensed` when it was built.
+    """
+
+    def __init__(self, free: shapely.Geometry, cell: float, sensed: SensedPaths | None = None) -> None:
+        self._free, self._cell, self._sensed = free, cell, sensed
         self.longest = math.hypot(3.0, 2.0) * cell  # m, of any edge
         self._cells: dict[int, list[Vertex]] = {}
         self._walls: dict[int, EdgeGrid] = {}  # by tile
@@ -106,6 +112,8 @@ class Roadmap:
             *[cell * k for k in (column - _RIM, row - _RIM, column + _TILE + _RIM, row + _TILE + _RIM)]
         )
         free = shapely.intersection(self._free, around)
+        if self._sensed is not None:
+            free = shapely.difference(free, shapely.union_all(self._sensed.closed(*around.bounds)))
         shapely.prepare(free)
         columns, rows = (np.indices((_TILE, _TILE)).reshape(2, -1).T + np.array([column, row])).T
         boxes = shapely.box(cell * columns, cell * rows, cell * (columns + 1), cell * (rows + 1))

@@ -1,0 +1,122 @@
+"""One path on the lattice, and its upkeep while the robot moves and the map changes."""
+
+from __future__ import annotations
+
+import math
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.tiles import Points
+from swarm_consensus.motion.planning.lattice import NOTHING, Lattice, distances
+from swarm_consensus.motion.planning.lattice_search import STEP, LatticeSearch
+
+_AGAIN: Final = 2.0  # s between searches while the path stays good, since a better one may have opened
+_WATCHED: Final = 40  # nodes ahead whose clearance is checked in between
+_NARROWED: Final = 0.06  # m of lost clearance at one of them that call for a new search
+_STRAYED: Final = 0.6  # m from the path that do too, or by which its end has moved
+_AHEAD: Final = 12  # nodes, the longest shortcut
+_CUT: Final = 0.03  # m by which a shortcut may be nearer to an obstacle than the path is
+
+
+class Detour:
+    """The path from `start` to `goal`, m, if sensed obstacles are near the shortest one among the known walls.
+
+    Attributes
+    ----------
+    path
+        From the node nearest to the start, to where it rejoins the shortest path. Empty if there is no need for a
+        detour, if the first search has not ended, or if it has `failed`.
+    """
+
+    def __init__(self, lattice: Lattice, start: complex, goal: complex, is_own: bool) -> None:
+        self._lattice = lattice
+        self.start, self.goal = start, goal
+        self.is_own = is_own  # it starts at this robot
+        self.asked = self.reviewed = -math.inf  # s
+        self.path: Points = NOTHING.points
+        self.rest: Points = NOTHING.points  # the corners of the shortest path after it, without the goal
+        self.failed = False
+        self._nodes: list[int] = []
+        self._room: Array = NOTHING.trusted  # m, clearance of the first nodes when the path was found
+        # s. What is seen during a trip is not doubted while there is a path, or two closed doors would take turns.
+        self._since = lattice.site.now
+        self._search: LatticeSearch | None = None
+        self._began, self._due, self._version = 0.0, -math.inf, -1  # s, s, and the lattice's at the last search
+        self._target = complex(math.inf)  # of the last search
+
+    def review(self, onward: Points | None) -> None:
+        """Begin a search if one is needed. `onward` is the shortest path beyond the obstacles; None without any."""
+        lattice, now = self._lattice, self._lattice.site.now
+        self.reviewed = now
+        if onward is None:
+            self.path, self._nodes, self._search, self.failed = NOTHING.points, [], None, False
+            self._target = complex(math.inf)
+            return
+        if self._search is not None:
+            return
+        target = complex(onward[0])
+        is_due = now >= self._due and (self.failed or lattice.version != self._version)
+        has_moved = abs(target - self._target) > (_STRAYED if len(onward) == 1 else 10.0 * _STRAYED)
+        if is_due or has_moved or self._is_spoilt():
+            if self.failed:
+                self._since = now
+            starts, ends = lattice.attach(self.start), lattice.attach(target)
+            costs = dict(zip(starts, (2.0 * np.abs(lattice.positions(starts) - self.start)).tolist(), strict=True))
+            end = ends[int(np.abs(lattice.positions(ends) - target).argmin())] if ends else 0
+            self._search = LatticeSearch(
+                lattice.weights, lattice.weight, costs if ends else {}, end, set(self._nodes), self._since
+            )
+            self._began, self._version, self._target, self.rest = now, lattice.version, target, onward[:-1]
+
+    def work(self, budget: int) -> int:
+        """Continue the search for at most `budget` expansions, and return how many are left."""
+        search = self._search
+        if search is None:
+            return budget
+        budget = search.run(budget)
+        if search.path is not None:
+            now, self._search, self._nodes = self._lattice.site.now, None, search.path
+            self.path, self.failed = self._lattice.positions(self._nodes), not self._nodes
+            self._due = now + max(_AGAIN, 2.0 * (now - self._began))
+            self._room = self._clearances()
+            self.move(self.start)
+        return budget
+
+    def move(self, start: complex) -> None:
+        """Move the start, and drop the nodes behind it."""
+        self.start = start
+        if len(self.path) and (passed := int(np.abs(self.path[:_WATCHED] - start).argmin())):
+            self.path, self._nodes, self._room = self.path[passed:], self._nodes[passed:], self._room[passed:]
+
+    def ahead(self) -> complex | None:
+        """Return the farthest node that a line reaches as far from each obstacle as the path does; None at its end."""
+        if len(self.path) < 2:
+            return None
+        places = np.append(self.start, self.path[1 : _AHEAD + 1])
+        points = self._lattice.near(places)
+        room = np.minimum.accumulate(np.minimum(np.abs(places[:, None] - points), self._lattice.reach))[1:]
+        cuts = (distances(places[:1], places[1:], points) < room - _CUT).any(axis=1)
+        cuts[:2] = False  # a nearer aim would make the direction jitter
+        if not cuts.any() and len(self.path) <= _AHEAD and abs(self.path[-1] - self._target) < 1.5 * STEP:
+            return None if not len(self.rest) else complex(self.path[-1])
+        return complex(places[int(cuts.argmax()) if cuts.any() else -1])
+
+    def _clearances(self) -> Array:
+        nodes = self.path[:_WATCHED]
+        if not len(nodes):
+            return NOTHING.trusted
+        return np.asarray(np.abs(nodes[:, None] - self._lattice.near(nodes)).min(axis=1, initial=self._lattice.reach))
+
+    def _is_spoilt(self) -> bool:
+        """Return whether the robot has left the path, or an obstacle has appeared beside it."""
+        if not len(self.path):
+            return False
+        if len(self.path) > 1 and abs(self.path[0] - self.start) > _STRAYED:
+            return True
+        if self._lattice.version == self._version:
+            return False
+        room, known = self._clearances(), len(self._room)
+        self._room = np.append(self._room, np.maximum(room[known:], self._lattice.site.clearance))
+        return bool((room < self._room - _NARROWED).any())

@@ -1,0 +1,166 @@
+"""A square lattice for path search among sensed obstacles, computed tile by tile where a search needs it.
+
+Obstacles are points. Each node is moved up to half a step away from the nearest one, and at most to the middle between
+that and the nearest one on the opposite side. A node is closed if these two are less than twice the clearance apart.
+The lattice therefore finds a gap to within the accuracy of the returns, however it falls.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.mapping.site_map import Obstacles, SiteMap
+from swarm_consensus.motion.mapping.static_layer import StaticLayer
+from swarm_consensus.motion.mapping.tiles import SIDE, Key, Points
+from swarm_consensus.motion.planning.lattice_search import ROW, STEP
+
+BERTH: Final = 0.5  # m beyond the clearance, within which an obstacle makes a path more expensive
+NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))
+_SLOWER: Final = 3.0  # extra cost at the clearance, where a rover has a quarter of its speed
+_NODES: Final = round(SIDE / STEP)  # along the side of a tile
+_LEAST: Final = 0.75 * STEP  # m from a node to an obstacle, so that no diagonal move crosses a wall
+_CACHED: Final = 400  # tiles
+_OFFSETS: Final = STEP * (np.arange(_NODES, dtype=np.float32) + 0.5)
+_NUMBERS: Final = (ROW * np.arange(_NODES)[:, None] + np.arange(_NODES)).ravel()
+
+
+class Lattice:
+    """The lattice among the obstacles of `site` and the walls of `static`. Node (i, j) has the number i * ROW + j.
+
+    Attributes
+    ----------
+    weights
+        By node: the cost per metre, at least 1. A closed node has minus the time, s, until which it is trusted to be.
+    version
+        Rises when obstacles change.
+    """
+
+    def __init__(self, site: SiteMap, static: StaticLayer) -> None:
+        self.site, self._static = site, static
+        self.reach = site.clearance + BERTH  # m
+        self.weights: dict[int, float] = {}
+        self.version = 0
+        self.extra = NOTHING  # obstacles that are not in the map
+        self._tiles: dict[Key, tuple[list[int], Points]] = {}  # the nodes and their positions
+
+    def set_extra(self, extra: Obstacles) -> None:
+        self.extra = extra
+        self.version += 1
+        self.weights.clear()
+        self._tiles.clear()
+
+    def invalidate(self, keys: Iterable[Key]) -> None:
+        """Note that the obstacles of these tiles have changed."""
+        for key in keys:
+            self.version += 1
+            corner = SIDE * complex(*key)
+            for near in _tiles_within(corner, corner + SIDE * (1.0 + 1.0j), self.reach):
+                self._drop(near)
+
+    def obstacles(self, low: complex, high: complex, reach: float) -> Obstacles:
+        """Return all obstacles, with the known walls, within `reach` of the box between two corners, m."""
+        keys = _tiles_within(low, high, reach)
+        sensed = [self.extra, *[found for key in keys if (found := self.site.obstacles.get(key)) is not None]]
+        points = np.concatenate([found.points for found in sensed] + [self._static.outline(key) for key in keys])
+        trusted = np.concatenate([found.trusted for found in sensed])
+        offset, half = points - 0.5 * (low + high), 0.5 * (high - low)
+        near = np.flatnonzero((np.abs(offset.real) < half.real + reach) & (np.abs(offset.imag) < half.imag + reach))
+        return Obstacles(points[near], np.append(trusted, math.inf).take(near, mode="clip"))
+
+    def near(self, places: Points) -> Points:
+        """Return the obstacles that matter within the box around some places."""
+        x, y = places.real, places.imag
+        return self.obstacles(complex(x.min(), y.min()), complex(x.max(), y.max()), self.reach).points
+
+    def positions(self, nodes: Sequence[int]) -> Points:
+        found = []
+        for node in nodes:
+            i, j = _indices(node)
+            key = (i // _NODES, j // _NODES)
+            found.append((self._tiles.get(key) or self._build(key))[1][i % _NODES, j % _NODES])
+        return np.array(found)
+
+    def weight(self, node: int) -> float:
+        """Return the weight of a node, and compute its tile if necessary."""
+        if node not in self.weights:
+            i, j = _indices(node)
+            self._build((i // _NODES, j // _NODES))
+        return self.weights[node]
+
+    def attach(self, place: complex) -> list[int]:
+        """Return the open nodes that are one free move from a place; or else the nearest open one; or none."""
+        centre = math.floor(place.real / STEP) * ROW + math.floor(place.imag / STEP)
+        for rings in (1, math.ceil(2.0 * self.reach / STEP)):
+            span = range(-rings, rings + 1)
+            nodes = [node for i in span for j in span if self.weight(node := centre + i * ROW + j) > 0.0]
+            if nodes:
+                ends, points = self.positions(nodes), self.near(np.array([place]))
+                least = np.abs(points - place).min(initial=self.site.clearance) - 0.005
+                free = distances(np.array([place]), ends, points).min(axis=1, initial=math.inf) >= least
+                if rings == 1 and free.any():
+                    return [nodes[k] for k in np.flatnonzero(free).tolist()]
+                if rings > 1:
+                    return [nodes[int((np.abs(ends - place) + STEP * 2.0 * ~free).argmin())]]
+        return []
+
+    def _drop(self, key: Key) -> None:
+        for node in self._tiles.pop(key, ((),))[0]:
+            del self.weights[node]
+
+    def _build(self, key: Key) -> tuple[list[int], Points]:
+        if len(self._tiles) >= _CACHED:
+            self._drop(next(iter(self._tiles)))
+        corner = SIDE * complex(*key)
+        points, trusted = self.obstacles(corner, corner + SIDE * (1.0 + 1.0j), self.reach)
+        shift, weights = np.zeros((_NODES, _NODES), complex), np.ones((_NODES, _NODES))
+        if len(points):
+            order = np.argsort(-trusted, kind="stable")
+            shift, weights = self._weigh(points[order] - corner, trusted[order])
+        nodes = (_NUMBERS + _NODES * (key[0] * ROW + key[1])).tolist()
+        self.weights.update(zip(nodes, weights.ravel().tolist(), strict=True))
+        tile = self._tiles[key] = nodes, corner + shift + (_OFFSETS[:, None] + 1j * _OFFSETS)
+        return tile
+
+    def _weigh(self, points: Points, trusted: Array) -> tuple[Points, Array]:
+        """Return the shifts and weights of a tile's nodes. `points` are relative to its corner, most trusted first."""
+        clearance, centres = self.site.clearance, _OFFSETS[:, None] + 1j * _OFFSETS
+        east = (points.real.astype(np.float32) - _OFFSETS[:, None])[:, None]
+        north = points.imag.astype(np.float32) - _OFFSETS[:, None]
+        distance = np.sqrt(east * east + north * north)  # by node and point
+        first = distance.argmin(axis=2)
+        one = points[first] - centres
+        near = np.maximum(np.abs(one), 1e-9)
+        towards = (one / near).astype(np.complex64)[..., None]
+        opposite = east * towards.real + north * towards.imag < -0.5 * distance
+        second = np.where(opposite, distance, np.inf).argmin(axis=2)
+        other = np.where(opposite.any(axis=2), points[second] - centres, -1e3 * one / near)
+        shift = np.minimum(0.5 * (np.abs(other) - near), 0.5 * STEP) * (near < self.reach)
+        weights = 1.0 + _SLOWER * np.clip((self.reach - near - shift) / BERTH, 0.0, 1.0) ** 2
+        gap = np.maximum(np.abs(other - one), 1e-9)
+        until = np.where(gap < 2.0 * clearance, np.minimum(trusted[first], trusted[second]), 0.0)
+        least = max(clearance - 0.5 * STEP, _LEAST)
+        until = np.maximum(until, np.where(near < least, trusted[(distance < least).argmax(axis=2)], 0.0))
+        return shift * (other - one) / gap, np.where(until > 0.0, -until, weights)
+
+
+def distances(starts: Points, ends: Points, points: Points) -> Array:
+    """Return the distance from each segment to each point, (segments, points) m."""
+    along, offset = (ends - starts)[:, None], points - starts[:, None]
+    share = (offset * along.conj()).real / np.maximum((along * along.conj()).real, 1e-12)
+    return np.asarray(np.abs(offset - np.minimum(np.maximum(share, 0.0), 1.0) * along))
+
+
+def _indices(node: int) -> tuple[int, int]:
+    i = (node + ROW // 2) // ROW
+    return i, node - i * ROW
+
+
+def _tiles_within(low: complex, high: complex, reach: float) -> list[Key]:
+    columns = range(math.floor((low.real - reach) / SIDE), math.floor((high.real + reach) / SIDE) + 1)
+    rows = range(math.floor((low.imag - reach) / SIDE), math.floor((high.imag + reach) / SIDE) + 1)
+    return [(column, row) for column in columns for row in rows]

@@ -1,0 +1,91 @@
+"""A* on the lattice, in slices, so that no tick takes long however far the search goes."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from heapq import heappop, heappush
+from typing import Final
+
+STEP: Final = 0.2  # m between nodes
+ROW: Final = 2**26  # node (i, j) has the number i * ROW + j
+TILE_COST: Final = 60  # expansions that take as long as computing the weights of a tile
+_MOST: Final = 60_000  # expansions, or 2,400 m2, after which there is taken to be no path
+_KEPT: Final = 0.85  # share of its cost that the previous path has, so that a robot does not dither between two
+_TOLL: Final = 20.0  # m of detour that are worth a look at an obstacle that may have gone
+_DOUBTED: Final = 4.0  # cost per metre through such an obstacle
+_GREED: Final = 1.01  # weight of the heuristic, which breaks ties in open space
+_DIAGONAL: Final = math.sqrt(2.0) - 1.0
+_MOVES: Final = [(i, j, STEP * math.hypot(i, j)) for i in (-1, 0, 1) for j in (-1, 0, 1) if i or j]
+
+
+class LatticeSearch:
+    """The search for the cheapest path from one of the nodes `starts`, with their costs, to the node `goal`.
+
+    Parameters
+    ----------
+    weights, weigh
+        `Lattice.weights`, and the function that fills in a missing one.
+    previous
+        The nodes of the path that the robot follows.
+    since
+        A closed node that is trusted only until before this time, s, can be passed for a toll.
+    """
+
+    def __init__(
+        self,
+        weights: dict[int, float],
+        weigh: Callable[[int], float],
+        starts: dict[int, float],
+        goal: int,
+        previous: set[int],
+        since: float,
+    ) -> None:
+        self._weights, self._weigh, self._goal, self._previous, self._since = weights, weigh, goal, previous, since
+        self._costs = dict(starts)
+        self._before: dict[int, int] = {}
+        self._closed: set[int] = set()
+        self._open: list[tuple[float, int]] = sorted([(cost, node) for node, cost in starts.items()])
+        self.path: list[int] | None = None  # the result, once there is one; empty if there is no path
+
+    def run(self, budget: int) -> int:
+        """Continue for at most `budget` expansions, and return how many are left."""
+        while budget > 0 and self.path is None:
+            if not self._open or len(self._closed) >= _MOST:
+                self.path = []
+                break
+            node = heappop(self._open)[1]
+            if node == self._goal:
+                path = [node]
+                while path[-1] in self._before:
+                    path.append(self._before[path[-1]])
+                self.path = path[::-1]
+            elif node not in self._closed:
+                budget -= self._expand(node)
+        return budget
+
+    def _expand(self, node: int) -> int:
+        weights, costs, closed, spent = self._weights, self._costs, self._closed, 1
+        closed.add(node)
+        cost, toll = costs[node], _TOLL if weights.get(node, 1.0) > 0.0 else 0.0
+        east = (node - self._goal + ROW // 2) // ROW
+        north = node - self._goal - east * ROW
+        for i, j, length in _MOVES:
+            other = node + i * ROW + j
+            if other in closed:
+                continue
+            weight = weights.get(other, 0.0)
+            if weight == 0.0:
+                weight, spent = self._weigh(other), spent + TILE_COST
+            if weight > 0.0:
+                through = cost + length * weight * (_KEPT if other in self._previous else 1.0)
+            elif -weight < self._since:
+                through = cost + toll * (_KEPT if other in self._previous else 1.0) + length * _DOUBTED
+            else:
+                continue
+            if through < costs.get(other, math.inf):
+                costs[other], self._before[other] = through, node
+                x, y = abs(east + i), abs(north + j)
+                left = x + _DIAGONAL * y if x > y else y + _DIAGONAL * x
+                heappush(self._open, (through + _GREED * STEP * left, other))
+        return spent
