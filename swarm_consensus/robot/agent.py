@@ -368,7 +368,7 @@ class Agent:
     def _wake(self, tick: int, pose: VehiclePose | None) -> Neighbours:
         """Initialise what depends on when and where the robot was switched on, and check the start pose."""
         if self.neighbours is None:
-            self.neighbours = Neighbours(self.config, boot=tick)
+            self.neighbours = Neighbours(self.config, boot=tick, site=self._planner.map)
             self._sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
         if not self._started and pose is not None:
             fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)

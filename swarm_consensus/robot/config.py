@@ -29,6 +29,16 @@ class Peer:
     height: float = 0.0  # m, of its centre when it rests on the ground
     localisation: tuple[float, float] = (0.0, 0.0)  # m, bound on its position error: horizontal, vertical
     sees: bool = False  # it has a scanner
+    creep_reach: float = 0.0  # m, tracking error bound at creeping speed, or less
+
+
+def sight_room(roster: tuple[Peer, ...], peer: Peer) -> float:
+    """Return the true distance that a rover's setpoint keeps from walls if it `senses_walls`, m.
+
+    It exceeds the margin of every line of sight, so that a wall touches no link at an end.
+    """
+    widest = max([each.reach + each.localisation[0] for each in roster])
+    return max(peer.radius + peer.creep_reach + 0.02, widest + 0.04)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +93,12 @@ class AgentConfig:
     @property
     def names(self) -> tuple[str, ...]:
         return tuple([peer.name for peer in self.roster])
+
+    @property
+    def senses_walls(self) -> bool:
+        """Whether links keep line of sight past unmapped walls, for which all robots must be rovers with scanners."""
+        has_links = len(self.roster) > 1 and self.redundancy > 0
+        return self.walls_block and has_links and all(peer.sees and not peer.flies for peer in self.roster)
 
     @property
     def readings(self) -> int:

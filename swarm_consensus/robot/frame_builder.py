@@ -128,6 +128,8 @@ def build(
     frame.add(own)
     for messages in parts.say(_ALWAYS, frame.left):
         frame.add(messages)
+    if neighbours.sensed is not None:
+        frame.offer(neighbours.sensed.note(neighbours.links.held, neighbours.heard))
     turns = [behaviour, *parts.say(_TURNS, frame.left)]
     for messages in turns if odd else reversed(turns):
         frame.offer(messages)

@@ -52,11 +52,14 @@ class LinkMaintenance:
         if suspended:
             self.drop_all()
 
-    def end_epoch(self, tick: int, setpoint: Array, distances: Array, excluded: set[int]) -> None:
-        """Drop and form links. `distances` are upper bounds, (n,) m; no link is kept to an `excluded` robot."""
+    def end_epoch(self, tick: int, setpoint: Array, distances: Array, excluded: set[int], tight: set[int]) -> None:
+        """Drop and form links. `distances` are upper bounds, (n,) m; no link forms to an `excluded` robot.
+
+        Links to the `tight` robots are advertised as obstructed.
+        """
         if self._suspended:
             excluded = {*excluded, *range(len(self._names))}
-        if self.topology.turn(tick, setpoint, distances, excluded):
+        if self.topology.turn(tick, setpoint, distances, excluded, tight):
             before = self.held
             self._refresh()
             self._parting.update({robot: tick for robot in before if robot not in self.held})
@@ -90,4 +93,4 @@ class LinkMaintenance:
         for robot in self.held:
             self.holds[robot] = True
         self.names = tuple([self._names[robot] for robot in self.held])
-        self.bitmap = pack_ids(self.held)
+        self.bitmap = pack_ids((*self.held, *self.topology.marks))

@@ -86,9 +86,20 @@ class LinkState:
         and are staggered so that not all robots compute in one tick.
     anchored
         Whether advertisements carry the robot's position at the start of the epoch.
+    marked
+        Whether they have a second bit for each robot, which marks an obstructed link.
     """
 
-    def __init__(self, own: int, count: int, epoch: int, lost_after: int, every: int, anchored: bool = False) -> None:
+    def __init__(
+        self,
+        own: int,
+        count: int,
+        epoch: int,
+        lost_after: int,
+        every: int,
+        anchored: bool = False,
+        marked: bool = False,
+    ) -> None:
         self.lambda2: float | None = 0.0 if count == 1 else None  # None: unknown
         self._own = own
         self._count: i64 = count
@@ -97,7 +108,7 @@ class LinkState:
         self._every = epoch * math.ceil(every / epoch)
         self._phase = epoch - 1 - own % max(epoch // 4, 1)  # by then the epoch's advertisements have spread
         self._due = 0  # tick of the next estimate
-        self._width = (count + 7) // 8  # bytes of a bitmap
+        self._width = ((2 * count if marked else count) + 7) // 8  # bytes of a bitmap
         self._anchored = anchored
         room, each = (ANCHORED, _FRAMING + _ANCHOR) if anchored else (ROOM, _FRAMING)
         self._most = max(min(PER_FRAME, room // (self._width + each)), 1)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 from librt.vecs import vec
@@ -21,6 +21,7 @@ from swarm_consensus.motion.potential import Repulsion
 from swarm_consensus.motion.safety.cylinder import Gap
 from swarm_consensus.motion.topology.link_obstruction import escape_velocity, sight_margin
 from swarm_consensus.network.decoded_frame import DecodedFrame, LinkAdvertisement, RelayedState
+from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.robot.known_places import FOR_EVER, NEVER, KnownPlaces, View
@@ -34,6 +35,7 @@ from swarm_consensus.robot.vehicle import LIFT
 if TYPE_CHECKING:
     from swarm_consensus.motion.safety.obstacles import Prism
     from swarm_consensus.motion.safety.sight import Sight
+    from swarm_consensus.robot.link_sight import SensedSight
 
 FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
 _NOISE: Final = 0.05  # m
@@ -41,9 +43,9 @@ _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed,
 
 
 class Neighbours:
-    """`boot` is the tick at which the robot was switched on."""
+    """`boot` is the tick at which the robot was switched on, and `site` its map if it has one."""
 
-    def __init__(self, config: AgentConfig, boot: int) -> None:
+    def __init__(self, config: AgentConfig, boot: int, site: Any = None) -> None:
         count = len(config.roster)
         self._config = config
         self._own: int = config.index
@@ -73,11 +75,15 @@ class Neighbours:
         self._widest_kept = -1.0  # m, cache for `widest`; -1: invalid
         self._measure()
         self.walls = _sight(config.blocking) if config.blocking else None
+        self.sensed = _sensed(config, self.places, site) if config.senses_walls else None
+        self._marks = self.sensed is not None and 2 * count <= ROBOTS  # a bitmap has room for obstructed links
         # the largest margin of all pairs, so that all robots use the same one
         self._widest = float(self.sight.max()) + _PEEK
         self.links = LinkMaintenance(config, self.range, self._widest)
-        walled = bool(config.obstacles)  # links can catch on walls, whether or not these block the radio
-        self.link_state = LinkState(config.index, count, config.max_age, config.lost_after, config.rate, walled)
+        walled = bool(config.obstacles) or any(peer.sees for peer in config.roster)  # links can catch on any wall
+        self.link_state = LinkState(
+            config.index, count, config.max_age, config.lost_after, config.rate, walled, self._marks
+        )
         # robots that never sent a frame, with their start positions, m
         self.absent: dict[int, tuple[float, float, float]] = {}
         self.lost: tuple[int, ...] = ()  # presumed failed, or absent
@@ -111,6 +117,17 @@ class Neighbours:
                 if seen.trails:
                     self._follow(seen)
                 self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
+        if self.sensed is not None:
+            self._hear_corridor(self.sensed, frame)
+
+    def _hear_corridor(self, sensed: SensedSight, frame: DecodedFrame) -> None:
+        """Read the free space that a robot has seen, or discard all of it if the robot doubts its position."""
+        robot = int(frame.sender)
+        report = self.bounds.reports.get(robot)
+        if robot in self.adrift or (report is not None and (report.horizontal > 0.0 or report.misplaced)):
+            sensed.forget(robot)
+        else:
+            sensed.hear(frame)
 
     def _follow(self, seen: RelayedState) -> None:
         """Read the tail of a vehicle with inertia."""
@@ -270,13 +287,16 @@ class Neighbours:
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
+        if self.sensed is not None:
+            self.sensed.tick = tick
         if self.links.topology.is_due(tick):
             setpoint, distances = np.array(reference), np.array(self.places.far) + np.array(self.places.rho)
-            self.links.end_epoch(tick, setpoint, distances, {*self.lost, *self._hidden(setpoint), *self.adrift})
+            tight = self._tight(distances)
+            excluded = {*self.lost, *self._hidden(setpoint), *self.adrift, *tight}
+            self.links.end_epoch(tick, setpoint, distances, excluded, tight if self._marks else set())
         self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
-        self.aside = (
-            None if self.links.held or self.walls is None else self._off_walls(self.walls, np.array(reference), tick)
-        )
+        is_walled = self.walls is not None or self.sensed is not None
+        self.aside = self._into_sight(np.array(reference), tick) if is_walled and not self.links.held else None
         return self.view
 
     def _place_absent_drones(self, altitude: float) -> None:
@@ -295,18 +315,36 @@ class Neighbours:
         seen = self.walls.surely(reference, places, self.view.rho, self.sight + _PEEK, tails)
         return tuple(np.flatnonzero(~seen).tolist())
 
-    def _off_walls(self, walls: Sight, reference: Array, tick: int) -> Array | None:
-        """Return the direction in which a robot without links leaves the walls beside it, (2,), or None to stay.
+    def _tight(self, distances: Array) -> set[int]:
+        """Return the robots in range whose link would not certainly clear all unmapped walls, with some to spare."""
+        sensed = self.sensed
+        if sensed is None:
+            return set()
+        near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.reach[robot]]
+        return {robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))}
 
-        Near a wall every line of sight lacks clearance, so neither end would form a link. The robot moves only while it
-        has fresh states of a majority: robots that mark it as lost later assume that it stopped that soon.
+    def _into_sight(self, reference: Array, tick: int) -> Array | None:
+        """Return the direction in which a robot without links can gain one, (2,), or None to stay.
+
+        Near a wall every line of sight lacks clearance, so neither end would form a link. The robot leaves known walls.
+        Among unmapped ones it approaches the nearest robot that it receives directly, to which the way is in sight.
+
+        It moves only while it has fresh states of a majority: robots that mark it as lost later assume that it stopped
+        that soon.
         """
         heard = 0  # including this robot
         for last in self.places.ticks:
             heard += last >= tick - self._max_age
         if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
             return None
-        return escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
+        walls = self.walls
+        away = None if walls is None else escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
+        direct = [robot for robot in self._known if self._frames[robot].tick > max(tick - self._max_age, 0)]
+        if away is not None or self.sensed is None or not direct:
+            return away
+        distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
+        towards: Array = (self.positions([nearest])[0] - reference)[:2] / max(distance, _NOISE)
+        return towards
 
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.
@@ -496,3 +534,9 @@ def _sight(walls: Sequence[Prism]) -> Sight:
     from swarm_consensus.motion.safety.sight import Sight  # noqa: PLC0415 - most walls let the radio pass
 
     return Sight(walls)
+
+
+def _sensed(config: AgentConfig, places: KnownPlaces, site: Any) -> SensedSight:
+    from swarm_consensus.robot.link_sight import SensedSight  # noqa: PLC0415 - most robots have no scanner
+
+    return SensedSight(config, places, site.own.ever_free)

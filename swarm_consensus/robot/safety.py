@@ -21,7 +21,7 @@ from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.safety.trail import off_by
 from swarm_consensus.motion.safety.walls import WallPiece
 from swarm_consensus.motion.sensing.outline import Outline
-from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.config import AgentConfig, sight_room
 from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.known_places import FOR_EVER
 from swarm_consensus.robot.neighbours import Neighbours
@@ -86,6 +86,8 @@ def wall_clearance(config: AgentConfig) -> float:
     if not vehicle.on_axle:
         return full
     creeping: float = me.radius + vehicle.creep_reach + vehicle.uncertainty + CLEARANCE
+    if config.senses_walls:
+        return max(creeping, sight_room(config.roster, me) + vehicle.uncertainty)
     if not config.blocking:
         return creeping
     # the ends of a link must stay farther from walls than its line of sight
@@ -176,6 +178,9 @@ class Safety:
         keep_others(into, neighbours, self._horizon, step, self._gain, self._near, self._link)
         if neighbours.walls is not None and neighbours.links.held:
             self._keep_in_sight(into, neighbours, neighbours.walls)
+        if neighbours.sensed is not None:
+            for robot in neighbours.links.held:
+                neighbours.sensed.keep(into, robot, float(neighbours.sight[robot]), self._seen[robot])
         if self._dims == 3:
             self._keep_band(into, own.z)
         for disc in closed:

@@ -101,6 +101,7 @@ def _peer(robot: PlacedRobot) -> Peer:
         height=vehicle.height,
         localisation=vehicle.localisation if vehicle.dims == 3 else (vehicle.localisation[0], 0.0),
         sees=bool(vehicle.scanners),
+        creep_reach=vehicle.creep_reach,
     )
 
 

@@ -11,16 +11,19 @@ received directly or relayed, show that
 - ij is the largest link of this cycle. Links near a radio-blocking wall rank above all others, then links rank by the
   distance between their anchors, then by robot index.
 
+Robots disagree about walls that only their scanners show. A link is therefore near such a wall if either end *marks* it
+in its advertisement: robot j of n by the index n + j.
+
 A long link is pruned if one witness forms a triangle with it. A link that is near its maximum length or near a wall is
 pruned with a cycle of any length; otherwise a ring of robots would stay tied across its middle or around a wall.
 
 *Connectivity.* Let H be the graph of the links that both ends maintain in an epoch. The order of the links is strict
-and the same for all robots, since it depends only on anchors and the map. A pruned link is the largest of a cycle in H,
-so it is not in the minimum spanning tree of H, whichever other links are pruned at the same time (the cycle property;
-R. E. Tarjan, "Data structures and network algorithms", 1983, section 6.1). The next epoch's graph thus contains that
-tree. No bound on delay or loss is needed, since a link is kept when an advertisement is missing. If two witnesses or
-two disjoint paths are required, the argument also holds with any one robot removed, so a biconnected network stays
-biconnected.
+and the same for all robots, since it depends only on advertisements and the world file. A pruned link is the largest of
+a cycle in H, so it is not in the minimum spanning tree of H, whichever other links are pruned at the same time (the
+cycle property; R. E. Tarjan, "Data structures and network algorithms", 1983, section 6.1). The next epoch's graph thus
+contains that tree. No bound on delay or loss is needed, since a link is kept when an advertisement is missing. If two
+witnesses or two disjoint paths are required, the argument also holds with any one robot removed, so a biconnected
+network stays biconnected.
 """
 
 from __future__ import annotations
@@ -68,6 +71,7 @@ class TopologyControl:
     ) -> None:
         count = len(reach)
         self.anchor: Anchor = (0, 0, 0)
+        self.marks: tuple[int, ...] = ()  # constant during an epoch, even if a link is dropped
         self._own = own
         self._reach: list[float] = reach.tolist()
         self._length = epoch
@@ -103,11 +107,14 @@ class TopologyControl:
         """Return whether an epoch has ended since the last `turn`."""
         return tick // self._length != self._epoch
 
-    def turn(self, tick: int, reference: Array, surely: Array, barred: Collection[int]) -> bool:
+    def turn(
+        self, tick: int, reference: Array, surely: Array, barred: Collection[int], tight: Collection[int] = ()
+    ) -> bool:
         """Update the links if an epoch has ended, and return whether they may have changed.
 
         `reference` is the setpoint, (3,) m, and `surely` an upper bound on the distance to each robot, (n,) m. No link
-        forms to the robots in `barred`: lost ones, and those that may be out of sight.
+        forms to the robots in `barred`: lost ones, and those that may be out of sight. Links to those in `tight` are
+        marked for the next epoch.
         """
         if not self.is_due(tick):
             return False
@@ -116,6 +123,7 @@ class TopologyControl:
         if self._epoch >= 0:
             self._add_links(surely, {*barred, *self._prune()}, epoch)
         self._epoch = epoch
+        self.marks = tuple([len(self._reach) + robot for robot in self._since if robot in tight])
         x, y, z = (1000.0 * reference).round().astype(int).tolist()
         self.anchor = (x, y, z)
         return True
@@ -123,7 +131,8 @@ class TopologyControl:
     def _prune(self) -> list[int]:
         """Prune redundant and unanswered links, and return their robots."""
         own, needed = self._own, self._witnesses
-        self._label[own], self._anchors[own], self._claims[own] = self._epoch, self.anchor, frozenset(self._since)
+        self._label[own], self._anchors[own] = self._epoch, self.anchor
+        self._claims[own] = frozenset((*self._since, *self.marks))
         spare = [
             robot
             for robot in self._since
@@ -220,5 +229,8 @@ class TopologyControl:
             other: tuple[int, int, int] = self._anchors[second]
             x, y, z = one[0] - other[0], one[1] - other[1], one[2] - other[2]
             length2 = x * x + y * y + z * z
-            size = self._sizes[pair] = self._walled and self._walls.near(one, other), length2, pair[0], pair[1]
+            count = len(self._reach)
+            marked = count + second in self._claims[first] or count + first in self._claims[second]
+            obstructed = marked or (self._walled and self._walls.near(one, other))
+            size = self._sizes[pair] = obstructed, length2, pair[0], pair[1]
         return size
