@@ -6,16 +6,13 @@ import math
 from collections.abc import Sequence
 from typing import Final
 
-from librt.vecs import vec
-from mypy_extensions import i64
-
 from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.sensing.memory import ScanMemory
 from swarm_consensus.motion.sensing.outline import Outline
 from swarm_consensus.motion.sensing.scan import Scan, ScanError, cleaned
-from swarm_consensus.motion.sensing.sectors import COUNT, Sectors
+from swarm_consensus.motion.sensing.sectors import Sectors
 from swarm_consensus.motion.sensing.view import ScanView
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.gaze import Gaze
@@ -55,7 +52,7 @@ class Perception:
         self._stopping: float = vehicle.stopping(speed)
         self._lookout = lookout + self._stopping + speed * self._age
         self._memory = ScanMemory(self._models, vehicle.radius + vehicle.reach if vehicle.dims == 3 else math.inf)
-        self._sectors, self._unseen = Sectors(), vec[bool]([False] * COUNT)
+        self._sectors = Sectors()
         self._views: dict[int, ScanView] = {}  # the newest of each scanner
         self._times = [-math.inf] * count  # s, of each scanner's newest usable scan
         self._errors = [""] * count  # why its last scan was unusable
@@ -154,8 +151,7 @@ class Perception:
         for view in self._views.values():
             for first, last in view.gaps:
                 sectors.close(first, last)
-        for sector in range(i64(COUNT)):
-            self._unseen[sector] = sectors.is_open(sector)
+        sectors.mark_unseen()
         self._memory.apply(sectors)
-        self.outline.trace(sectors, self._unseen)
+        self.outline.trace(sectors)
         self._is_traced = True

@@ -51,13 +51,13 @@ class Outline:
         self._distances: vec[float] = vec[float]([0.0] * COUNT)  # m, to the segment
         self._ahead: vec[float] = vec[float]([0.0] * COUNT)  # m, to the setpoint along the normal
 
-    def trace(self, sectors: Sectors, unseen: vec[bool]) -> None:
-        """Put a corner on each ray. `unseen` tells for each sector whether it is outside the field of view."""
-        room, free = sectors.room, sectors.free
+    def trace(self, sectors: Sectors) -> None:
+        """Put a corner on each ray."""
+        room, free, unseen = sectors.room, sectors.free, sectors.unseen
         count: i64 = 0
         before: i64 = COUNT - 1
         for ray in range(i64(COUNT)):
-            after = ray + 1 if ray + 1 < COUNT else 0
+            after = ray + 1 - COUNT  # counted from the end
             reach, is_unseen = min(free[before], free[ray]), unseen[before] or unseen[ray] or unseen[before - 1]
             is_far = reach >= sectors.horizon and min(free[before - 1], free[after]) >= sectors.horizon
             # An edge must lie wholly in what was seen, or wholly in the robot's own clearance.

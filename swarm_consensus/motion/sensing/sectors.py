@@ -53,6 +53,10 @@ class Sectors:
         The length of each ray within the robot's own clearance, m.
     free
         The free range of each sector, m.
+    unseen
+        Whether each sector ends outside the scanners' field of view.
+    is_complete
+        Whether no further view could extend any sector.
     """
 
     def __init__(self) -> None:
@@ -63,6 +67,9 @@ class Sectors:
         self.room: vec[float] = vec[float]([0.0] * COUNT)
         self.free: vec[float] = vec[float]([0.0] * COUNT)
         self._limit: vec[float] = vec[float]([0.0] * COUNT)  # m; a newer view has ruled out anything beyond
+        self._is_open: vec[bool] = vec[bool]([False] * COUNT)  # the sector ends before that limit
+        self.unseen: vec[bool] = vec[bool]([False] * COUNT)
+        self.is_complete = False
         self._stop: vec[float] = vec[float]([0.0] * COUNT)  # m, first edge of the view in progress
         self._seen: vec[float] = vec[float]([0.0] * COUNT)  # m, first obstacle in that view
         self._inside: vec[bool] = vec[bool]([False] * COUNT)  # that view contains the sector's end
@@ -71,57 +78,59 @@ class Sectors:
         """Start from the space within `clearance` of a segment, centred on its `tail`, up to `horizon`; all in m."""
         self.x, self.y, self.horizon = tail[0], tail[1], horizon
         u, v = head[0] - tail[0], head[1] - tail[1]
-        length2, room = u * u + v * v, self.room
+        length, room = math.sqrt(u * u + v * v), self.room
         for ray in range(i64(COUNT)):
             along, across = self.east[ray] * u + self.north[ray] * v, abs(self.east[ray] * v - self.north[ray] * u)
             if along <= 0.0:
                 room[ray] = clearance
-            elif clearance * along < across * math.sqrt(length2):  # it leaves through a side
-                room[ray] = clearance * math.sqrt(length2) / across
+            elif clearance * along < across * length:  # it leaves through a side
+                room[ray] = clearance * length / across
             else:
                 room[ray] = along + math.sqrt(max(clearance * clearance - across * across, 0.0))
         for ray in range(i64(COUNT)):
-            self.free[ray] = _CHORD * min(room[ray], room[ray + 1 if ray + 1 < COUNT else 0])
-            self._limit[ray] = horizon
+            self.free[ray - 1], self._limit[ray] = _CHORD * min(room[ray - 1], room[ray]), horizon
+            self._stop[ray], self._seen[ray], self._inside[ray], self._is_open[ray] = horizon, horizon, False, True
+        self.is_complete = False
 
-    def is_open(self, sector: i64) -> bool:
-        """Return whether a sector ends where no view has looked, so that another view could extend it."""
-        return self.free[sector] < self._limit[sector]
-
-    @property
-    def is_complete(self) -> bool:
-        """Whether no further view could extend any sector."""
-        for sector in range(i64(COUNT)):  # noqa: SIM110 - compiles to a plain loop
-            if self.is_open(sector):
-                return False
-        return True
+    def mark_unseen(self) -> None:
+        """Set `unseen`. Call it after each scanner's newest view."""
+        for sector in range(i64(COUNT)):
+            self.unseen[sector] = self._is_open[sector]
 
     def extend(self, view: ScanView) -> None:
         """Extend the sectors through a view. What it has seen limits the views that follow."""
-        for sector in range(i64(COUNT)):
-            self._stop[sector], self._seen[sector], self._inside[sector] = self.horizon, self.horizon, False
-        xs, ys, kinds = view.xs, view.ys, view.kinds
-        count: i64 = len(xs)
-        x, y = xs[count - 1] - self.x, ys[count - 1] - self.y
-        sector, distance = sector_of(x, y), math.sqrt(x * x + y * y)
-        for corner in range(count):
+        xs, ys, kinds, is_open = view.xs, view.ys, view.kinds, self._is_open
+        x, y = xs[-1] - self.x, ys[-1] - self.y
+        sector = sector_of(x, y)
+        for corner in range(i64(len(xs))):
             u, v = xs[corner] - self.x, ys[corner] - self.y
-            last, reach, is_seen = sector_of(u, v), math.sqrt(u * u + v * v), kinds[corner] >= SEEN
-            if sector != last:
-                distance = self._cross(x, y, u, v, sector, last, distance, max(distance, reach), is_seen)
-            self._note(last, distance, reach, is_seen)
-            x, y, sector, distance = u, v, last, reach
+            last = sector_of(u, v)
+            if is_open[sector] or is_open[last] or not -1 <= last - sector <= 1:
+                distance, reach, is_seen = math.sqrt(x * x + y * y), math.sqrt(u * u + v * v), kinds[corner] >= SEEN
+                if sector != last:
+                    distance = self._cross(x, y, u, v, sector, last, distance, max(distance, reach), is_seen)
+                self._note(last, distance, reach, is_seen)
+            x, y, sector = u, v, last
+        self.is_complete = True
         for sector in range(i64(COUNT)):
-            if self._inside[sector]:
-                self.free[sector] = max(self.free[sector], min(self._stop[sector], self._limit[sector]))
-            self._limit[sector] = min(self._limit[sector], self._seen[sector])
+            if is_open[sector]:
+                self._settle(sector)
+
+    def _settle(self, sector: i64) -> None:
+        """Apply what the edges of one view have noted in a sector."""
+        free, limit = self.free[sector], self._limit[sector]
+        if self._inside[sector]:
+            free = self.free[sector] = max(free, min(self._stop[sector], limit))
+        limit = self._limit[sector] = min(limit, self._seen[sector])
+        self._stop[sector], self._inside[sector], self._is_open[sector] = self.horizon, False, free < limit
+        self.is_complete = self.is_complete and free >= limit
 
     def close(self, first: float, last: float) -> None:
         """Keep the views that follow from extending the sectors between two directions, rad."""
         sector, end = sector_of(math.cos(first), math.sin(first)), sector_of(math.cos(last), math.sin(last))
         count = (end - sector) % COUNT if last - first < math.tau - 0.05 else COUNT - 1
         for number in range(count + 1):
-            self._limit[(sector + number) % COUNT] = 0.0
+            self._is_open[(sector + number) % COUNT] = False
 
     def cut(self, x: float, y: float, error: float) -> None:
         """End the free space `error`, m, before a point."""

@@ -63,7 +63,7 @@ class ScanView:
             scan.velocity[0] * scan.time_increment,
             scan.velocity[1] * scan.time_increment,
         )
-        ranges = vec[float](scan.ranges.tolist())
+        ranges = vec[float](scan.ranges)
         valid = vec[i64]()
         for beam in range(i64(len(ranges))):
             if not math.isnan(ranges[beam]):
@@ -84,10 +84,11 @@ class ScanView:
         step = self._step
         covered = step if model.wide_beams else 0.0
         count: i64 = len(valid)
+        has_walls = len(explained) > 0
         free, kinds = vec[float]([0.0] * count), vec[i64]([BLIND] * count)
         for number in range(count):
             is_last = number + 1 == count
-            first, second = valid[number], valid[0 if is_last else number + 1]
+            first, second = valid[number], valid[number + 1 - count]
             angle, width, kind = float(second - first) * step, thinnest, i64(SEEN)
             if is_last:  # the scanner has moved between these two beams
                 angle, kind = angle + math.tau, BLIND
@@ -99,7 +100,7 @@ class ScanView:
                 kind = BLIND
             a, b, slit = ranges[first], ranges[second], max(angle - covered, 1e-9)
             nearest = min(a if a < b else b, most) - error
-            if explained and kind == SEEN and explained[first] and explained[second] and nearest * slit < width:
+            if has_walls and kind == SEEN and explained[first] and explained[second] and nearest * slit < width:
                 kind = WALL if abs(a - b) + nearest * angle < _PASSAGE else SEEN
             reach = max(min(nearest, width / slit), 0.0) * max(1.0 - slit, 0.0)
             free[number], kinds[number] = min(reach, radius), FAR if reach >= radius and kind != BLIND else kind
