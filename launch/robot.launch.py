@@ -25,6 +25,7 @@ from swarm_consensus.errors import InputError, SwarmError, nearest
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.vehicles.mavlink.transport import EXAMPLES
+from swarm_consensus.vehicles.scanners import scan_topic
 
 DRIVERS = {  # executable, and an example of `connection`
     "mavlink": ("mavlink_node", EXAMPLES),
@@ -33,12 +34,17 @@ DRIVERS = {  # executable, and an example of `connection`
 MAVLINK = {"system": "0", "configure": "false", "level": "true"}  # arguments of the MAVLink driver only
 CONFIG = Path(__file__).resolve().parents[1] / "config"
 TOPICS = {name: name for name in ("odom", "cmd_vel", "readings", "battery", "cmd_vel_in", "plan", "goal_pose")}
-TOPICS |= {name: name for name in ("scan", "scan_2", "scan_3", "scan_4")}
+TOPICS |= {name: name for name in map(scan_topic, range(8))}  # as many as a vehicle can have
 TOPICS |= {"tx": "/swarm/air", "rx": "/swarm/air"}
 TOPICS |= {"tf": "/tf"}  # also remaps `/tf_static`
 BASES = {  # topics relative to the robot's namespace; config/ has a parameter file for each base
     "ros2_control": {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"},
-    "clearpath": {"odom": "platform/odom/filtered", "battery": "platform/bms/state", "tf": "tf"},
+    "clearpath": {
+        "odom": "platform/odom/filtered",
+        "battery": "platform/bms/state",
+        "tf": "tf",
+        "scan": "sensors/lidar2d_0/scan",
+    },
     "turtlebot3": {"battery": "battery_state"},
     "turtlebot4": {"battery": "battery_state", "tf": "tf"},
     "gazebo": {},

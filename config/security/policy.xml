@@ -16,6 +16,7 @@
             <topic>cmd_vel</topic>
             <topic>status</topic>
             <topic>preflight</topic>
+            <topic>discovered_map</topic>
             <topic>markers</topic>
             <topic>neighbours</topic>
             <topic>/swarm/markers</topic>

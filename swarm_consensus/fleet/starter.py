@@ -14,7 +14,7 @@ SETUPS = ("~/ws/venv/bin/activate", "~/ws/install/setup.sh")  # the workspace th
 START, UNIT = "start", "swarm.service"
 OURS = ("robot", "scenario", "keys", "rejoin")  # launch arguments that the script sets itself
 _ROBOT = re.compile(r" robot:=(\w+) ")
-_ARGUMENT = re.compile(r"([a-z_]+):=(.*)")
+_ARGUMENT = re.compile(r"([a-z_][a-z_0-9]*):=(.*)")
 
 _SCRIPT = """\
 #!/bin/sh

@@ -186,6 +186,11 @@ def test_invalid_launch_argument_is_refused(world: Path, tmp_path: Path, argumen
         make(str(world), tmp_path / "fleet", Starting((argument,)))
 
 
+def test_topic_of_a_second_scanner_reaches_the_start_script(world: Path, tmp_path: Path) -> None:
+    make(str(world), tmp_path / "fleet", Starting(("scan_2:=rear/scan",)))
+    assert "scan_2:=rear/scan" in next((tmp_path / "fleet").rglob("start")).read_text(encoding="utf-8")
+
+
 def test_script_uses_only_declared_launch_arguments(fleet: Path) -> None:
     launch = (Path(__file__).parents[2] / "launch/robot.launch.py").read_text(encoding="utf-8")
     given = re.findall(r" (\w+):=", (fleet / "rover_1/start").read_text().partition("exec ")[2])

@@ -41,6 +41,7 @@ def allowed(profile: ET.Element, what: str, way: str) -> set[str]:
 def node(ros: int, request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Node]:
     if request.param == "robot":
         config = orders()
+        config = replace(config, roster=(replace(config.roster[0], sees=True),))
         agent = Agent(replace(config, vehicle=replace(config.vehicle, scanners=(ScannerModel(), ScannerModel()))))
         made: Node = RobotNode(agent, "clock", namespace="scout")
         (tmp_path / "world.yaml").touch()

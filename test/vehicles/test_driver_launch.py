@@ -62,7 +62,8 @@ def test_a_crazyflie_driver_gets_its_name() -> None:
         ("ros2_control", {"odom": "diff_drive_controller/odom", "cmd_vel": "diff_drive_controller/cmd_vel"}),
         (
             "clearpath",
-            {"odom": "platform/odom/filtered", "battery": "power", "/tf": "tf", "/tf_static": "tf_static"},
+            {"odom": "platform/odom/filtered", "battery": "power", "/tf": "tf", "/tf_static": "tf_static"}
+            | {"scan": "sensors/lidar2d_0/scan"},
         ),
         ("turtlebot3", {"battery": "battery_state"}),
         ("turtlebot4", {"battery": "battery_state", "/tf": "tf", "/tf_static": "tf_static"}),

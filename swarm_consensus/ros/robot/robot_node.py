@@ -19,6 +19,7 @@ out ``cmd_vel``         geometry_msgs/TwistStamped, Twist  m/s forward, left, up
 out ``tx``              std_msgs/UInt8MultiArray           one frame per tick
 out ``status``          diagnostic_msgs/DiagnosticArray    2 Hz
 out ``preflight``       diagnostic_msgs/DiagnosticArray    real robots only, see `preflight_probe`
+out ``discovered_map``  nav_msgs/OccupancyGrid             latched, if any robot has a scanner
 out ``markers``         visualization_msgs/MarkerArray     setpoint and velocities, m; 2 Hz while subscribed
 out ``neighbours``      visualization_msgs/MarkerArray     maintained links, m; 2 Hz while subscribed
 out ``/swarm/markers``  visualization_msgs/MarkerArray     both of these and the body, for all robots (RViz)
@@ -57,6 +58,7 @@ from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import multicast_warning, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
@@ -96,6 +98,7 @@ from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.checks.sortie import has_autopilot
 
 if TYPE_CHECKING:
+    from swarm_consensus.ros.discovered_map import MapOutput
     from swarm_consensus.ros.robot.external_inputs import ExternalInputs
     from swarm_consensus.ros.robot.scan_input import ScanInput
 
@@ -174,6 +177,7 @@ class RobotNode(Node):
         self._inputs = self._source(qualities)
         self.scans = self._scan_input()
         self._external = self._external_inputs(frame, goals)
+        self._map = self._map_output()
         self._seen = -1  # tick at the last watchdog call
         self._mode = ""  # last logged mode
         self._logged_causes: set[str] = set()  # rejection causes already logged
@@ -201,6 +205,14 @@ class RobotNode(Node):
 
         source.scans = ScanInput(self, self._name, vehicle, source.frames, self._drivers.scan_frames)
         return source.scans
+
+    def _map_output(self) -> MapOutput | None:
+        """Publish the discovered map if any robot has a scanner. In lockstep, the simulator does."""
+        if not self._real or not any(peer.sees for peer in self._agent.config.roster):
+            return None
+        from swarm_consensus.ros.discovered_map import MapOutput  # noqa: PLC0415 - not all robots have a scanner
+
+        return MapOutput(self, self._agent)
 
     def _external_inputs(self, frame: str, goals: bool) -> ExternalInputs | None:
         """Subscribe to the user's inputs if the world file enables them. `frame` is that of ``cmd_vel``."""
@@ -267,6 +279,8 @@ class RobotNode(Node):
         self._send(response, tick_input.tick)
         if self._external is not None:
             self._external.follow()
+        if self._map is not None:
+            self._map.update(tick_input.tick)
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
@@ -280,7 +294,7 @@ class RobotNode(Node):
 
     def _report(self, status: Status, tick: int) -> None:
         self._due = next_report(tick, self._rate)
-        unused = status.mode.startswith(UNUSED)
+        unused = status.mode.startswith(UNUSED) or status.reason is Reason.NO_SCAN
         mode = without_numbers(status.mode) if unused else status.mode
         if mode != self._mode:
             if status.faulty or unused:  # two calls: rclpy forbids changing the severity of a call site

@@ -91,8 +91,11 @@ class ScanInput:
         frame, model, base = frame.lstrip("/"), self._models[index], f"{self._robot}/base_link"
         if not frame:
             raise ScanError("it has no frame_id: set one in the scanner's driver")
-        if frame in (f"{self._robot}/{scan_topic(index)}", *self._fixed[index : index + 1]):
-            return RigidPose.level(*model.position, model.heading)
+        heights = model.cloud_heights  # the world file has neither the height nor the pitch of a real camera
+        fixed = self._fixed[index : index + 1] if heights is None else ()
+        if frame in (f"{self._robot}/{scan_topic(index)}", *fixed):
+            height = 0.0 if heights is None else 0.5 * sum(heights)
+            return replace(RigidPose.level(0.0, 0.0, model.heading), position=np.array([*model.position, height]))
         body = self._body or base
         if frame in (body, base):
             return RigidPose.level(0.0, 0.0, 0.0)
@@ -100,10 +103,8 @@ class ScanInput:
         if isinstance(pose, str) and not isinstance(other := self._frames.within(frame, base), str):
             pose = other
         if isinstance(pose, str):
-            raise ScanError(
-                f"it is in frame '{frame}', not in '{body}', and {pose}. Publish that transform, or list the frame in"
-                " the parameter scan_frames if it is at the scanner's position_m and heading_rad"
-            )
+            repair = "" if heights else ", or list the frame in scan_frames to use position_m and heading_rad"
+            raise ScanError(f"it is in frame '{frame}', not in '{body}', and {pose}. Publish that transform{repair}")
         if not (np.isfinite(pose.position).all() and abs(math.hypot(*pose.orientation) - 1.0) < UNIT_TOLERANCE):
             raise ScanError(f"tf from '{body}' to '{frame}' is invalid: publish finite numbers and a unit quaternion")
         return RigidPose.from_quaternion(pose.position, pose.orientation)

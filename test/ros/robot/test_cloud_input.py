@@ -82,6 +82,13 @@ def test_sensor_above_the_band_is_refused() -> None:
     assert "1.20 m above the body frame, must be within cloud_heights_m" in read(cloud(), [0.0, 0.0, 1.2]).fault
 
 
+def test_camera_needs_tf_unless_its_frame_is_level_in_the_middle_of_the_band() -> None:
+    rig = ScanRig(CAMERA, fixed=("laser",)).run(0.5)
+    assert rig.read(cloud()).fault.endswith("Publish that transform")
+    level = stamped(cloud([[2.0, 0.1, -0.2], [2.0, -0.1, 0.2]]), rig.now, "r0/scan")
+    assert np.isfinite(rig.read(level).ranges).sum() == 2
+
+
 @pytest.mark.parametrize("kind", ["<f4", ">f4", "<f8", ">f8"])
 def test_each_direction_has_its_nearest_point_or_the_free_part_of_a_ray(kind: str) -> None:
     points = [

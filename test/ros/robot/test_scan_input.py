@@ -8,14 +8,16 @@ from typing import Any, cast
 
 import numpy as np
 import pytest
-from fakes import RATE, FakeNode
+from fakes import RATE, FakeNode, orders
 from rclpy.serialization import serialize_message
 from scan_rig import START, ScanRig, laser, off_walls, to_walls
 from scipy.spatial.transform import Rotation
 
 from swarm_consensus.motion.sensing.scan import Scan, ScannerModel, cleaned
 from swarm_consensus.network.tick_batch import bundle
-from swarm_consensus.robot.state import TickInput
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.state import TickInput, TickOutput
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.ros.conversions import odometry_to_ros
 from swarm_consensus.ros.qos import LOCKSTEP
 from swarm_consensus.ros.robot.inputs import FromWorld
@@ -59,6 +61,20 @@ def test_bad_scan_gives_its_cause_and_no_beams(cause: str, no_return: str) -> No
     assert cause in scan.fault
     assert len(scan.ranges) == 0
     assert rig.read(laser(time=rig.now)).fault == ""
+
+
+def test_bad_scan_stops_a_moving_robot_with_its_cause() -> None:
+    rig, config = ScanRig().run(0.5), orders(kind="rover")
+    agent = Agent(replace(config, vehicle=rig.vehicle))
+
+    def respond(ranges: list[float]) -> TickOutput:
+        rig.read(laser(ranges, rig.now))
+        return agent.tick(rig.inputs[-1], report=True)
+
+    assert [respond([5.0] * 360) for _ in range(3)][-1].status.velocity[0] > 0.0
+    status = respond([math.nan] * 360).status
+    assert (status.reason, status.velocity.any()) == (Reason.NO_SCAN, False)
+    assert "0 of its 360 ranges are valid" in status.text
 
 
 @pytest.mark.parametrize("last_beam_first", [False, True])
@@ -139,7 +155,7 @@ def test_only_the_declared_value_counts_as_free(no_return: str, free: list[int])
     ranges = cleaned(ScanRig(model).run(0.5).read(message), model).ranges
     assert np.flatnonzero(ranges == math.inf).tolist() == free
     assert np.isnan(ranges[:5]).sum() == 5 - len(free)
-    assert ranges[5] == 0.0
+    assert ranges[5] <= 0.001  # too near: a return at the scanner
 
 
 @pytest.mark.parametrize(
