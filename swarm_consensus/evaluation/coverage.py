@@ -67,7 +67,7 @@ def covered(scenario: Scenario, position: Array, alive: NDArray[np.bool_]) -> Co
         alive = alive & (np.arange(len(alive)) != base)
     if not alive.any():
         return None
-    samples = free_samples(fence_corners(scenario.bounds_m), prisms(scenario), 0.0, SAMPLES)
+    samples = free_samples(fence_corners(scenario.bounds_m), prisms(scenario, known_only=False), 0.0, SAMPLES)
     mass = density(samples, [Peak(np.array(p.at_m), p.width_m, p.weight) for p in scenario.mission.density])
     distance = np.asarray(cKDTree(position[alive, :2]).query(samples)[0])
     counted = np.minimum(distance, scenario.mission.sight_m or np.inf)  # the cost saturates at the sensor range

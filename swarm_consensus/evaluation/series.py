@@ -20,13 +20,15 @@ from swarm_consensus.simulation.physics.world import Contact
 FORMAT = 2  # file format version; increase it when an array is added or changed
 # kinds of constraint
 KINDS: tuple[Kind, ...] = ("link", "sight", "near", "obstacle", "fence", "floor", "ceiling", "dock")
+SENSED: tuple[Kind, ...] = ("scan", "unseen", "people")  # stored only if one was active
 
 
 def series_of(monitor: Monitor, paths: Array, contacts: Sequence[Contact]) -> dict[str, NDArray[np.generic]]:
     """Return the arrays of a run so far by name, as `load_series` would. docs/report.md describes each one."""
     monitor.settle()
     series, motion, count = monitor.series, monitor.motion, len(monitor.names)
-    values: dict[str, Any] = {f"active_{kind}": [counts.get(kind, 0) for counts in series.active] for kind in KINDS}
+    kinds = [*KINDS, *[kind for kind in SENSED if any(kind in counts for counts in series.active)]]
+    values: dict[str, Any] = {f"active_{kind}": [counts.get(kind, 0) for counts in series.active] for kind in kinds}
     for key in ("time", "lambda2", "lambda2_held", "separation", "link", "links", "formed", "let_go", "parts"):
         values[key] = getattr(series, key)
     for judge in monitor.judges:

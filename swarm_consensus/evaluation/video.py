@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.drawing import place_labels
+from swarm_consensus.evaluation.ground_map import MovingScenery
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.simulation.physics.scenery import seen_at
 from swarm_consensus.simulation.physics.world import World
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
 _STILL = (960, 600)  # pixels
 _FILM = (640, 400)  # pixels
-_INK = (30, 30, 30)
+_INK, _PEDESTRIAN = (30, 30, 30), (204, 121, 167)
 _MOST_NAMED = 30  # robots; more labels would be illegible
 _FILM_HZ = 10  # approximate, since frames are a whole number of ticks apart
 
@@ -46,7 +47,7 @@ class Film:
         rate = scenario.control.rate_hz
         self._bounds, self._names = np.array(scenario.bounds_m), names
         self._world = world if isinstance(world, Visible) else None
-        self._folder = folder
+        self._folder, self._crowd = folder, MovingScenery(scenario).crowd
         self._every = max(1, rate // _FILM_HZ)
         self._writer: Any = _writer(folder / "video.mp4", rate / self._every) if moving and self._world else None
 
@@ -77,6 +78,11 @@ class Film:
         picture = Image.fromarray(np.ascontiguousarray(self._world.render(width, height)))
         pen, font = ImageDraw.Draw(picture), ImageFont.load_default(size=height // 36)
         pen.text((8, 6), f"{time:.1f} s", fill=_INK, font=ImageFont.load_default(size=height // 22))
+        if self._crowd is not None:  # pedestrians have no body in the physics
+            places, tall = self._crowd.at(time), self._crowd.height
+            tips = [np.column_stack((places, up))[~np.isnan(places[:, 0])] for up in (0.0 * tall, tall)]
+            for line in np.hstack([seen_at(self._bounds, each, width, height) for each in tips]).tolist():
+                pen.line(line, fill=_PEDESTRIAN, width=height // 80)
         if len(self._names) <= _MOST_NAMED:
             points = seen_at(self._bounds, positions, width, height)
             if spread:

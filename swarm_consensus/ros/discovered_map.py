@@ -19,7 +19,7 @@ from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.systems.shared_map.component import SharedMapComponent
 from swarm_consensus.systems.shared_map.messages import MapNote
-from swarm_consensus.systems.shared_map.replica import Replica
+from swarm_consensus.systems.shared_map.replica import MapReplica
 
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord
@@ -61,7 +61,7 @@ class OverheardMap:
 
     def __init__(self, node: Node, topic: str, scenario: Scenario, count: int) -> None:
         self._rate = scenario.control.rate_hz
-        self._replica = Replica(SharedLayers(self._rate), count, fence_corners(scenario.bounds_m))
+        self._replica = MapReplica(SharedLayers(self._rate), count, fence_corners(scenario.bounds_m))
         self._publisher = node.create_publisher(OccupancyGrid, topic, LATCHED)
         self._tiles: dict[Key, Cells] = {}
 

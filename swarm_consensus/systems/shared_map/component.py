@@ -20,7 +20,7 @@ from swarm_consensus.systems.shared_map.gossip import Gossip
 from swarm_consensus.systems.shared_map.jumps import JumpDetector
 from swarm_consensus.systems.shared_map.messages import TOPIC
 from swarm_consensus.systems.shared_map.publisher import Publisher
-from swarm_consensus.systems.shared_map.replica import Replica
+from swarm_consensus.systems.shared_map.replica import MapReplica
 from swarm_consensus.systems.shared_map.status import MapStatus
 
 _REVIEW_S = 0.5  # period of reviewing the tiles within the scanners' range
@@ -36,7 +36,7 @@ class SharedMapComponent(SystemComponent):
         assert site is not None
         self._config, self._site, self._disk, self._budget = config, site, robot.disk, budget
         self._layers = site.reports = SharedLayers(config.rate)
-        self._replica = Replica(self._layers, len(config.roster), config.fence)
+        self._replica = MapReplica(self._layers, len(config.roster), config.fence)
         self._jumps = JumpDetector(config)
         self._range = max([scanner.range for scanner in config.vehicle.scanners], default=0.0)
         self._withdrawals = self._review_due = 0
@@ -94,7 +94,7 @@ class SharedMapComponent(SystemComponent):
             self._disk.save(name, data)
 
     def _in_range(self, x: float, y: float) -> set[Key]:
-        spans = [
+        columns, rows = [
             range(math.floor((at - self._range) / SIDE), math.floor((at + self._range) / SIDE) + 1) for at in (x, y)
         ]
-        return set(product(*spans))
+        return set(product(columns, rows))

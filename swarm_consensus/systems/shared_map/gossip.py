@@ -17,8 +17,8 @@ from swarm_consensus.motion.mapping.merge import Layer
 from swarm_consensus.motion.mapping.tiles import Key
 from swarm_consensus.network.frame import Note
 from swarm_consensus.systems.shared_map.intervals import Intervals
-from swarm_consensus.systems.shared_map.messages import RUNS, Digest, Span, Summary, write
-from swarm_consensus.systems.shared_map.replica import MOST_GAPS, Replica
+from swarm_consensus.systems.shared_map.messages import RUNS, Digest, LayerSummary, VersionSpan, write
+from swarm_consensus.systems.shared_map.replica import MOST_GAPS, MapReplica
 
 BURST = 400  # bytes that may be saved up; the longest message fits
 DIGEST_SHARE = 0.2  # of the budget
@@ -30,7 +30,7 @@ _EAGER = 0.35  # probability of relaying in a tick, so that of several robots th
 class Gossip:
     """The gossip of the robot that writes the layer `own`; `budget` is in bytes/s and `rate` in ticks/s."""
 
-    def __init__(self, replica: Replica, own: Layer, budget: int, rate: int) -> None:
+    def __init__(self, replica: MapReplica, own: Layer, budget: int, rate: int) -> None:
         self.replica, self.own = replica, own
         replica.layers.own = own
         history = replica.history(own)
@@ -42,7 +42,7 @@ class Gossip:
         self._next_robot = 0  # of the next digest
         self._next_version = 0
         self._owed: set[Layer] = set()  # layers of which a neighbour lacks something
-        self._waiting: Span | None = None  # drawn, and sent as soon as there is credit
+        self._waiting: VersionSpan | None = None  # drawn, and sent as soon as there is credit
         self._rng = np.random.default_rng(own)
 
     @property
@@ -62,7 +62,7 @@ class Gossip:
     def publish(self, key: Key, data: bytes) -> None:
         """Add a version of a tile to the own layer, if `may_publish`."""
         start, self._next_version = self._next_version, self._tick - self.own[1] + 1
-        self.replica.store(Span(*self.own, start, self._next_version, (*key, data)))
+        self.replica.store(VersionSpan(*self.own, start, self._next_version, (*key, data)))
         self._history.owes.add(start, self._next_version)
         self._owed.add(self.own)
 
@@ -74,7 +74,7 @@ class Gossip:
 
     def hear(self, note: Note, tick: int) -> None:
         message = self.replica.take(note, tick)
-        if isinstance(message, Span):
+        if isinstance(message, VersionSpan):
             self._settle(message)
         elif message is not None:
             for robot, summaries in enumerate(message.robots, message.first):
@@ -102,7 +102,7 @@ class Gossip:
             self._settle(span)
         return tuple(said)
 
-    def _draw(self) -> Span | None:
+    def _draw(self) -> VersionSpan | None:
         """Choose at random among the spans that neighbours lack."""
         if not self._owed:
             return None
@@ -115,7 +115,7 @@ class Gossip:
         place = 2 * int(self._rng.integers(len(owes)))
         return self.replica.span(layer, *owes.bounds[place : place + 2])
 
-    def _settle(self, span: Span) -> None:
+    def _settle(self, span: VersionSpan) -> None:
         """Note that a span was broadcast."""
         layer, waiting = (span.robot, span.boot), self._waiting
         if waiting is not None and (waiting.robot, waiting.boot, waiting.end) == (*layer, span.end):
@@ -126,7 +126,7 @@ class Gossip:
             if not history.owes:
                 self._owed.remove(layer)
 
-    def _compare(self, robot: int, summaries: list[Summary]) -> None:
+    def _compare(self, robot: int, summaries: list[LayerSummary]) -> None:
         """Note what a neighbour lacks of one robot's layers."""
         theirs = {each.boot: each for each in summaries}
         for boot, history in self.replica.of(robot):
@@ -142,10 +142,10 @@ class Gossip:
             del history.owes.bounds[2 * MOST_GAPS :]
 
     def _digest(self) -> Digest:
-        robots: list[list[Summary]] = []
+        robots: list[list[LayerSummary]] = []
         size = 0
         for robot in range(self._next_robot, self.replica.count):
-            summaries = [Summary(boot, each.floor, self._steps(each.has)) for boot, each in self.replica.of(robot)]
+            summaries = [LayerSummary(boot, each.floor, self._steps(each.has)) for boot, each in self.replica.of(robot)]
             size += len(msgspec.msgpack.encode(summaries))
             if robots and size > _DIGEST_BYTES:
                 break

@@ -21,7 +21,7 @@ from swarm_consensus.scenario.placement import PlacedRobot, prisms, room, solids
 from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.record import TickRecord
 from swarm_consensus.systems.shared_map.messages import MapNote
-from swarm_consensus.systems.shared_map.replica import Replica
+from swarm_consensus.systems.shared_map.replica import MapReplica
 
 EDGE = 0.2  # m from a wall, within which the floor is not counted and an occupied cell is right
 SAMPLE_S = 1.0  # period of the map's samples
@@ -35,7 +35,7 @@ class SharedMapJudge(Judge):
         self._expect, self._rate, self._tell = scenario.expect, scenario.control.rate_hz, tell
         self._names = [robot.name for robot in robots]
         fence, seeing = fence_corners(scenario.bounds_m), [robot for robot in robots if robot.model.scanners]
-        self._replica = Replica(SharedLayers(self._rate), len(robots), fence)
+        self._replica = MapReplica(SharedLayers(self._rate), len(robots), fence)
         lowest = min(float(robot.position[2]) for robot in seeing)
         walls = [wall.polygon for wall in solids(scenario) if wall.height > lowest]
         closed = walls + [wall.polygon for wall in prisms(scenario) if wall.height > lowest]
@@ -102,13 +102,13 @@ class SharedMapJudge(Judge):
         solid = shapely.union_all([shapely.Polygon([corner[:2] for corner in each.polygon_m]) for each in present])
         inside, near = solid.buffer(-CELL / 2), solid.buffer(EDGE)
         shapely.prepare([inside, near])
-        wrong = known = 0
+        wrong = known = np.intp(0)
         for key, cells in self._tiles.items():
             centres = _centres(key)
             wrong += np.count_nonzero(shapely.contains_xy(inside, *centres[:, cells == FREE]))
             wrong += np.count_nonzero(~shapely.contains_xy(near, *centres[:, cells == OCCUPIED]))
             known += np.count_nonzero(cells)
-        return float(wrong / max(known, 1))
+        return float(wrong / max(int(known), 1))
 
     def _sample(self) -> None:
         layers, time = self._replica.layers, self._tick / self._rate

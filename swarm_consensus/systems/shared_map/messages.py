@@ -19,7 +19,7 @@ LIVES = 3  # layers that are kept per robot: those of its latest starts
 RUNS = 6  # intervals per layer in a digest
 
 
-class Span(msgspec.Struct, array_like=True, frozen=True, tag=0):
+class VersionSpan(msgspec.Struct, array_like=True, frozen=True, tag=0):
     """The versions [start, end) of a layer: all are obsolete or unused, except that the last may be this tile."""
 
     robot: Index
@@ -29,7 +29,7 @@ class Span(msgspec.Struct, array_like=True, frozen=True, tag=0):
     tile: tuple[int, int, Annotated[bytes, Meta(max_length=LONGEST_TILE)]] | None = None
 
 
-class Summary(msgspec.Struct, array_like=True, frozen=True):
+class LayerSummary(msgspec.Struct, array_like=True, frozen=True):
     """The versions of a layer that the sender has."""
 
     boot: Count
@@ -41,7 +41,7 @@ class Digest(msgspec.Struct, array_like=True, frozen=True, tag=1):
     """All layers that the sender has of some consecutive robots."""
 
     first: Index
-    robots: Annotated[list[Annotated[list[Summary], Meta(max_length=LIVES)]], Meta(max_length=256)]
+    robots: Annotated[list[Annotated[list[LayerSummary], Meta(max_length=LIVES)]], Meta(max_length=256)]
 
 
 class MapNote(msgspec.Struct, frozen=True):
@@ -52,14 +52,14 @@ class MapNote(msgspec.Struct, frozen=True):
     note: Note
 
 
-_decoder: msgspec.msgpack.Decoder[Span | Digest] = msgspec.msgpack.Decoder(Span | Digest)
+_decoder: msgspec.msgpack.Decoder[VersionSpan | Digest] = msgspec.msgpack.Decoder(VersionSpan | Digest)
 
 
-def write(message: Span | Digest) -> Raw:
+def write(message: VersionSpan | Digest) -> Raw:
     return packed(Note(TOPIC, Raw(msgspec.msgpack.encode(message))))
 
 
-def read(note: Note) -> Span | Digest | None:
+def read(note: Note) -> VersionSpan | Digest | None:
     """Return the message in a note, or None if it is malformed."""
     try:
         return _decoder.decode(note.words)

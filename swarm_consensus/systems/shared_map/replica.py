@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left, insort
 from collections import Counter
 from dataclasses import dataclass, field
@@ -13,7 +14,7 @@ from swarm_consensus.motion.mapping.merge import Layer, SharedLayers, Tile, unpa
 from swarm_consensus.motion.mapping.tiles import SIDE, Key
 from swarm_consensus.network.frame import Note
 from swarm_consensus.systems.shared_map.intervals import Intervals
-from swarm_consensus.systems.shared_map.messages import LIVES, Digest, Span, read
+from swarm_consensus.systems.shared_map.messages import LIVES, Digest, VersionSpan, read
 
 MOST_TILES = 300_000  # of all layers together, divided evenly; one takes at most 1 kB
 MOST_GAPS = 512  # per layer; what is not recorded as received is sent again
@@ -29,7 +30,7 @@ class History:
     live: list[tuple[int, Key]] = field(default_factory=list)  # the stored tiles, by ascending version
 
 
-class Replica:
+class MapReplica:
     """Stores valid tiles in `layers`, for a swarm of `count` robots in the polygon `fence`, (m, 2) m."""
 
     def __init__(self, layers: SharedLayers, count: int, fence: Array) -> None:
@@ -40,13 +41,14 @@ class Replica:
         self._most = MOST_TILES // (LIVES * count)
         corners = fence if len(fence) else np.array([[-1e7, -1e7], [1e7, 1e7]])
         reach = (corners.min(axis=0) - 1.0, corners.max(axis=0) + 1.0)  # a wall may stand just outside the fence
-        self._low, self._high = (np.floor(each / SIDE).astype(int).tolist() for each in reach)
+        self._low: list[int] = [math.floor(side / SIDE) for side in reach[0]]
+        self._high: list[int] = [math.floor(side / SIDE) for side in reach[1]]
 
     def of(self, robot: int) -> list[tuple[int, History]]:
         """Return a robot's layers, each with the tick of its start."""
         return [(boot, self.histories[robot, boot]) for boot in self._boots[robot]]
 
-    def take(self, note: Note, tick: int) -> Span | Digest | None:
+    def take(self, note: Note, tick: int) -> VersionSpan | Digest | None:
         """Apply a note from a frame with this tick and return its message, or count it as refused and return None."""
         message = read(note)
         cause = "garbage" if message is None else self._fault(message, tick)
@@ -81,7 +83,7 @@ class Replica:
             self.histories[layer] = History()
         return self.histories[layer]
 
-    def store(self, span: Span) -> None:
+    def store(self, span: VersionSpan) -> None:
         """Apply a valid span."""
         layer = (span.robot, span.boot)
         history = self.history(layer)
@@ -113,21 +115,21 @@ class Replica:
                 self.layers.put(layer, key, None)
             del history.live[:count]
 
-    def span(self, layer: Layer, start: int, end: int) -> Span:
+    def span(self, layer: Layer, start: int, end: int) -> VersionSpan:
         """Return the first span of the versions [start, end), which this replica must have."""
         live = self.histories[layer].live
         place = bisect_left(live, (start,))
         if place == len(live) or live[place][0] >= end:
-            return Span(*layer, start, end)
+            return VersionSpan(*layer, start, end)
         version, key = live[place]
         tile = self.layers.tile(layer, key)
         assert tile is not None
-        return Span(*layer, start, version + 1, (*key, tile.data))
+        return VersionSpan(*layer, start, version + 1, (*key, tile.data))
 
     def _is_inside(self, key: Key) -> bool:
         return self._low[0] <= key[0] <= self._high[0] and self._low[1] <= key[1] <= self._high[1]
 
-    def _fault(self, message: Span | Digest, tick: int) -> str:
+    def _fault(self, message: VersionSpan | Digest, tick: int) -> str:
         """Return why a message is refused, or ''."""
         if isinstance(message, Digest):
             summaries = [each for robot in message.robots for each in robot]
@@ -137,7 +139,7 @@ class Replica:
             last, odd, newest = message.robot, message.start >= message.end, message.boot + message.end
         if odd or last >= self.count or newest > tick:
             return "garbage" if odd else "stranger" if last >= self.count else "future"
-        if isinstance(message, Span) and message.tile is not None:
+        if isinstance(message, VersionSpan) and message.tile is not None:
             if not self._is_inside(message.tile[:2]):
                 return "outside"
             try:

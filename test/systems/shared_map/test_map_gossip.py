@@ -18,19 +18,19 @@ from swarm_consensus.network.frame import Note, message_in
 from swarm_consensus.systems.shared_map import replica as limits
 from swarm_consensus.systems.shared_map.gossip import BURST, DIGEST_SHARE, Gossip
 from swarm_consensus.systems.shared_map.intervals import Intervals
-from swarm_consensus.systems.shared_map.messages import LIVES, TOPIC, Digest, Span, Summary, read, write
-from swarm_consensus.systems.shared_map.replica import Replica
+from swarm_consensus.systems.shared_map.messages import LIVES, TOPIC, Digest, LayerSummary, VersionSpan, read, write
+from swarm_consensus.systems.shared_map.replica import MapReplica
 
 RATE, BUDGET, ROOM = 20, 1000, 800
 FENCE = np.array([[0.0, 0.0], [200.0, 200.0]])
 FRESH = np.zeros((TILE, TILE), dtype=np.int64)
 
 
-def replica(count: int = 4) -> Replica:
-    return Replica(SharedLayers(RATE), count, FENCE)
+def replica(count: int = 4) -> MapReplica:
+    return MapReplica(SharedLayers(RATE), count, FENCE)
 
 
-def note(message: Span | Digest | Raw) -> Note:
+def note(message: VersionSpan | Digest | Raw) -> Note:
     found = message_in(message if isinstance(message, Raw) else write(message))
     assert isinstance(found, Note)
     return found
@@ -43,7 +43,7 @@ def room(seed: int) -> Cells:
     return cells
 
 
-def contents(each: Replica) -> dict[tuple[object, ...], object]:
+def contents(each: MapReplica) -> dict[tuple[object, ...], object]:
     return {
         (layer, key): each.layers.tile(layer, key) for layer, kept in each.histories.items() for _, key in kept.live
     }
@@ -93,11 +93,11 @@ def test_intervals_behave_like_a_set(steps: list[tuple[bool, int, int]]) -> None
 
 def test_the_stored_map_does_not_depend_on_order_or_repetition() -> None:
     rng = np.random.default_rng(0)
-    messages: list[Span | Digest] = [Digest(1, [[Summary(300, 12, [])]])]
+    messages: list[VersionSpan | Digest] = [Digest(1, [[LayerSummary(300, 12, [])]])]
     for boot in range(0, 100 * (LIVES + 2), 100):
         for version in range(30):
             tile = (int(rng.integers(6)), 0, pack(room(boot + version), FRESH))
-            messages.append(Span(1, boot, version, version + 1, tile))
+            messages.append(VersionSpan(1, boot, version, version + 1, tile))
     results = []
     for _ in range(4):
         copy = replica()
@@ -153,7 +153,7 @@ def test_digests_keep_to_their_share_with_many_robots_and_gaps() -> None:
     robot = Gossip(replica(100), (0, boot), BUDGET, RATE)
     for author in range(1, 100):
         for version in range(0, 40_000, 2000):
-            robot.hear(note(Span(author, boot - 50_000, version, version + 1000)), boot)
+            robot.hear(note(VersionSpan(author, boot - 50_000, version, version + 1000)), boot)
     sizes, listed = [], set[int]()
     for tick in range(boot, boot + 30 * RATE):
         robot.begin(tick)
@@ -174,24 +174,24 @@ def deflated(data: bytes) -> bytes:
 @pytest.mark.parametrize(
     ("message", "cause"),
     [
-        (Span(1, 0, 0, 1, (0, 0, deflated(bytes(250_000)))), "garbage"),  # a decompression bomb
-        (Span(1, 0, 0, 1, (0, 0, deflated(bytes(100)))), "garbage"),
-        (Span(1, 0, 0, 1, (0, 0, deflated(b"\xff" * 272))), "garbage"),  # the undefined state 3
-        (Span(1, 0, 0, 1, (0, 0, TILE_DATA[:-1])), "garbage"),
-        (Span(1, 0, 0, 1, (0, 0, TILE_DATA + b"x")), "garbage"),
-        (Span(1, 0, 0, 1, (0, 0, bytes(LONGEST_TILE + 1))), "garbage"),
-        (Span(1, 0, 5, 5), "garbage"),
-        (Span(1, 0, 0, 1, (63, 0, TILE_DATA)), "outside"),  # begins at 201.6 m
-        (Span(1, 0, 0, 1, (0, -(2**62), TILE_DATA)), "outside"),
-        (Span(1, 90, 0, 11, (0, 0, TILE_DATA)), "future"),
-        (Span(4, 0, 0, 1, (0, 0, TILE_DATA)), "stranger"),
+        (VersionSpan(1, 0, 0, 1, (0, 0, deflated(bytes(250_000)))), "garbage"),  # a decompression bomb
+        (VersionSpan(1, 0, 0, 1, (0, 0, deflated(bytes(100)))), "garbage"),
+        (VersionSpan(1, 0, 0, 1, (0, 0, deflated(b"\xff" * 272))), "garbage"),  # the undefined state 3
+        (VersionSpan(1, 0, 0, 1, (0, 0, TILE_DATA[:-1])), "garbage"),
+        (VersionSpan(1, 0, 0, 1, (0, 0, TILE_DATA + b"x")), "garbage"),
+        (VersionSpan(1, 0, 0, 1, (0, 0, bytes(LONGEST_TILE + 1))), "garbage"),
+        (VersionSpan(1, 0, 5, 5), "garbage"),
+        (VersionSpan(1, 0, 0, 1, (63, 0, TILE_DATA)), "outside"),  # begins at 201.6 m
+        (VersionSpan(1, 0, 0, 1, (0, -(2**62), TILE_DATA)), "outside"),
+        (VersionSpan(1, 90, 0, 11, (0, 0, TILE_DATA)), "future"),
+        (VersionSpan(4, 0, 0, 1, (0, 0, TILE_DATA)), "stranger"),
         (Digest(3, [[], []]), "stranger"),
-        (Digest(1, [[Summary(0, 101, [])]]), "future"),
-        (Digest(1, [[Summary(101, 0, [])]]), "future"),
-        (Digest(1, [[Summary(0, 0, [1])]]), "garbage"),
+        (Digest(1, [[LayerSummary(0, 101, [])]]), "future"),
+        (Digest(1, [[LayerSummary(101, 0, [])]]), "future"),
+        (Digest(1, [[LayerSummary(0, 0, [1])]]), "garbage"),
     ],
 )
-def test_an_invalid_message_is_counted_and_changes_nothing(message: Span | Digest, cause: str) -> None:
+def test_an_invalid_message_is_counted_and_changes_nothing(message: VersionSpan | Digest, cause: str) -> None:
     copy = replica()
     assert copy.take(note(message), 100) is None
     assert copy.refused == {f"map {cause}": 1}
@@ -202,20 +202,20 @@ def test_no_message_changes_the_own_layer() -> None:
     robot = Gossip(replica(), (0, 0), BUDGET, RATE)
     robot.publish((0, 0), TILE_DATA)
     before = contents(robot.replica)
-    for message in [Span(0, 0, 0, 9, (1, 1, TILE_DATA)), Digest(0, [[Summary(0, 50, [])]])]:
-        robot.hear(note(message), 100)
+    robot.hear(note(VersionSpan(0, 0, 0, 9, (1, 1, TILE_DATA))), 100)
+    robot.hear(note(Digest(0, [[LayerSummary(0, 50, [])]])), 100)
     for boot in range(1, 9):
-        robot.hear(note(Span(0, boot, 0, 1)), 100)
+        robot.hear(note(VersionSpan(0, boot, 0, 1)), 100)
     assert contents(robot.replica) == before
 
 
 def test_memory_is_bounded_per_robot() -> None:
     copy, most = replica(256), limits.MOST_TILES // (LIVES * 256)
     for number in range(limits.MOST_GAPS + 50):
-        copy.take(note(Span(1, 0, 2 * number, 2 * number + 1, (*divmod(number, 60), TILE_DATA))), 10_000)
+        copy.take(note(VersionSpan(1, 0, 2 * number, 2 * number + 1, (*divmod(number, 60), TILE_DATA))), 10_000)
     assert len(contents(copy)) == most
     assert len(copy.histories[1, 0].has) == limits.MOST_GAPS
-    copy.take(note(Span(2, 0, 0, 1, (0, 0, TILE_DATA))), 10_000)
+    copy.take(note(VersionSpan(2, 0, 0, 1, (0, 0, TILE_DATA))), 10_000)
     assert len(contents(copy)) == most + 1
 
 
@@ -224,7 +224,11 @@ def test_corrupted_messages_never_raise_or_exceed_the_budget() -> None:
     sent = 0
     for tick in range(3000):
         a, b, c, d = rng.integers([4, 6, 60, 9]).tolist()
-        valid = [Span(a, b, c, c + d, (d, a, TILE_DATA)), Span(a, b, c, c + d), Digest(a, [[Summary(b, d, [c, d])]])]
+        valid = [
+            VersionSpan(a, b, c, c + d, (d, a, TILE_DATA)),
+            VersionSpan(a, b, c, c + d),
+            Digest(a, [[LayerSummary(b, d, [c, d])]]),
+        ]
         data = bytearray(msgspec.msgpack.encode(valid[tick % 3]))
         for place in rng.integers(len(data), size=rng.integers(3)):
             data[place] = rng.integers(256)

@@ -36,7 +36,7 @@ class MappingRobot:
         self.at, self.looks, self.shift, self.turn = at, looks, 0j, 0.0
         self.site, self.disk = SiteMap((), NO_FENCE, 0.3), MemoryDisk()
         roster = [SimpleNamespace(name=f"r{each}") for each in range(count)]
-        vehicle = SimpleNamespace(scanners=(MODEL,), speed=1.0, yaw_rate=1.5)
+        vehicle = SimpleNamespace(scanners=(MODEL,), speed=1.0, yaw_rate=1.5, localisation=(0.0, 0.0))
         config = SimpleNamespace(index=index, roster=roster, rate=RATE, fence=NO_FENCE, vehicle=vehicle)
         robot: Any = SimpleNamespace(config=config, planner=SimpleNamespace(map=self.site), disk=self.disk)
         self.part = SharedMapComponent(1000, robot)
