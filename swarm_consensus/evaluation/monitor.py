@@ -33,6 +33,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import goal_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking
 from swarm_consensus.scenario.roster import base_of
+from swarm_consensus.scenario.world import top_of
 from swarm_consensus.simulation.physics.takeoff import TakeOff
 from swarm_consensus.simulation.record import TickRecord
 
@@ -105,7 +106,7 @@ class Monitor:
         self._formation = FormationJudge(scenario, robots)
         self._fence = shapely.Polygon(fence_corners(scenario.bounds_m))
         self._is_box = len(scenario.bounds_m) == 2
-        closed = [each.polygon_m for each in scenario.obstacles if each.keep_out or not each.fly_over]
+        closed = [each.polygon_m for each in scenario.obstacles if each.known and math.isinf(top_of(each))]
         self._closed = shapely.union_all([shapely.Polygon(corners) for corners in closed])  # at every altitude
         shapely.prepare([self._fence, self._closed])
         self._low, self._high = _bounds(self._fence, scenario, robots)

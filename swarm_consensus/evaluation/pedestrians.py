@@ -52,18 +52,16 @@ class PedestrianJudge(Judge):
         self._alive, self._start = record.alive, record.truth.position
 
     def observe(self, path: Array, time: float) -> None:
-        step = self._period / len(path)
+        crowd, step, flat = self._crowd, self._period / len(path), path[..., 0] + 1j * path[..., 1]
         times = time - step * np.arange(len(path))[::-1]
-        places, flat = self._crowd.places(times), path[..., 0] + 1j * path[..., 1]
-        # a pedestrian may be absent (NaN) in a part of the period
-        last = np.fmax.reduce(places.real) + 1j * np.fmax.reduce(places.imag)
-        walked, driven = np.fmax.reduce(np.abs(places - last)), np.abs(flat - flat[-1]).max(axis=0)
-        near = np.abs(flat[-1, :, None] - last) <= (self._radius + driven)[:, None] + self._crowd.radius + walked
+        driven = self._radius + np.abs(flat - flat[-1]).max(axis=0)
+        walked = crowd.radius + crowd.top_speed * self._period
+        near = np.abs(flat[-1, :, None] - crowd.places(time, grace=self._period)) <= driven[:, None] + walked
         touching, found = set(), []
         for robot, person in np.argwhere(near).tolist():
-            towards = places[:, person] - flat[:, robot]
-            aside = np.maximum(np.abs(towards) - self._crowd.radius[person], 0.0)
-            above = np.maximum(path[:, robot, 2] - self._crowd.height[person], 0.0)
+            towards = crowd.places(times, np.array([person]))[:, 0] - flat[:, robot]
+            aside = np.maximum(np.abs(towards) - crowd.radius[person], 0.0)
+            above = np.maximum(path[:, robot, 2] - crowd.height[person], 0.0)
             touches = np.hypot(aside, above) <= self._radius[robot]
             if touches[-1]:
                 touching.add((robot, person))

@@ -63,7 +63,7 @@ def agent_configs(
             blocking=tuple(blocking(scenario, known_only=True)),
             walls_block=scenario.radio.walls == "block",
             walls=walls,
-            people=people and PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
+            people=None if people is None else PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
             systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
         )

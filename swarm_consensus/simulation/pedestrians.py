@@ -11,6 +11,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.scenario import Pedestrian
 
 _ROUNDED = 1e-9  # s
+_ALL = slice(None)
 
 
 class Crowd:
@@ -20,6 +21,8 @@ class Crowd:
     ----------
     radius, height : Array
         Of the upright cylinders that represent them, shape (p,), m.
+    top_speed : Array
+        Shape (p,), m/s.
     """
 
     def __init__(self, pedestrians: Sequence[Pedestrian]) -> None:
@@ -27,6 +30,10 @@ class Crowd:
         self.height: Array = np.array([each.height_m for each in pedestrians])
         paths = [np.array([complex(*point) for point in each.path_m]) for each in pedestrians]
         times = [_times(each, path) for each, path in zip(pedestrians, paths, strict=True)]
+        speeds = [
+            np.abs(np.diff(path)) / np.maximum(np.diff(at), 1e-300) for path, at in zip(paths, times, strict=True)
+        ]
+        self.top_speed: Array = np.array([each.max(initial=0.0) for each in speeds])
         self._begins = np.array([each[0] for each in times])
         self._lasts = np.array([each[-1] - each[0] for each in times])
         self._repeats = np.array([each.repeat for each in pedestrians]) & (self._lasts > 0.0)
@@ -41,15 +48,17 @@ class Crowd:
         places = self.places(time)
         return np.stack((places.real, places.imag), axis=-1)
 
-    def places(self, time: ArrayLike) -> NDArray[np.complex128]:
-        """Return `at` as complex numbers, shape (..., p)."""
-        since, lasts = np.asarray(time, dtype=float)[..., None] - self._begins, self._lasts
+    def places(
+        self, time: ArrayLike, which: NDArray[np.intp] | slice = _ALL, grace: float = _ROUNDED
+    ) -> NDArray[np.complex128]:
+        """Return `at` as complex numbers, for the pedestrians `which`. A track extends by `grace` s at both ends."""
+        since, lasts = np.asarray(time, dtype=float)[..., None] - self._begins[which], self._lasts[which]
         walked = np.maximum(since, 0.0)
-        if self._repeats.any():
-            lap = np.where(self._repeats, 2.0 * lasts, 1.0)
-            walked = np.where(self._repeats, lasts - np.abs(walked % lap - lasts), walked)
-        places = np.asarray(np.interp(np.minimum(walked, lasts) + self._offsets, self._knots, self._points))
-        places[self._recorded & ((since < -_ROUNDED) | (since > lasts + _ROUNDED))] = complex(np.nan, np.nan)
+        if (repeats := self._repeats[which]).any():
+            lap = np.where(repeats, 2.0 * lasts, 1.0)
+            walked = np.where(repeats, lasts - np.abs(walked % lap - lasts), walked)
+        places = np.asarray(np.interp(np.minimum(walked, lasts) + self._offsets[which], self._knots, self._points))
+        places[self._recorded[which] & ((since < -grace) | (since > lasts + grace))] = complex(np.nan, np.nan)
         return places
 
 

@@ -76,7 +76,7 @@ class Fan:
 @lru_cache(maxsize=64)
 def _rotations(step: float, count: int) -> NDArray[np.complex128]:
     """Return the factors that turn each beam onto the real axis."""
-    return np.exp(-1j * step * np.arange(count))
+    return np.asarray(np.exp(-1j * step * np.arange(count)))
 
 
 class Outlines:

@@ -79,6 +79,8 @@ def test_fault_depends_on_the_robots_motion(speed: float, start: float, people: 
 def test_a_contact_between_two_ticks_counts() -> None:
     grazes = {"path_m": [[-0.5, TOUCH - 0.01], [0.5, TOUCH - 0.01]], "times_s": [1.0, 1.05]}
     assert [touch.time for touch in judged((0, 0, 0), grazes).touches] == [pytest.approx(1.02, abs=0.003)]
+    brief = {"path_m": [[0, 0.4], [0, 0.41]], "times_s": [1.01, 1.03]}
+    assert [touch.time for touch in judged((0, 0, 0), brief).touches] == [pytest.approx(1.0125)]
 
 
 def test_a_drone_passes_over_a_person_but_may_not_descend_on_one() -> None:

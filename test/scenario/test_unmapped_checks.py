@@ -59,7 +59,7 @@ def refusal(world: dict[str, Any]) -> str:
         (site({}, outage(until_s=1)), "scan_outages[0].until_s is 1, must be after from_s"),
         (site(obstacles=[box(2, -1, 3, 1, until_s=2)]), "obstacles[0].until_s is given, but the robots' map"),
         (site(obstacles=[PALLET | {"from_s": 2, "until_s": 1}]), "obstacles[0].until_s is 1, must be after"),
-        (site(obstacles=[PALLET | {"keep_out": True}]), "no scanner can sense the rule keep_out"),
+        (site(obstacles=[PALLET | {"keep_out": True}]), "no scanner can sense a keep_out zone"),
         (site({}, obstacles=[box(0.4, -1, 1, 1, known=False)]), "'a' is 0.40 m from obstacles[0]"),
         (site(obstacles=[PALLET], radio=BLOCK, robots=PAIR), "'a' is not a rover with a scanner"),
         (site(pedestrians=[{"path_m": []}]), "pedestrians[0].path_m is empty"),

@@ -31,9 +31,8 @@ def _obstacle_problems(path: str, obstacle: Obstacle) -> Iterator[str]:
     if obstacle.known and is_temporary(obstacle):
         field = "from_s" if obstacle.from_s else "until_s"
         yield f"{path}.{field} is given, but the robots' map does not change; add known: false"
-    if not obstacle.known and (obstacle.keep_out or not obstacle.fly_over):
-        rule = "keep_out" if obstacle.keep_out else "fly_over"
-        yield f"{path}.known is false, but no scanner can sense the rule {rule}; remove one of the two"
+    if not obstacle.known and obstacle.keep_out:
+        yield f"{path}.known is false, but no scanner can sense a keep_out zone; remove one of the two"
     yield from _order_problems(path, obstacle)
 
 

@@ -44,7 +44,7 @@ class MujocoWorld(RigidWorld):
     def render(self, width: int, height: int) -> NDArray[np.uint8]:
         """Return an oblique overhead image of the whole world, shape (height, width, 3)."""
         truth = self.truth()
-        return self._scenery.picture(truth.position, truth.orientation, width, height)
+        return self._scenery.picture(truth.position, truth.orientation, width, height, self._steps / PHYSICS_HZ)
 
 
 class MujocoEngine:

@@ -14,6 +14,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.obstacles import convex_pieces, fence_corners
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
+from swarm_consensus.scenario.world import is_present
 from swarm_consensus.simulation.physics.airframe import hull_of
 from swarm_consensus.simulation.physics.canvas import Canvas
 from swarm_consensus.simulation.physics.rotation import rotate
@@ -72,13 +73,19 @@ class Scenery:
         self._scenario = scenario
         self._flies = [robot.model.dims == 3 for robot in robots]
         self._robots = [_multirotor(robot) if robot.model.dims == 3 else _rover(robot) for robot in robots]
-        self._empty: dict[tuple[int, int], Canvas] = {}  # backgrounds by image size
+        self._empty: dict[tuple[int, ...], Canvas] = {}  # backgrounds by image size and absent obstacles
 
-    def picture(self, position: Array, orientation: Array, width: int, height: int) -> NDArray[np.uint8]:
-        """Return an image, (height, width, 3), of robots at positions (n, 3) m with quaternions (x, y, z, w)."""
-        if (width, height) not in self._empty:
-            self._empty[width, height] = self._without_robots(width, height)
-        canvas = self._empty[width, height].copy()
+    def picture(
+        self, position: Array, orientation: Array, width: int, height: int, time: float = 0.0
+    ) -> NDArray[np.uint8]:
+        """Return an image, (height, width, 3), of robots at positions (n, 3) m with quaternions (x, y, z, w).
+
+        It shows the obstacles that are present at `time`, s.
+        """
+        absent = [index for index, each in enumerate(self._scenario.obstacles) if not is_present(each, time)]
+        if (key := (width, height, *absent)) not in self._empty:
+            self._empty[key] = self._without_robots(width, height, time)
+        canvas = self._empty[key].copy()
         for place, turned, faces, flies in zip(position, orientation, self._robots, self._flies, strict=True):
             if flies:
                 below = faces[-1][0] * (1.0, 1.0, 0.0) + (*place[:2], 0.001)
@@ -87,11 +94,12 @@ class Scenery:
                 canvas.paint(rotate(turned[None], corners) + place, np.array(colour))
         return canvas.picture()
 
-    def _without_robots(self, width: int, height: int) -> Canvas:
+    def _without_robots(self, width: int, height: int, time: float) -> Canvas:
         eye, middle, _ = camera(np.array(self._scenario.bounds_m), width, height)
         canvas = Canvas(eye, middle, VIEW, width, height, np.array(FLOOR))
         for obstacle in self._scenario.obstacles:
-            for piece in [] if obstacle.keep_out else convex_pieces(Polygon(obstacle.polygon_m)):
+            is_solid = is_present(obstacle, time) and not obstacle.keep_out
+            for piece in convex_pieces(Polygon(obstacle.polygon_m)) if is_solid else []:
                 for face in prism(np.array(orient(piece).exterior.coords)[:-1], 0.0, obstacle.height_m):
                     canvas.paint(face, np.array(STONE))
         fence = fence_corners(self._scenario.bounds_m)
