@@ -14,6 +14,7 @@ import pytest
 from processes import processes_that_name
 from unmapped import box, site
 
+from swarm_consensus import Simulation
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Saved
 from swarm_consensus.agreement.storage import Storage
@@ -205,11 +206,8 @@ def test_scans_over_dds_match_in_memory_runner(tmp_path: Path) -> None:
     scanners = [{"dropout": 0.05, "field_of_view_rad": 4}, {"heading_rad": 3.14, "field_of_view_rad": 3, "rate_hz": 7}]
     world = tmp_path / "site.yaml"
     world.write_text(json.dumps(site(scanners, obstacles=[box(1.5, -1, 2, 1, known=False)], duration_s=3)))
-    found = []
-    for transport in ("memory", "dds"):
-        out = tmp_path / transport
-        result = swarm("run", str(world), "--physics", "kinematic", "--transport", transport, "--out", str(out))
-        assert result.returncode == 0, result.stderr
-        found.append(verdict(out)["metrics"])
-    assert found[0]["trajectory_sha256"] == found[1]["trajectory_sha256"]
-    assert found[1]["path_length_m"]["a"] > 0.5
+    result = swarm("run", str(world), "--physics", "kinematic", "--transport", "dds", "--out", str(tmp_path / "run"))
+    assert result.returncode == 0, result.stderr
+    metrics = verdict(tmp_path / "run")["metrics"]
+    assert metrics["trajectory_sha256"] == Simulation(world).run().metrics["trajectory_sha256"]
+    assert metrics["path_length_m"]["a"] > 0.5
