@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from open_site import box, site
 from processes import processes_that_name
-from unmapped import box, site
 
 from swarm_consensus import Simulation
 from swarm_consensus.agreement.raft.membership import members

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 import pytest
-from unmapped import parsed, site
+from open_site import parsed, site
 
 from swarm_consensus import Simulation
 from swarm_consensus.evaluation.pedestrians import PedestrianJudge

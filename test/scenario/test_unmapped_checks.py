@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 import pytest
-from unmapped import box, parsed, site
+from open_site import box, parsed, site
 
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.weaker import weaker

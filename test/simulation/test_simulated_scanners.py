@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 import shapely
 from engines import BULLET, MUJOCO
-from unmapped import EXACT, box, parsed, site
+from open_site import EXACT, box, parsed, site
 
 from swarm_consensus import Simulation
 from swarm_consensus.motion.sensing.scan import Scan

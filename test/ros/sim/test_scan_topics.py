@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 from fakes import FakeCrew, FakeNode
-from unmapped import EXACT, box, parsed, site
+from open_site import EXACT, box, parsed, site
 
 from swarm_consensus.motion.sensing.scan import cleaned
 from swarm_consensus.robot.state import TickInput
