@@ -22,7 +22,11 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
         from swarm_consensus.evaluation.coverage import CoverageJudge  # noqa: PLC0415 - scipy takes long to load
 
         judges.append(CoverageJudge(scenario))
-    if expect.explored_share is not None:
+    if expect.explored_share is not None and any(robot.model.scanners for robot in robots):
+        from swarm_consensus.evaluation.scanned_area import ScannedArea  # noqa: PLC0415 - as above
+
+        judges.append(ScannedArea(scenario, robots))
+    elif expect.explored_share is not None:
         from swarm_consensus.evaluation.exploration import Exploration  # noqa: PLC0415 - as above
 
         judges.append(Exploration(scenario))

@@ -4,6 +4,8 @@ Robots exchange and merge their grids of explored cells. Each moves to the neare
 which it is the nearest robot (Yamauchi, "Frontier-based exploration using multiple robots", 1998). If a link blocks two
 robots, the one nearer to its target goes first and the other follows (`robot.yield_requests`). A robot that remains
 blocked avoids its target for a while, with exponential back-off.
+
+If any robot has a scanner, `common.mapping_team` runs instead.
 """
 
 from __future__ import annotations
@@ -15,9 +17,10 @@ import numpy as np
 from msgspec import Raw
 from numpy.typing import NDArray
 
-from swarm_consensus.arrays import Array, inner, length
+from swarm_consensus.arrays import Array, inner
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
+from swarm_consensus.motion.behaviour import Briefing, Law, PreferredVelocity, Situation, behaviour
+from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, TRACKING_MARGIN, AreaSurvey
 from swarm_consensus.motion.potential import attraction
 from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls
@@ -30,15 +33,20 @@ PATIENCE = 3.0  # s without progress before a target is abandoned; up to 50 % mo
 AVOID = 15.0  # s, initial back-off
 AROUND = 1.5  # m, radius around an abandoned target that is avoided too
 TRIED = 12  # nearest frontier cells to try with the path planner when the grid has no path
-HOME = 2.5  # m, distance from the base that counts as returned
-ROW = 0.4  # m per robot, added to HOME for a robot that is queued behind returned ones
-BESIDE = 0.3  # m beyond the separation, within which a robot is queued behind another
-STILL = 0.05  # m/s
 
 
 @behaviour("explore")
+def explore(briefing: Briefing) -> Law:
+    """Map an unknown site if any robot has a scanner, else visit the known one."""
+    if briefing.map is None:
+        return Explore(briefing)
+    from swarm_consensus.motion.behaviours.common.mapping_team import MappingTeam  # noqa: PLC0415 - only with scanners
+
+    return MappingTeam(briefing, briefing.map)
+
+
 class Explore:
-    """Explore the area. The base (`Task.base`) does not move, but contributes what it sees."""
+    """Explore an area whose walls are known. The base (`Task.base`) does not move, but contributes what it sees."""
 
     def __init__(self, briefing: Briefing) -> None:
         # an aerial robot sees and flies over low walls
@@ -122,7 +130,7 @@ class Explore:
             self._left = math.inf if self._target is None else float(lengths[0, self._target])
         if self._target is None:
             self._target, self._left = self._behind_a_gap(here, frontier)
-        self._place = self._home(situation) if self._target is None else self._survey.centres[self._target]
+        self._place = home(situation, self._base) if self._target is None else self._survey.centres[self._target]
 
     def _behind_a_gap(self, here: Array, frontier: NDArray[np.intp]) -> tuple[int | None, float]:
         """Return a cell that is reachable only through a gap narrower than the grid, and its distance, m."""
@@ -132,23 +140,6 @@ class Explore:
         paths = [(self._guidance.distance(self._survey.centres[cell], here), cell) for cell in near.tolist()]
         left, cell = min(paths, key=lambda path: path[0], default=(math.inf, None))
         return (cell, left) if math.isfinite(left) else (None, math.inf)
-
-    def _home(self, situation: Situation) -> Array | None:
-        """Return the position of the base, (2,) m; None if it is unknown or the robot has returned."""
-        row = np.flatnonzero(situation.others == self._base)
-        if not len(row) or self._is_back(situation, int(row[0])):
-            return None
-        return np.asarray(situation.position[:2] - situation.offset[row[0], :2])
-
-    def _is_back(self, situation: Situation, base: int) -> bool:
-        """Return whether the robot is at the base, or queued behind a robot that has stopped nearer to it."""
-        away, offset = float(situation.distance[base]), situation.offset
-        if away <= HOME or away > HOME + ROW * situation.count:
-            return away <= HOME
-        beside = situation.distance <= situation.separation + BESIDE
-        nearer = length(offset - offset[base]) < away
-        still = length(situation.other_velocity) < STILL
-        return bool((beside & nearer & still).any())
 
 
 def _nearest(frontier: NDArray[np.intp], lengths: Array) -> int | None:

@@ -52,7 +52,7 @@ def mission_problems(scenario: Scenario) -> Iterator[str]:
     except PluginError as fault:
         yield f"mission.behaviour is {mission.behaviour!r}, {fault}"
         return
-    yield from _field_problems(mission)
+    yield from _field_problems(scenario)
     for label in mission.goals_m:
         yield from label_problems("mission.goals_m", label, names)
     for label in mission.informed:
@@ -70,12 +70,16 @@ def mission_problems(scenario: Scenario) -> Iterator[str]:
             yield f"mission.density[{index}].at_m has {len(peak.at_m)} numbers, must be [x, y]"
 
 
-def _field_problems(mission: Mission) -> Iterator[str]:
+def _field_problems(scenario: Scenario) -> Iterator[str]:
     """Report missing and unused fields."""
+    mission = scenario.mission
+    maps = mission.behaviour == "explore" and any(model.scanners for model in models_of(scenario))
+    if maps and mission.sight_m is not None:
+        yield f"mission.sight_m is {mission.sight_m:g}, but robots with a scanner explore within its range_m; remove it"
     fields = {field.name: field.default for field in msgspec.structs.fields(Mission) if field.name != "behaviour"}
     given = {name for name in fields if getattr(mission, name) not in (None, [], {}, False)}
     for name, meaning in NEEDS.get(mission.behaviour, {}).items():
-        if name not in given:
+        if name not in given and not maps:
             yield f"mission.{name} is missing: {mission.behaviour} needs it ({meaning})"
     for name in sorted(given - ANY - READS.get(mission.behaviour, given)):
         readers = " or ".join(sorted(reader for reader, read in READS.items() if name in read and reader != "external"))

@@ -14,8 +14,9 @@ from situations import SQUARE, brief, seen
 
 from swarm_consensus.evaluation.exploration import Exploration
 from swarm_consensus.motion.behaviour import PreferredVelocity, Task
+from swarm_consensus.motion.behaviours.common.home import HOME
 from swarm_consensus.motion.behaviours.common.survey import SIGHT, AreaSurvey, in_sight
-from swarm_consensus.motion.behaviours.explore import HOME, Explore
+from swarm_consensus.motion.behaviours.explore import Explore
 from swarm_consensus.motion.planning.path_planner import planner_for
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.robot.frame_builder import WORDS
