@@ -13,6 +13,7 @@ import math
 import sys
 from collections import Counter
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 from joblib import Parallel, delayed
@@ -23,9 +24,16 @@ import swarm_consensus as sc
 
 SCENES = {"eth": 1j, "hotel": 1, "zara01": 1, "zara02": 1, "students03": 1}  # the direction across the main flow
 LONGEST, WALK, TOUCH, PERSON, RATE = 60.0, 1.6, 0.3, 0.2, 20
-VEHICLE = {"kind": "rover", "like": "jackal"}
-RADIUS = 0.333
+RADIUS = 0.333  # m, of the Jackal
 Track = tuple[np.ndarray, np.ndarray]  # times, s, and places as complex numbers, m
+
+
+class Rig(NamedTuple):
+    """The robot of a crossing."""
+
+    kind: str  # "blind", "scanner", or "people": with a scanner and passive safety
+    view: float  # rad
+    silence: float  # s, command timeout
 
 
 def read_tracks(path: Path) -> list[Track]:
@@ -39,14 +47,16 @@ def places_at(tracks: list[Track], time: float) -> np.ndarray:
     return np.array([np.interp(time, *track, np.nan, np.nan) for track in tracks], dtype=complex)
 
 
-def crossing_world(tracks: list[Track], start: complex, goal: complex, robot: str, view: float) -> dict:
-    scanner = {} if robot == "blind" else {"scanner": {"field_of_view_rad": view, "beams": round(math.degrees(view))}}
+def crossing_world(tracks: list[Track], start: complex, goal: complex, rig: Rig) -> dict:
+    vehicle = {"kind": "rover", "like": "jackal", "silence_s": rig.silence}
+    if rig.kind != "blind":
+        vehicle["scanner"] = {"field_of_view_rad": rig.view, "beams": round(math.degrees(rig.view))}
     return {
         "file_version": 1,
         "name": "crossing",
         "bounds_m": [[-40, -40], [40, 40]],
         "radio": {"range_m": 10},
-        "vehicles": {"mine": VEHICLE | scanner},
+        "vehicles": {"mine": vehicle},
         "robots": [
             {
                 "name": "robot",
@@ -61,12 +71,12 @@ def crossing_world(tracks: list[Track], start: complex, goal: complex, robot: st
         ],
         "mission": {"behaviour": "go_to", "goal_m": [goal.real, goal.imag]},
         "duration_s": LONGEST,
-    } | ({"people": {"walking_speed_m_s": WALK, "contact_speed_m_s": TOUCH}} if robot == "people" else {})
+    } | ({"people": {"walking_speed_m_s": WALK, "contact_speed_m_s": TOUCH}} if rig.kind == "people" else {})
 
 
-def cross(tracks: list[Track], start: complex, goal: complex, robot: str, view: float) -> tuple[float, Counter]:
+def cross(tracks: list[Track], start: complex, goal: complex, rig: Rig) -> tuple[float, Counter]:
     """Return the duration of a crossing, s, and its contacts by kind."""
-    simulation = sc.Simulation(crossing_world(tracks, start, goal, robot, view), physics="kinematic")
+    simulation = sc.Simulation(crossing_world(tracks, start, goal, rig), physics="kinematic")
     state, count, poses = simulation.reset(), Counter(), []
     times = np.arange(round(LONGEST * RATE) + 1) / RATE
     people = np.array([np.interp(times, *track, np.nan, np.nan) for track in tracks], complex).reshape(-1, len(times)).T
@@ -79,7 +89,7 @@ def cross(tracks: list[Track], start: complex, goal: complex, robot: str, view: 
             count["contacts"] += 1
             if max(before, speed) > TOUCH:  # the contact began between the two samples
                 count["fast"] += 1
-                count[_cause(people[: len(poses), person][-RATE:], poses[-RATE:], view)] += 1
+                count[_cause(people[: len(poses), person][-RATE:], poses[-RATE:], rig.view)] += 1
         touching, state = touches, simulation.step(None)
     count["late"] += simulation.done
     return state.time, count
@@ -118,21 +128,17 @@ def main() -> int:
     parser.add_argument("--scene", action="append", choices=SCENES, help="default: all")
     parser.add_argument("--robot", action="append", choices=("blind", "scanner", "people"), help="default: all")
     parser.add_argument("--view", type=float, default=360.0, help="field of view, degrees (360)")
+    parser.add_argument("--silence", type=float, default=0.5, help="command timeout, s (0.5, as in the preset)")
     parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
     chosen = parser.parse_args()
-    kinds, view, broken = (
-        ("contacts", "fast", "within", "ran", "appeared", "unseen", "late"),
-        math.radians(chosen.view),
-        0,
-    )
+    kinds, broken = ("contacts", "fast", "within", "ran", "appeared", "unseen", "late"), 0
     table = Table("robot", "scene", "time", *kinds, caption="time: mean, as a multiple of the empty crossing")
     for robot in chosen.robot or ("blind", "scanner", "people"):
-        empty, _ = cross([], 0j, 10 + 0j, robot, view)
+        rig = Rig(robot, math.radians(chosen.view), chosen.silence)
+        empty, _ = cross([], 0j, 10 + 0j, rig)
         for scene in chosen.scene or SCENES:
             drawn = crossings(read_tracks(chosen.folder / f"{scene}.txt.gz"), SCENES[scene], chosen.crossings)
-            times, counts = zip(
-                *Parallel(chosen.jobs)(delayed(cross)(*each, robot, view) for each in drawn), strict=True
-            )
+            times, counts = zip(*Parallel(chosen.jobs)(delayed(cross)(*each, rig) for each in drawn), strict=True)
             total = sum(counts, Counter())
             table.add_row(robot, scene, f"{np.mean(times) / empty:.2f}", *[str(total[kind]) for kind in kinds])
             broken += total["within"] if robot == "people" else 0

@@ -604,8 +604,10 @@ class Agent:
             requested = self._body.towards(self._reference.numbers)
         if self._stall.blocked:
             requested = shortened(requested[0], requested[1], requested[2], GENTLE * self._speed)
-        requested = self._body.eased(requested, self._velocity)
-        perception = self._perception
+        perception, before = self._perception, self._velocity
+        if perception is not None and perception.people is not None:
+            before = perception.people.resumed(before)
+        requested = self._body.eased(requested, before)
         if perception is not None:
             requested = shortened(requested[0], requested[1], requested[2], perception.setpoint_limit(self._speed))
         result = constraints.nearest(requested[0], requested[1], requested[2])

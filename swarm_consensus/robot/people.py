@@ -19,6 +19,7 @@ import numpy as np
 import shapely
 from mypy_extensions import i64
 
+from swarm_consensus.arrays import Vector, dot
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.sensing.outline import offset_from_edge
 from swarm_consensus.motion.sensing.scan import Scan
@@ -26,6 +27,7 @@ from swarm_consensus.motion.sensing.view import FAR, SEEN, ScanView
 from swarm_consensus.robot.config import AgentConfig, PeopleModel
 
 _CREEP: Final = 0.9  # share of the contact speed that is always allowed; the rest covers the drive's speed error
+_AIM: Final = 0.01  # rad, heading error that a return on a wall may have
 _STEPS: Final = 64
 
 
@@ -57,6 +59,9 @@ class PeopleLimit:
         rings = [shapely.LinearRing(wall.polygon) for wall in config.walls]
         self._walls = shapely.multilinestrings(rings) if rings else None
         shapely.prepare(self._walls)
+        # s; younger scans count as this old, so that the limit does not pulse with each scan
+        self._least_age: float = 1.0 / min([model.rate for model in vehicle.scanners]) + config.period
+        self._tail: Vector = (0.0, 0.0, 0.0)  # m/s
         self.speed = self.pace = 0.0
         self.slows = True  # `speed` is below the robot's own limit
 
@@ -70,7 +75,7 @@ class PeopleLimit:
             return []
         near, found = scan.ranges < 1.5 * radius, np.zeros(len(scan.ranges), dtype=bool)
         points = shapely.points(scan.points()[near])
-        found[near] = shapely.dwithin(self._walls, points, self._tolerances[scan.scanner])
+        found[near] = shapely.dwithin(self._walls, points, self._tolerances[scan.scanner] + _AIM * scan.ranges[near])
         beams: list[bool] = found.tolist()
         return beams
 
@@ -78,15 +83,24 @@ class PeopleLimit:
         """Set the limits from each scanner's newest view. `now` is in s, and the `clearance` of the body in m."""
         spare = math.inf if views else 0.0
         for view in views:
-            spare = min(spare, _nearest_entry(view, own) - clearance - self._walk * max(now - view.time, 0.0))
+            spare = min(
+                spare, _nearest_entry(view, own) - clearance - self._walk * max(now - view.time, self._least_age)
+            )
         step = 0
         while step + 1 < _STEPS and self._needs[step + 1] <= spare:
             step += 1
         speed = self.speed = self._speeds[step]
         self.slows = step + 1 < _STEPS
         x, y, z = own.x - own.u, own.y - own.v, own.z - own.w
-        excess = math.sqrt(x * x + y * y + z * z) - (self._lag + 0.5 * speed / self._braking) * speed
+        length, lag = math.sqrt(x * x + y * y + z * z), max(self._lag, self._period)
+        rate = 2.0 / (lag + math.sqrt(lag * lag + 2.0 * length / self._braking))  # 1/s
+        self._tail = (rate * x, rate * y, rate * z)
+        excess = length - (self._lag + 0.5 * speed / self._braking) * speed
         self.pace = max(speed - max(excess, 0.0) / self._period, 0.0)
+
+    def resumed(self, before: Vector) -> Vector:
+        """Return the velocity from which the setpoint accelerates, m/s: the tail's, if it has waited for that."""
+        return self._tail if dot(self._tail, self._tail) > dot(before, before) else before
 
 
 def _nearest_entry(view: ScanView, own: RobotPlace) -> float:

@@ -10,7 +10,7 @@ from swarm_consensus.arrays import Vector, norm
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.sensing.memory import ScanMemory
-from swarm_consensus.motion.sensing.outline import Outline
+from swarm_consensus.motion.sensing.outline import FreeOutline
 from swarm_consensus.motion.sensing.scan import Scan, ScanError, cleaned
 from swarm_consensus.motion.sensing.sectors import Sectors
 from swarm_consensus.motion.sensing.view import ScanView
@@ -58,7 +58,7 @@ class Perception:
         self._errors = [""] * count  # why its last scan was unusable
         self._now = 0.0  # s
         self._is_traced = False
-        self.outline, self.gaze = Outline(), Gaze(vehicle, config.period)
+        self.outline, self.gaze = FreeOutline(), Gaze(vehicle, config.period)
         self.fault: Hold | None = None
         self.people = None if config.people is None else PeopleLimit(config, config.people)
 

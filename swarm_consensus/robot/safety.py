@@ -20,7 +20,7 @@ from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.safety.trail import off_by
 from swarm_consensus.motion.safety.walls import WallPiece
-from swarm_consensus.motion.sensing.outline import Outline
+from swarm_consensus.motion.sensing.outline import FreeOutline
 from swarm_consensus.robot.config import AgentConfig, sight_room
 from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.known_places import FOR_EVER
@@ -113,7 +113,7 @@ class Safety:
         self._ahead = config.period + silence  # s, for which each velocity must be safe
         self._gain = min(config.gain, 1.0 / self._ahead) if silence else config.gain
         self._horizon = self._speed / self._gain  # m, slack beyond which a constraint cannot be active
-        self.outline: Outline | None = None  # the space that scanners have shown to be free
+        self.outline: FreeOutline | None = None  # the space that scanners have shown to be free
         margin = self.margin
         # m beyond the clearance, within which a wall constrains or slows the robot
         self.lookout = self._horizon if margin is None else max(margin.span, margin.widest + self._horizon)
@@ -153,13 +153,13 @@ class Safety:
             offsets.extend(self.outline.offsets())
         return self.margin.steered(velocity, offsets, self.clearance)
 
-    def scanned(self, outline: Outline, own: RobotPlace) -> Constraints:
+    def scanned(self, outline: FreeOutline, own: RobotPlace) -> Constraints:
         """Return the constraints of an outline alone, for a vehicle at `own` that is away from its setpoint."""
         into = Constraints(self._dims, self._speed)
         self._keep_inside(into, outline, own)
         return into
 
-    def _keep_inside(self, into: Constraints, outline: Outline, own: RobotPlace) -> None:
+    def _keep_inside(self, into: Constraints, outline: FreeOutline, own: RobotPlace) -> None:
         outline.measure(own, self.clearance + self._horizon)
         outline.keep_clear(into, self.clearance, self._gain)
 

@@ -1,17 +1,17 @@
 """An exact scanner among discs, independent of the simulator's, and a setpoint that its scans constrain."""
 
-import json
 import math
 
+import msgspec
 import numpy as np
 
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.robot.perception import Perception
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.loading import parse
 
 CLEARANCE, GAIN, PERIOD, SPEED = 0.3, 3.0, 0.05, 1.0
 
@@ -30,7 +30,7 @@ def sighted_config(scanner, vehicle=None, **sections):
         "mission": {"behaviour": "go_to", "goal_m": [10, 0]},
         "duration_s": 10,
     } | sections
-    scenario = parse(json.dumps(world), "scanned")
+    scenario = msgspec.convert(world, Scenario)  # unchecked: a scanner may be too poor for this vehicle
     return agent_configs(scenario, place(scenario, np.random.default_rng(0)))[0]
 
 

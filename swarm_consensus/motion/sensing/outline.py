@@ -34,7 +34,7 @@ def offset_from_edge(own: RobotPlace, x: float, y: float, u: float, v: float) ->
     return own.u + mine * ax - x, own.v + mine * ay - y, x, y
 
 
-class Outline:
+class FreeOutline:
     """A polygon that contains no obstacle. In each tick, call `measure` and then `keep_clear`."""
 
     def __init__(self) -> None:

@@ -29,6 +29,7 @@ _STEP: Final = 0.03  # m; sectors whose free ranges differ by less share a corne
 _CHORD: Final = 0.15  # rad, largest angle of an edge of the kind FAR
 _PASSAGE: Final = 0.3  # m, narrowest opening in a wall that a person passes
 _APART: Final = 0.1  # m by which a thin return is nearer than those on both sides
+_SEAM: Final = 2.5  # beam spacings between the last beam and the first, below which a sweep is a full turn
 _WIDE_GAP: Final = 0.05  # rad of invalid beams, beyond which older scans must not fill the gap
 
 
@@ -100,8 +101,10 @@ class ScanView:
                 kind = BLIND
             a, b, slit = ranges[first], ranges[second], max(angle - covered, 1e-9)
             nearest = min(a if a < b else b, most) - error
+            if is_last and angle < _SEAM * step and nearest * slit < width:  # the sweep closes on an obstacle
+                kind = SEEN
             if has_walls and kind == SEEN and explained[first] and explained[second] and nearest * slit < width:
-                kind = WALL if abs(a - b) + nearest * angle < _PASSAGE else SEEN
+                kind = WALL if (a - b) * (a - b) + a * b * angle * angle < _PASSAGE * _PASSAGE else SEEN
             reach = max(min(nearest, width / slit), 0.0) * max(1.0 - slit, 0.0)
             free[number], kinds[number] = min(reach, radius), FAR if reach >= radius and kind != BLIND else kind
         return free, kinds

@@ -84,9 +84,10 @@ def test_open_space_does_not_slow_the_setpoint():
     assert robot.own.x == pytest.approx(2.0)
 
 
-def test_the_setpoint_comes_within_a_centimetre_of_its_clearance():
+@pytest.mark.parametrize("heading", [0.0, math.pi])  # the second has its first beam towards the pillar
+def test_the_setpoint_comes_within_a_centimetre_of_its_clearance(heading):
     robot, pillar = ScannedSetpoint(EXACT), [51.0, 0.0, 50.0]
-    robot.drive((1.0, 0.0), pillar, 60)
+    robot.drive((1.0, 0.0), pillar, 60, heading)
     assert CLEARANCE <= robot.distance(pillar) < CLEARANCE + 0.015  # the factor 1 - g costs 5 mm
     assert robot.step((1.0, 0.0)).limits == (SCAN,)
 
