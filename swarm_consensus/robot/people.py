@@ -26,7 +26,7 @@ from swarm_consensus.motion.sensing.scan import Scan
 from swarm_consensus.motion.sensing.view import FAR, SEEN, ScanView
 from swarm_consensus.robot.config import AgentConfig, PeopleModel
 
-_CREEP: Final = 0.9  # share of the contact speed that is always allowed; the rest covers the drive's speed error
+_CREEP: Final = 0.95  # share of the contact speed that is always allowed; the rest covers the drive's speed error
 _AIM: Final = 0.01  # rad, heading error that a return on a wall may have
 _STEPS: Final = 64
 
