@@ -63,6 +63,8 @@ nav:
       - tutorials/gazebo.md
   - How-to:
       - fleet.md
+      - how-to/scanner.md
+      - how-to/explore.md
       - how-to/external.md
       - how-to/learning.md
       - how-to/docks.md
