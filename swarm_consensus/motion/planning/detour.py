@@ -16,8 +16,8 @@ _AGAIN: Final = 2.0  # s between searches while the path stays good, since a bet
 _WATCHED: Final = 40  # nodes ahead whose clearance is checked in between
 _NARROWED: Final = 0.06  # m of lost clearance at one of them that call for a new search
 _STRAYED: Final = 0.6  # m from the path that do too, or by which its end has moved
-_AHEAD: Final = 12  # nodes, the longest shortcut
-_CUT: Final = 0.03  # m by which a shortcut may be nearer to an obstacle than the path is
+_AHEAD: Final = 20  # nodes, the longest shortcut
+_CUT: Final = 0.05  # m by which a shortcut may be nearer to an obstacle than the path is
 
 
 class Detour:
@@ -101,7 +101,8 @@ class Detour:
         cuts[:2] = False  # a nearer aim would make the direction jitter
         if not cuts.any() and len(self.path) <= _AHEAD and abs(self.path[-1] - self._target) < 1.5 * STEP:
             return None if not len(self.rest) else complex(self.path[-1])
-        return complex(places[int(cuts.argmax()) if cuts.any() else -1])
+        last = int(cuts.argmax()) if cuts.any() else len(cuts)
+        return complex(places[1 + last // 2 : 1 + last].mean())
 
     def _clearances(self) -> Array:
         nodes = self.path[:_WATCHED]

@@ -19,7 +19,7 @@ from swarm_consensus.motion.mapping.static_layer import StaticLayer
 from swarm_consensus.motion.mapping.tiles import SIDE, Key, Points
 from swarm_consensus.motion.planning.lattice_search import ROW, STEP
 
-BERTH: Final = 0.5  # m beyond the clearance, within which an obstacle makes a path more expensive
+BERTH: Final = 0.3  # m beyond the clearance, within which an obstacle makes a path more expensive
 NOTHING: Final = Obstacles(np.zeros(0, complex), np.zeros(0))
 _SLOWER: Final = 3.0  # extra cost at the clearance, where a rover has a quarter of its speed
 _NODES: Final = round(SIDE / STEP)  # along the side of a tile
