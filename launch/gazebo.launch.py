@@ -65,7 +65,8 @@ def _gazebo(context: LaunchContext) -> list[LaunchDescriptionEntity]:
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])  # as `swarm run` does
     folder = export(scenario, robots, argument("out") or None, seed).resolve()
     world, sdf = str(folder / "world.yaml"), Path(argument("sdf") or folder / "world.sdf").resolve()
-    command = [str(program), "sim", "-r", *([] if argument("gui") == "true" else ["-s"]), str(sdf)]
+    headless = [] if argument("gui") == "true" else ["-s", "--headless-rendering"]
+    command = [str(program), "sim", "-r", *headless, str(sdf)]
     actions = [
         LogInfo(msg=f"exported to {folder}"),
         ExecuteProcess(cmd=command, name="gazebo", additional_env=environment, output="screen", on_exit=_ended),

@@ -8,8 +8,8 @@ from pathlib import Path
 import yaml
 
 from swarm_consensus.run.folder import create_folder
-from swarm_consensus.run.gazebo.messages import CLOCK, ODOMETRY, TWIST
-from swarm_consensus.run.gazebo.sdf import world_sdf
+from swarm_consensus.run.gazebo.messages import CLOCK, ODOMETRY, SCAN, TWIST
+from swarm_consensus.run.gazebo.sdf import scan_topics, world_sdf
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot, as_placed
 from swarm_consensus.scenario.reading.loading import dump
@@ -18,12 +18,13 @@ from swarm_consensus.scenario.reading.loading import dump
 def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, seed: int) -> Path:
     """Create a run folder with ``world.yaml`` for the nodes, ``world.sdf`` and ros_gz_bridge's ``bridge.yaml``.
 
-    Raises `InputError` if a robot is not a rover, or if the folder `out` is not empty.
+    Raises `InputError` as `world_sdf` does, or if the folder `out` is not empty.
     """
     topics = [("/clock", "rosgraph_msgs/msg/Clock", CLOCK, "GZ_TO_ROS")]
     for robot in robots:
         topics.append((f"/{robot.name}/odom", "nav_msgs/msg/Odometry", ODOMETRY, "GZ_TO_ROS"))
         topics.append((f"/{robot.name}/cmd_vel", "geometry_msgs/msg/TwistStamped", TWIST, "ROS_TO_GZ"))
+        topics += [(topic, "sensor_msgs/msg/LaserScan", SCAN, "GZ_TO_ROS") for topic in scan_topics(robot)]
     keys = ("topic_name", "ros_type_name", "gz_type_name", "direction")
     files = {
         "world.sdf": world_sdf(scenario, robots),

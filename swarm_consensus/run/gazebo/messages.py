@@ -11,7 +11,7 @@ import struct
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-CLOCK, ODOMETRY, TWIST = "gz.msgs.Clock", "gz.msgs.Odometry", "gz.msgs.Twist"
+CLOCK, ODOMETRY, SCAN, TWIST = "gz.msgs.Clock", "gz.msgs.Odometry", "gz.msgs.LaserScan", "gz.msgs.Twist"
 _VARINT, _DOUBLE, _BYTES, _FLOAT = 0, 1, 2, 5  # wire types
 _STILL = 1e-4  # m/s or rad/s; a slower command is sent as zero
 
@@ -27,6 +27,17 @@ class GazeboOdometry:
     orientation: tuple[float, ...]  # quaternion x, y, z, w
     linear: tuple[float, ...]  # m/s, body frame
     angular: tuple[float, ...]  # rad/s, body frame
+
+
+@dataclass(frozen=True, slots=True)
+class GazeboScan:
+    """The content of a gz.msgs.LaserScan. All beams are measured at once."""
+
+    stamp: int  # ns of simulated time
+    frame: str
+    angles: tuple[float, ...]  # rad: the first, the last and the increment
+    limits: tuple[float, ...]  # m: the least and the greatest range
+    ranges: tuple[float, ...]  # m, as in REP 117
 
 
 def read_clock(data: bytes) -> int:
@@ -47,6 +58,16 @@ def read_odometry(data: bytes) -> GazeboOdometry:
         _doubles(_part(twist, 2), 3),
         _doubles(_part(twist, 3), 3),
     )
+
+
+def read_scan(data: bytes) -> GazeboScan:
+    """Decode a gz.msgs.LaserScan. Of a lidar with several layers, return the middle one."""
+    found = dict(_fields(data))
+    numbers = _doubles(data, 5, first=4)
+    ranges = tuple(each for (each,) in struct.iter_unpack("<d", found.get(14, b"")))
+    beams, layers = (_varint(found.get(number, b"\0"), 0)[0] for number in (9, 13))
+    layer = ranges[layers // 2 * beams :][:beams]
+    return GazeboScan(_time(_part(found.get(1, b""), 1)), found.get(2, b"").decode(), numbers[:3], numbers[3:], layer)
 
 
 def read_contacts(data: bytes) -> set[str]:
@@ -84,10 +105,10 @@ def _time(data: bytes) -> int:
     return found.get(1, 0) * 10**9 + found.get(2, 0)
 
 
-def _doubles(data: bytes, count: int) -> tuple[float, ...]:
-    """Return the components of a vector or quaternion, which follow the header as fields 2, 3 and so on."""
+def _doubles(data: bytes, count: int, first: int = 2) -> tuple[float, ...]:
+    """Return consecutive fields, such as the components of a vector or quaternion, which follow the header."""
     found = dict(_fields(data))
-    return tuple(struct.unpack("<d", found.get(number, bytes(8)))[0] for number in range(2, 2 + count))
+    return tuple(struct.unpack("<d", found.get(number, bytes(8)))[0] for number in range(first, first + count))
 
 
 def _part(data: bytes, number: int) -> bytes:
