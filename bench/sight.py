@@ -14,7 +14,7 @@ from swarm_consensus.api.simulation import Simulation
 from swarm_consensus.arrays import Array
 
 Box = tuple[float, float, float, float]  # m: west, south, east, north
-START = [[0.0, 0.0], [-1.0, 0.1], [0.0, -1.0], [-1.0, -0.9]]
+START = [[0.0, 0.0], [-1.4, 0.1], [-0.1, -1.4], [-1.5, -1.3]]
 ROUTE = np.array([[1.0, 0.0], [3.0, 0.0], [3.0, 3.0], [1.0, 3.0], [-1.0, 3.0], [-1.0, 5.0], [3.0, 5.0]])
 
 
@@ -98,7 +98,7 @@ class Judge:
         tables = [agent.neighbours if agent else None for agent in self.agents]
         for i, one in enumerate(tables):
             for j in one.links.held if one else ():
-                if i < j and (other := tables[j]) and other.links.holds[i]:
+                if one and i < j and (other := tables[j]) and other.links.holds[i]:
                     hull = shapely.MultiPoint([*one.here.points, *other.here.points]).convex_hull
                     self._spare = min(self._spare, hull.distance(self._walls) - float(one.sight[j]))
 

@@ -320,6 +320,9 @@ class Agent:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
         if self._perception is not None:
+            sensed = neighbours.sensed
+            if sensed is not None and sensed.glance is not None and pose is not None:
+                sensed.glance = None if self._perception.gaze.glance(sensed.glance, pose.heading) else sensed.glance
             turned = self._perception.gaze.turned(command)
             command = command if command is STOP else turned
         if self._dims == 2:

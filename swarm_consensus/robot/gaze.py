@@ -28,6 +28,7 @@ class Gaze:
         self._faces_course: bool = (
             model.dims == 3 and sum([each.field_of_view for each in model.scanners]) < math.pi * 1.9
         )
+        self._inside: float = max(0.5 * scanner.field_of_view - 0.5 * math.pi, _FACES)  # rad, from its middle
         self._target: float | None = None  # rad; kept until it is faced, so that the vehicle does not dither
         self._turn: float | None = None  # rad/s, in this tick
 
@@ -44,6 +45,12 @@ class Gaze:
             target = math.atan2(result.y, result.x)
         if target is not None:
             self._turn = min(max(self._gain * _wrapped(target - facing), -self._rate), self._rate)
+
+    def glance(self, direction: float, heading: float) -> bool:
+        """Turn a robot at rest until a direction, rad, is well inside its field of view; return whether it is."""
+        off = _wrapped(direction - heading - self._mount)
+        self._target, self._turn = None, min(max(self._gain * off, -self._rate), self._rate)
+        return abs(off) < self._inside
 
     def turned(self, command: VelocityCommand) -> VelocityCommand:
         """Return the command with the yaw rate of this tick's `update`, if that has chosen one."""

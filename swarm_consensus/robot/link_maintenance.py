@@ -26,7 +26,7 @@ class LinkMaintenance:
         start = config.start_links if self.enabled else ()
         walls = LinkObstruction(config.blocking, wall_margin)
         self.topology = TopologyControl(config.index, reach, config.max_age, config.redundancy, start, walls)
-        self._suspended = False
+        self.suspended = False
         self._parting: dict[int, int] = {}  # tick at which a link was dropped, until its other end has a newer state
         self.held: tuple[int, ...] = ()  # robot indices
         self.holds: vec[bool] = vec[bool]([False] * len(self._names))  # the same, by robot index
@@ -48,7 +48,7 @@ class LinkMaintenance:
 
     def suspend(self, suspended: bool) -> None:
         """Drop all links and form none while this robot's vehicle is not under control."""
-        self._suspended = suspended
+        self.suspended = suspended
         if suspended:
             self.drop_all()
 
@@ -57,7 +57,7 @@ class LinkMaintenance:
 
         Links to the `tight` robots are advertised as obstructed.
         """
-        if self._suspended:
+        if self.suspended:
             excluded = {*excluded, *range(len(self._names))}
         if self.topology.turn(tick, setpoint, distances, excluded, tight):
             before = self.held

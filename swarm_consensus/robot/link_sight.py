@@ -19,7 +19,7 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.mapping.tiles import CELL, Cells, Key, assemble
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.sight.cells import Link, Points, beside, is_clear, rows_of
-from swarm_consensus.motion.topology.corridor import Corridor, Layer, add_to, surveyed
+from swarm_consensus.motion.topology.corridor import Corridor, Layer, add_to, mark, surveyed
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.config import AgentConfig, sight_room
@@ -28,23 +28,52 @@ from swarm_consensus.robot.known_places import KnownPlaces
 TOPIC: Final = "sight"
 _EVERY: Final = 0.25  # s between two corridors, and between two readings of the map for a link
 _SLACK: Final = 0.2  # m that the ends may move before the map is read again
+_NEAR: Final = 1.0  # m from this robot, within which a corridor must end to be of use
+_AGAIN: Final = 15.0  # s after which a robot glances along a link again, since a person may have hidden it
 _PEEK: Final = 0.05  # m of extra clearance; a link with less is not formed, and is dropped even if it is short
 _RADIUS: Final = 0.072  # m, of a disc that contains a cell with a millimetre to spare
 _decoder: Final = msgspec.msgpack.Decoder(Corridor)
 
 
 class SensedSight:
-    """`free` is the layer of cells that this robot's scans have shown to be free at some time. Set `tick` first."""
+    """`free` is the layer of cells that this robot's scans have shown to be free at some time. Call `update` first.
+
+    Attributes
+    ----------
+    glance
+        The direction of a link that may lie in the scanner's blind sector, rad. The robot stops until whoever turns it
+        that way resets this to None.
+    """
 
     def __init__(self, config: AgentConfig, places: KnownPlaces, free: Layer) -> None:
-        self._config, self._places, self._free = config, places, free
+        self._config, self._places, self._scanned = config, places, free
         self._every = max(round(_EVERY * config.rate), 1)
         self._rooms = [sight_room(config.roster, peer) for peer in config.roster]
         self._errors = [peer.localisation[0] for peer in config.roster]  # m, by which a robot misplaces what it sees
-        self._told: dict[int, dict[Key, Cells]] = {}  # the free cells that each robot has sent
+        self._told: dict[int, dict[Key, Cells]] = {}  # free cells, by the robot that has sent or stood on them
         self._read: dict[int, tuple[int, complex, complex, float, Points]] = {}  # cache for `_cells`
         self._turn = 0
-        self.tick = 0
+        self._tick = 0
+        self.glance: float | None = None
+        self._has_blind_sector = not any(each.field_of_view > 6.2 and not each.mask for each in config.vehicle.scanners)
+        self._rested = 0j  # m, the setpoint at the last `look_along`
+        self._glanced: dict[int, tuple[int, complex]] = {}  # by robot: the tick and the setpoint of the last glance
+
+    def update(self, tick: int, is_placed: bool) -> None:
+        """Begin a tick. `is_placed` says that the robot is within its error bounds, and so keeps clear of walls."""
+        self._tick, own = tick, self._config.index
+        if not is_placed:
+            self._forget(own)
+        elif (tick + own) % self._every == 0:  # a scanner with a blind sector never shows the cells under it
+            here, room = complex(self._places.here.x, self._places.here.y), self._rooms[own]
+            (i, j), count = _cell(here.real - room, here.imag - room), math.ceil(2.0 * room / CELL) + 1
+            centres = CELL * (np.arange(count)[:, None] + 1j * np.arange(count) + complex(i + 0.5, j + 0.5))
+            mark(self._told.setdefault(own, {}), i, j, np.abs(centres - here) <= room - _RADIUS)
+
+    def _free(self, key: Key) -> Cells | None:
+        """Return the cells of a tile that this robot knows to be free by itself."""
+        scanned, stood = self._scanned(key), self._told.get(self._config.index, {}).get(key)
+        return stood if scanned is None else scanned if stood is None else scanned | stood
 
     def keep(self, into: Constraints, robot: int, margin: float, limit: Any) -> None:
         """Add the constraints that keep the link to a robot `margin`, m, from every cell that may be a wall."""
@@ -60,6 +89,20 @@ class SensedSight:
         here = self._places.here
         link = self._link(robot, margin, math.hypot(here.x - here.u, here.y - here.v) + _PEEK)
         return is_clear(link, self._cells(robot, link))
+
+    def look_along(self, robots: Sequence[int]) -> None:
+        """Glance at one of the robots whose links are not clear, if this robot has not moved since the last call."""
+        places = self._places
+        before, here = self._rested, complex(places.here.x, places.here.y)
+        self._rested = here
+        if not self._has_blind_sector or self.glance is not None or abs(here - before) > _SLACK:
+            return
+        for robot in robots:
+            tick, place = self._glanced.get(robot, (0, complex(math.inf)))
+            if abs(here - place) > 1.0 or self._tick - tick > _AGAIN * self._config.rate:
+                self._glanced[robot] = self._tick, here
+                self.glance = math.atan2(places.y[robot] - here.imag, places.x[robot] - here.real)
+                return
 
     def _link(self, robot: int, margin: float, step: float) -> Link:
         places, own = self._places, self._config.index
@@ -79,7 +122,7 @@ class SensedSight:
         if robot in self._read:
             read, own, other, reach, cells = self._read[robot]
             moved = max(abs(own - link.own), abs(other - link.other))
-            if 0 <= self.tick - read < self._every and link.reach + moved <= reach:
+            if 0 <= self._tick - read < self._every and link.reach + moved <= reach:
                 return cells
         own, other, reach = link.own, link.other, link.reach + _SLACK
         i, j = _cell(min(own.real, other.real) - reach, min(own.imag, other.imag) - reach)
@@ -87,12 +130,12 @@ class SensedSight:
         box = (i, j, east - i + 1, north - j + 1)
         x, y = np.nonzero((assemble(self._free, *box) | assemble(self._told.get(robot, {}).get, *box)) == 0)
         cells = beside(CELL * (x + 1j * y + complex(i + 0.5, j + 0.5)), own, other, reach)
-        self._read[robot] = self.tick, own, other, reach, cells
+        self._read[robot] = self._tick, own, other, reach, cells
         return cells
 
     def note(self, held: Sequence[int], others: Sequence[int]) -> tuple[Raw, ...]:
         """Return a corridor as a message if one is due: in turn to each linked robot, and to one of the `others`."""
-        if (self.tick + self._config.index) % self._every:
+        if (self._tick + self._config.index) % self._every:
             return ()
         places, limit = self._places, self._config.radio_range
         linked = [robot for robot in held if places.distance[robot] <= limit]
@@ -105,8 +148,11 @@ class SensedSight:
         corridor = surveyed(self._free, _cell(places.here.x, places.here.y), _cell(places.x[robot], places.y[robot]))
         return (packed(Note(TOPIC, Raw(msgspec.msgpack.encode(corridor)))),)
 
-    def hear(self, frame: DecodedFrame) -> None:
-        """Read the corridor in a frame, if it has one that comes near this robot. A malformed one is ignored."""
+    def hear(self, frame: DecodedFrame, is_placed: bool) -> None:
+        """Read the corridor in a frame, if it has one that leads to this robot. A malformed one is ignored."""
+        if not is_placed:
+            self._forget(int(frame.sender))
+            return
         words = next((remark.words for remark in frame.remarks if remark.topic == TOPIC), None)
         if words is None:
             return
@@ -116,13 +162,13 @@ class SensedSight:
             return
         here = _cell(self._places.here.x, self._places.here.y)
         start, end = CELL * math.dist(corridor.start, here), CELL * math.dist(corridor.end, here)
-        if start <= self._config.radio_range and end <= 2.0:
+        if start <= self._config.radio_range and end <= _NEAR:
             add_to(self._told.setdefault(int(frame.sender), {}), corridor)
 
-    def forget(self, robot: int) -> None:
-        """Discard what a robot has sent, because its position is in doubt."""
-        self._told.pop(robot, None)
-        self._read.pop(robot, None)
+    def _forget(self, robot: int) -> None:
+        """Discard the cells of a robot whose position is in doubt."""
+        if self._told.pop(robot, None) is not None:
+            self._read.clear()
 
 
 def _cell(x: float, y: float) -> Key:

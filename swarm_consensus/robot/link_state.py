@@ -226,6 +226,15 @@ class LinkState:
                 return
         self.lambda2 = _connectivity(bits, self._count, tuple(dead))
 
+    def unlinked(self) -> list[int]:
+        """Return the robots to which no path of links leads in `network`."""
+        if self.network is None:
+            return []
+        reached = [self._own]
+        for robot in reached:
+            reached += [other for other in np.flatnonzero(self.network.links[robot]).tolist() if other not in reached]
+        return [robot for robot in range(int(self._count)) if robot not in reached]
+
     def _places(self) -> Array:
         """Return the anchors of all robots, (n, 3) m; NaN if unknown."""
         numbers = Numbers()

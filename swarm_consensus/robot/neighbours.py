@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from swarm_consensus.robot.link_sight import SensedSight
 
 FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
+_SPLIT: Final = 3  # epochs; for fewer, late advertisements can make a connected swarm look split
 _NOISE: Final = 0.05  # m
 _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
 
@@ -89,6 +90,8 @@ class Neighbours:
         self.lost: tuple[int, ...] = ()  # presumed failed, or absent
         self._dropped: tuple[int, ...] = ()  # lost robots whose links were dropped
         self.aside: Array | None = None  # (2,) direction out of a wall's radio shadow, as a share of the speed
+        self._unlinked: list[int] = []  # robots to which no path of links leads, if it `senses_walls`
+        self._split = 0  # epochs for which there have been some
         self.heard_bits = 0  # bitmap of the other robots with a known state
         self._living: NDArray[np.intp] | None = None
         self._note_known()
@@ -118,16 +121,13 @@ class Neighbours:
                     self._follow(seen)
                 self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
         if self.sensed is not None:
-            self._hear_corridor(self.sensed, frame)
+            self.sensed.hear(frame, self._is_placed(int(sender)))
 
-    def _hear_corridor(self, sensed: SensedSight, frame: DecodedFrame) -> None:
-        """Read the free space that a robot has seen, or discard all of it if the robot doubts its position."""
-        robot = int(frame.sender)
+    def _is_placed(self, robot: int) -> bool:
+        """Return whether a robot has reported no doubt about its position."""
         report = self.bounds.reports.get(robot)
-        if robot in self.adrift or (report is not None and (report.horizontal > 0.0 or report.misplaced)):
-            sensed.forget(robot)
-        else:
-            sensed.hear(frame)
+        is_off = robot in self.adrift or self.extra_errors[robot] > 0.0
+        return not is_off and (report is None or not (report.horizontal > 0.0 or report.misplaced))
 
     def _follow(self, seen: RelayedState) -> None:
         """Read the tail of a vehicle with inertia."""
@@ -288,15 +288,18 @@ class Neighbours:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
         if self.sensed is not None:
-            self.sensed.tick = tick
+            self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
         if self.links.topology.is_due(tick):
             setpoint, distances = np.array(reference), np.array(self.places.far) + np.array(self.places.rho)
+            if self.sensed is not None:
+                self._unlinked = [robot for robot in self.link_state.unlinked() if robot not in self.lost + self.adrift]
+                self._split = self._split + 1 if self._unlinked else 0
             tight = self._tight(distances)
             excluded = {*self.lost, *self._hidden(setpoint), *self.adrift, *tight}
             self.links.end_epoch(tick, setpoint, distances, excluded, tight if self._marks else set())
         self.link_state.look(tick, self.links.bitmap, self.lost, self.links.anchor)
-        is_walled = self.walls is not None or self.sensed is not None
-        self.aside = self._into_sight(np.array(reference), tick) if is_walled and not self.links.held else None
+        seeks = self._split >= _SPLIT or (not self.links.held and (self.walls is not None or self.sensed is not None))
+        self.aside = self._into_sight(np.array(reference), tick) if seeks else None
         return self.view
 
     def _place_absent_drones(self, altitude: float) -> None:
@@ -321,13 +324,15 @@ class Neighbours:
         if sensed is None:
             return set()
         near = [robot for robot in self.placed if self.links.holds[robot] or distances[robot] <= self.reach[robot]]
-        return {robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))}
+        tight = [robot for robot in near if not sensed.is_clear(robot, float(self.sight[robot]))]
+        sensed.look_along([robot for robot in tight if self.links.holds[robot] or robot in self._unlinked])
+        return set(tight)
 
     def _into_sight(self, reference: Array, tick: int) -> Array | None:
-        """Return the direction in which a robot without links can gain one, (2,), or None to stay.
+        """Return the direction in which a robot can gain a link that it lacks, (2,), or None.
 
-        Near a wall every line of sight lacks clearance, so neither end would form a link. The robot leaves known walls.
-        Among unmapped ones it approaches the nearest robot that it receives directly, to which the way is in sight.
+        Near a wall every line of sight lacks clearance, so neither end would form a link. A robot without links leaves
+        known walls. Among unmapped ones, a robot approaches the nearest unlinked robot that it receives directly.
 
         It moves only while it has fresh states of a majority: robots that mark it as lost later assume that it stopped
         that soon.
@@ -337,10 +342,10 @@ class Neighbours:
             heard += last >= tick - self._max_age
         if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
             return None
-        walls = self.walls
+        walls = None if self.links.held else self.walls
         away = None if walls is None else escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
-        direct = [robot for robot in self._known if self._frames[robot].tick > max(tick - self._max_age, 0)]
-        if away is not None or self.sensed is None or not direct:
+        direct = [robot for robot in self._unlinked if self._frames[robot].tick > max(tick - self._max_age, 0)]
+        if away is not None or not direct:
             return away
         distance, nearest = min([(self.places.distance[robot], robot) for robot in direct])
         towards: Array = (self.positions([nearest])[0] - reference)[:2] / max(distance, _NOISE)

@@ -20,7 +20,7 @@ from swarm_consensus.motion.safety.separation import keep_apart
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.safety.trail import off_by
 from swarm_consensus.motion.safety.walls import WallPiece
-from swarm_consensus.motion.sensing.outline import FreeOutline
+from swarm_consensus.motion.sensing.outline import UNSEEN, FreeOutline
 from swarm_consensus.robot.config import AgentConfig, sight_room
 from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.known_places import FOR_EVER
@@ -181,6 +181,8 @@ class Safety:
         if neighbours.sensed is not None:
             for robot in neighbours.links.held:
                 neighbours.sensed.keep(into, robot, float(neighbours.sight[robot]), self._seen[robot])
+            if neighbours.sensed.glance is not None:
+                into.add_stop(UNSEEN)
         if self._dims == 3:
             self._keep_band(into, own.z)
         for disc in closed:

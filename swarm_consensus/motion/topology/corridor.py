@@ -6,6 +6,7 @@ side. The arithmetic is in integers, so the receiver gets only cells that the se
 
 from __future__ import annotations
 
+import itertools
 import math
 from collections.abc import Callable
 from typing import Annotated, Final, TypeAlias
@@ -40,16 +41,22 @@ def surveyed(free: Layer, start: Key, end: Key) -> Corridor:
 
 def add_to(tiles: dict[Key, Cells], corridor: Corridor) -> None:
     """Mark a corridor's cells as free. One with the wrong number of slices is ignored."""
-    (i, j, nx, ny), slots, sides, count = _layout(corridor.start, corridor.end)
+    (i, j, _, _), slots, sides, count = _layout(corridor.start, corridor.end)
     if len(corridor.widths) != count:
         return
     widths = np.column_stack(np.divmod(np.frombuffer(corridor.widths, np.uint8), 16)).ravel()
-    west, south = i % TILE, j % TILE
-    free = np.pad(sides < widths[slots], ((west, -(west + nx) % TILE), (south, -(south + ny) % TILE)))
-    blocks = free.reshape(len(free) // TILE, TILE, -1, TILE)
-    for a, b in np.argwhere(blocks.any(axis=(1, 3))).tolist():
-        key = (i // TILE + a, j // TILE + b)
-        tiles[key] = tiles.get(key, np.uint8(0)) | blocks[a, :, b]
+    mark(tiles, i, j, sides < widths[slots])
+
+
+def mark(tiles: dict[Key, Cells], i: int, j: int, free: NDArray[np.bool_]) -> None:
+    """Add the free cells of a window that begins at cell (i, j)."""
+    (nx, ny), west, south = free.shape, i % TILE, j % TILE
+    columns, rows = math.ceil((west + nx) / TILE), math.ceil((south + ny) / TILE)
+    whole = np.zeros((columns * TILE, rows * TILE), np.uint8)
+    whole[west : west + nx, south : south + ny] = free
+    for a, b in itertools.product(range(columns), range(rows)):
+        key, block = (i // TILE + a, j // TILE + b), whole[a * TILE : (a + 1) * TILE, b * TILE : (b + 1) * TILE]
+        tiles[key] = block | tiles.get(key, block)
 
 
 def _layout(start: Key, end: Key) -> tuple[tuple[int, int, int, int], NDArray[np.intp], NDArray[np.intp], int]:

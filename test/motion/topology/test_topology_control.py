@@ -28,6 +28,8 @@ class Swarm:
         walls: LinkObstruction = NO_WALLS,
     ) -> None:
         self.rng = rng
+        self.marked = 0.0  # share of links that a robot finds obstructed, independently of the other end
+        self.tells = True  # whether it advertises that
         self.place = grown(rng, count)
         near = np.linalg.norm(self.place[:, None] - self.place[None], axis=-1) <= REACH
         np.fill_diagonal(near, False)
@@ -50,9 +52,10 @@ class Swarm:
                     self.robots[robot].note_links(sender, sent, claims, anchor)
         for index, robot in enumerate(self.robots):
             surely = np.linalg.norm(self.place - self.place[index], axis=1)
-            robot.turn(tick, self.place[index], surely, ())
+            tight = np.flatnonzero(self.rng.random(len(surely)) < self.marked).tolist() if self.marked else []
+            robot.turn(tick, self.place[index], surely, (), tight)
             at = tick + 1 + int(self.rng.integers(0, delay + 1))
-            self._late.append((at, index, tick, frozenset(robot.held), robot.anchor))
+            self._late.append((at, index, tick, frozenset((*robot.held, *robot.marks * self.tells)), robot.anchor))
         self.place = self.place + self.rng.uniform(-0.3, 0.3, self.place.shape)
 
 
@@ -90,6 +93,14 @@ def test_link_graph_stays_connected_while_links_change(seed: int) -> None:
     rng = np.random.default_rng(seed)
     swarm = Swarm(rng, int(rng.integers(3, 25)), 1)
     assert not parts_ever(swarm, loss=float(rng.uniform(0.0, 0.8)), delay=int(rng.integers(0, 15)))
+
+
+@pytest.mark.parametrize("tells", [True, False])
+def test_ends_that_disagree_about_walls_stay_connected_only_if_they_advertise_their_marks(tells: bool) -> None:
+    swarms = [Swarm(np.random.default_rng(seed), 6, 1) for seed in range(6)]
+    for swarm in swarms:
+        swarm.marked, swarm.tells = 0.3, tells
+    assert any(parts_ever(swarm, ticks=100) for swarm in swarms) != tells
 
 
 def test_links_are_pruned() -> None:
