@@ -13,17 +13,20 @@ from swarm_consensus.motion.mapping.sweep import Sweep
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
 from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
 
-MOST_TILES: Final = 2048  # 21,000 m2 in 55 MB; beyond that the tile that was seen longest ago is dropped
+MOST_TILES: Final = 2048  # 21,000 m2 in 70 MB; beyond that the tile that was seen longest ago is dropped
 RANGE: Final = 15.0  # m, up to which returns are mapped
 _FREE_RANGE: Final = 8.0  # m, up to which free space is; the cost grows with its square
 _HITS_EVERY, _FREE_EVERY = 0.09, 0.19  # s between the scans of a scanner that are used for each
-_PASSING: Final = 1.0  # s; something that entered free space and was seen there for less was passing through
-_GONE: Final = 2.0  # s after which it is dropped even if its cell is not seen again
+_LASTING: Final = 1.0  # s for which beams must end in a cell to tell an obstacle from a passer-by
+_PAUSE: Final = 2.0  # s, the longest interval between those beams
 _AREA: Final = TILE * TILE
 
 
 class Observations:
-    """A cell is free if one scan showed all of it empty, and occupied if a beam ended in it after that.
+    """A cell is free if one scan showed all of it empty.
+
+    It is occupied once beams have ended in it for a second, so a person who walks by is not mapped. One beam is enough
+    for an unknown cell so near that it would be free if nothing were there.
 
     Attributes
     ----------
@@ -42,6 +45,7 @@ class Observations:
         self._before: Cells = np.zeros(0, np.uint8)  # the state of an occupied cell before the first return
         self._seen = np.zeros(0)  # s
         self._since = np.zeros(0)  # s, of the first return
+        self._last = np.zeros(0)  # s, of the last one
         self._hits = np.zeros(0, np.complex64)  # m, the average return, from the corner of its cell
 
     def states(self, key: Key) -> Cells | None:
@@ -55,7 +59,7 @@ class Observations:
         if states is None:
             return None
         before = self._before.reshape(-1, TILE, TILE)[self._slots[key]]
-        return (np.where(states == OCCUPIED, before, states) == FREE).astype(np.uint8)
+        return np.asarray(np.where(states == OCCUPIED, before, states) == FREE, np.uint8)
 
     def seen(self, key: Key) -> Array | None:
         """Return a view of when each cell of a tile was last observed, (TILE, TILE) s."""
@@ -90,25 +94,31 @@ class Observations:
     def add(self, scan: Scan, model: ScannerModel, robots: Array) -> None:
         """Map a cleaned scan. Returns on `robots` are left out: (k, 5) m, both ends of a segment and a radius."""
         self._used[scan.scanner, _HITS_EVERY] = scan.time
-        points = scan.points()[scan.ranges <= RANGE] @ np.array((1.0, 1.0j))
+        beams = np.flatnonzero(scan.ranges <= RANGE)
+        beams = beams[np.argsort(-scan.ranges[beams], kind="stable")]  # in each cell the last counts: the nearest
+        points = scan.points()[beams] @ np.array((1.0, 1.0j))
         if len(robots):
             start, along = robots[:, 0] + 1j * robots[:, 1], (robots[:, 2:4] - robots[:, :2]) @ np.array((1.0, 1.0j))
             offset = points[:, None] - start
             share = np.clip((offset * along.conj()).real / np.maximum(np.abs(along) ** 2, 1e-12), 0.0, 1.0)
             points = points[(np.abs(offset - share * along) > robots[:, 4] + model.error).all(axis=1)]
         if len(points):
-            self._mark(points, scan.time)
+            resolved = math.inf if model.wide_beams else model.thinnest / scan.step
+            self._mark(points, np.abs(points - complex(*scan.position[:2])) < resolved, scan.time)
         if self.is_due(scan, _FREE_EVERY):
             self._used[scan.scanner, _FREE_EVERY] = scan.time
             self._carve(Sweep(scan, model), scan.time)
 
-    def _mark(self, points: Points, time: float) -> None:
+    def _mark(self, points: Points, is_near: NDArray[np.bool_], time: float) -> None:
         i, j = np.floor(points.real / CELL).astype(np.intp), np.floor(points.imag / CELL).astype(np.intp)
         cells, hits = self._indices(i, j), points - CELL * (i + 1j * j)
-        is_new = self._states[cells] != OCCUPIED
+        states = self._states[cells]
+        is_new = (states != OCCUPIED) & (self._last[cells] < time - _PAUSE)
         self._hits[cells] = np.where(is_new, hits, 0.75 * self._hits[cells] + 0.25 * hits)
-        self._seen[cells], new = time, cells[is_new]
-        self._before[new], self._since[new] = self._states[new], time
+        self._since[cells[is_new]], self._last[cells] = time, time
+        lasts = (self._since[cells] <= time - _LASTING) | (is_near & (states == UNKNOWN))
+        new = cells[lasts & (states != OCCUPIED)]
+        self._seen[cells[lasts | (states == OCCUPIED)]], self._before[new] = time, self._states[new]
         self._set(new, OCCUPIED)
 
     def _carve(self, sweep: Sweep, time: float) -> None:
@@ -119,7 +129,7 @@ class Observations:
         if len(free):
             i = free // len(rows)
             cells = self._indices(west + i, south + free - i * len(rows))
-            self._seen[cells] = time
+            self._seen[cells], self._last[cells] = time, -math.inf
             self._set(cells[self._states[cells] != FREE], FREE)
         if not self._slots:
             return
@@ -129,10 +139,9 @@ class Observations:
         tile, cell = np.divmod(np.flatnonzero(self._states.reshape(-1, _AREA)[slots] == OCCUPIED), _AREA)
         cells = slots[tile] * _AREA + cell
         hits = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
-        seen = self._seen[cells]
-        gone = (self._before[cells] == FREE) & (seen - self._since[cells] < _PASSING) & (seen < time - _GONE)
-        gone[sweep.covered(sweep.passed, hits.real, hits.imag, 0.0)] = True
-        self._set(cells[gone], self._before[cells[gone]])
+        gone = cells[sweep.covered(sweep.passed, hits.real, hits.imag, 0.0)]
+        self._seen[gone], self._last[gone] = time, -math.inf
+        self._set(gone, self._before[gone])
 
     def _set(self, cells: NDArray[np.intp], states: Cells | int) -> None:
         if not len(cells):
@@ -166,6 +175,6 @@ class Observations:
             more = (0, max(slot, 16) * _AREA)
             self._states, self._before = np.pad(self._states, more), np.pad(self._before, more)
             self._seen, self._since = np.pad(self._seen, more), np.pad(self._since, more)
-            self._hits = np.pad(self._hits, more)
+            self._hits, self._last = np.pad(self._hits, more), np.pad(self._last, more, constant_values=-math.inf)
         self._slots[key], self._keys[slot] = slot, key
         return slot

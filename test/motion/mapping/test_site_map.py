@@ -58,23 +58,23 @@ def test_a_teammate_is_not_mapped_but_casts_a_shadow() -> None:
 
 
 @pytest.mark.parametrize("distance", [2.0, 9.0])
-def test_a_person_who_walks_by_leaves_no_ghost(distance: float) -> None:
+def test_a_person_is_mapped_only_while_standing(distance: float) -> None:
     site = empty()
-    for step in range(20):
-        look(site, [shapely.Point(distance, 0.25 * step - 2.5).buffer(0.2)], 0.0, 0.0, 0.2 * step)
+    look(site, [], 0.0, 0.0, 0.0)
+    for step in range(1, 31):
+        look(site, [shapely.Point(distance, 0.25 * min(step, 20) - 2.5).buffer(0.2)], 0.0, 0.0, 0.2 * step)
+        if step <= 20:
+            assert not (site.window(*site.bounds()) == OCCUPIED).any()
     assert (site.window(*site.bounds()) == OCCUPIED).any()
-    look(site, [], 0.0, 0.0, 4.0)
+    look(site, [], 0.0, 0.0, 7.0)
     assert not (site.window(*site.bounds()) == OCCUPIED).any()
 
 
-@pytest.mark.parametrize(("stays", "state"), [(0.4, FREE), (3.0, OCCUPIED)])
-def test_out_of_sight_only_what_stayed_is_kept(stays: float, state: int) -> None:
+def test_an_obstacle_stays_while_it_is_out_of_sight() -> None:
     site = empty()
-    look(site, [], 0.0, 0.0, 0.0)
-    for time in (1.0, 1.0 + stays):
-        look(site, [PALLET], 0.0, 0.0, time)
+    look(site, [PALLET], 0.0, 0.0, 0.0)
     look(site, [shapely.box(1.0, -3.0, 1.1, 3.0)], 0.0, 0.0, 600.0)
-    assert state_at(site, 2.05, 0.05) == state
+    assert state_at(site, 2.05, 0.05) == OCCUPIED
 
 
 def test_known_walls_are_occupied_but_not_sensed_obstacles() -> None:
