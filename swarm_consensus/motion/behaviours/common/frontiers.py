@@ -11,7 +11,7 @@ from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
-from scipy.ndimage import maximum_filter, minimum_filter, uniform_filter
+from scipy.ndimage import label, maximum_filter, minimum_filter
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.site_map import SiteMap
@@ -21,7 +21,6 @@ from swarm_consensus.motion.mapping.travel import travel_costs
 Points: TypeAlias = NDArray[np.complex128]
 SPECK = 3  # cells; unknown space that is narrower is ignored
 SPACING = 5  # cells; one target stands for the frontier in a square of this side
-AROUND = 31  # cells, side of the square in which the unknown area at a target is measured
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
 
 
@@ -31,7 +30,7 @@ class Frontiers:
     Attributes
     ----------
     places, costs, areas
-        For each target its position, the length of the path to it, m, and the unknown area around it, m^2.
+        For each target its position, the length of the path to it, m, and the area of its unknown region, m^2.
     is_whole
         Whether the whole map was searched.
     cells
@@ -58,8 +57,8 @@ class Frontiers:
         x, y = x[nearest], y[nearest]
         self.places: Points = self._corner + CELL * (x + 0.5 + 1j * (y + 0.5))
         self.costs: Array = costs[x, y]
-        share = uniform_filter(unknown.astype(np.float32), AROUND, mode="nearest")[x, y]
-        self.areas: Array = (AROUND * CELL) ** 2 * np.maximum(share, 0.0)
+        regions = label(unknown)[0]
+        self.areas: Array = CELL**2 * np.bincount(regions.ravel())[regions[x, y]]
 
     def visible_from(self, place: complex, reach: float) -> NDArray[np.bool_]:
         """Return which targets are within `reach`, m, of a place, with no mapped wall in between."""

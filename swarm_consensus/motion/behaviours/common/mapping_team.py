@@ -1,19 +1,18 @@
 """Exploration of an unknown site by robots that stay connected: `explore` where a robot has a scanner.
 
 Each robot picks the target on the frontier with the lowest cost, and announces it in a note. The cost is the path
-length, less a reward for unknown area, plus penalties for a target that a teammate reaches sooner, that would split the
-team, or that the robot has failed to reach before.
+length plus penalties for a target that reveals little, that a teammate reaches sooner, that would split the team, or
+that the robot has failed to reach before.
 
-Links are resolved by rank, which is the remaining path length plus the penalties that persist. A robot follows a linked
-teammate of lower rank that is about to leave its range or its line of sight, and inherits that rank, so that relays
-form a chain. The robot with the lowest rank thus advances until it maps new space, or until it makes no progress and
-its penalty lets another go first. Nothing waits for a reply. Points are complex numbers, x + iy, m.
+A robot's rank is its path length plus the penalties that persist, and robots follow teammates of lower rank (`escort`).
+The robot with the lowest rank thus advances until it maps new space, or until it makes no progress and its penalty lets
+another go first. Nothing waits for a reply. Points are complex numbers, x + iy, m.
 """
 
 from __future__ import annotations
 
 import math
-from typing import Annotated, NamedTuple
+from typing import Annotated
 
 import msgspec
 import numpy as np
@@ -22,6 +21,7 @@ from scipy.sparse.csgraph import connected_components
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
+from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
 from swarm_consensus.motion.behaviours.common.frontiers import Frontiers, Points
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
@@ -32,11 +32,12 @@ GAIN = 2.0  # 1/s
 NOTE_S, PLAN_S, KEPT_S = 0.2, 1.0, 2.0  # s between notes, between target selections, and for which a note is valid
 LOCAL = 20.0  # m, first search radius; it doubles until there is a target
 CELLS_PER_S = 200_000  # a robot that searches a larger map selects targets less often
-REWARD = 2.0  # m per m of the side of the unknown area at a target
+SMALL, WORTH = 15.0, 2.5  # m, penalty for a tiny unknown region; it falls to 0 at this area, m^2
 LOYALTY = 2.0  # m, reward for keeping the target
 CLAIMED = 10.0  # m, penalty for a teammate's target; it falls to 0 at the scanner's range
-SPLIT = 1.5  # m per m by which a target is beyond the links of a group of teammates
-HIDDEN = 3.0  # m of that distance for a target that walls hide from a teammate, if they block the radio
+SPLIT = 1.0  # m per teammate, and per m by which a target is too far from that teammate's group
+SPREAD = 0.9  # share of the longest link within which targets form a group
+DEFERS, DEFERS_S = 4.0, 3.0  # m added to the rank of a robot that has followed within this time, s, as hysteresis
 FAILED = 8.0  # m, penalty for each failure
 AROUND = 2.0  # m, radius to which a failure applies
 TRIES = 3  # failures after which a target counts as unreachable
@@ -44,7 +45,8 @@ PATIENCE_S = 5.0  # s without progress that make a failure, in addition to the t
 STEP = 0.5  # m of progress
 RETRY_S = 60.0  # s after which a robot without targets tries the unreachable ones again; it doubles each time
 AHEAD_S = 1.2  # s of its path that a robot announces
-TAUT = 0.92  # share of the longest link from which it is about to block
+HELD_S = 3.0  # s without progress after which a robot also sends yield requests
+UNHURRIED = 1e4  # m, rank of a robot without a target, in addition to its distance
 BESIDE = 1.0  # m beyond the separation, up to which a robot approaches the one that it follows
 
 _Decimetres = Annotated[int, msgspec.Meta(ge=-(10**9), le=10**9)]
@@ -55,15 +57,8 @@ class Note(msgspec.Struct, array_like=True):
 
     rank: Annotated[int, msgspec.Meta(ge=0, le=10**9)]
     ahead: tuple[_Decimetres, _Decimetres]  # where it will soon be
+    rejoins: int | None
     target: tuple[_Decimetres, _Decimetres, _Decimetres] | None  # x, y and the path length
-
-
-class _Teammate(NamedTuple):
-    tick: int
-    rank: float  # m
-    ahead: complex
-    target: complex | None
-    left: float  # m, to that target
 
 
 _decoder = msgspec.msgpack.Decoder(Note)
@@ -77,41 +72,45 @@ class MappingTeam:
         self._sight = max([scanner.range for scanner in briefing.scanners], default=0.0)
         self._note_ticks = max(1, round(NOTE_S / briefing.period))
         self._patience = (PATIENCE_S + STEP / briefing.speed) / briefing.period  # ticks
-        self._teammates: dict[int, _Teammate] = {}
+        self._teammates: dict[int, Teammate] = {}
         self._target: complex | None = None
-        self._left = self._rank = math.inf  # m, path length to the target, and with its penalties
+        self._left = self._cost = self._rank = math.inf  # m: path length to the target, with penalties, with `DEFERS`
+        self._followed = -math.inf  # tick at which it last followed a teammate
         self._best, self._progress = math.inf, 0  # m, the path length at the last progress, and its tick
         self._failures: Points = np.zeros(0, complex)
         self._next_plan, self._retry_ticks = 0, RETRY_S / briefing.period
         self._is_searching = bool(self._sight)  # it has not mapped anything yet
-        self._followed: int | None = None
-        self._goal: complex | None = None
+        self._escort = Escort(briefing)
+        self._goal: Array | None = None  # (2,) m
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         briefing, position = self._briefing, situation.position
         if briefing.index == briefing.task.base:
             return PreferredVelocity(np.zeros(len(position)), arrived=True)
         self._receive(situation)
-        if self._sight and situation.tick >= self._next_plan:
-            self._plan(situation)
         is_due = (situation.tick + briefing.index) % self._note_ticks == 0
         if is_due:
+            if self._sight and situation.tick >= self._next_plan:
+                self._plan(situation)
             self._goal = self._destination(situation)
-        rank = self._rank if self._followed is None else self._teammates[self._followed].rank + 0.1
         if self._goal is None:
             aside = saturate(making_way(situation), situation.speed)
             return PreferredVelocity(aside, arrived=not (self._is_searching or self._leaders()))
-        goal = briefing.task.above(np.array((self._goal.real, self._goal.imag)), position)
-        velocity = attraction(position, briefing.way(position, goal), goal, GAIN, situation.speed)
-        if math.isinf(rank):
-            return PreferredVelocity(saturate(velocity + making_way(situation), situation.speed), arrived=False)
+        escort, goal = self._escort, briefing.task.above(self._goal, position)
+        rank = self._rank if escort.followed is None else escort.rank
+        ahead = goal if escort.is_straight else briefing.way(position, goal)
+        velocity = attraction(position, ahead, goal, GAIN, situation.speed)
+        if escort.followed is None:  # teammates compare this with their own fresh path lengths
+            self._left = max(self._left - self._period * math.hypot(*situation.velocity), 0.0)
         note = self._note(rank, position + AHEAD_S * velocity) if is_due else None
-        return PreferredVelocity(velocity, arrived=False, pushing=True, left=rank, note=note)
+        # The filter knows better than `Escort` which link blocks, but its requests cannot ask for a straight approach.
+        asks = briefing.walls_block or (situation.tick - self._progress) * self._period > HELD_S
+        return PreferredVelocity(velocity, arrived=False, pushing=True, left=rank if asks else None, note=note)
 
     def _note(self, rank: float, ahead: Array) -> bytes:
         target, (x, y) = self._target, np.rint(10.0 * ahead[:2]).astype(int).tolist()
         claim = None if target is None else (round(10 * target.real), round(10 * target.imag), round(10 * self._left))
-        return msgspec.msgpack.encode(Note(round(10.0 * rank), (x, y), claim))
+        return msgspec.msgpack.encode(Note(round(10.0 * rank), (x, y), self._escort.rejoins, claim))
 
     def _receive(self, situation: Situation) -> None:
         """Store the teammates' notes, ignoring malformed ones, and drop those that are too old."""
@@ -123,47 +122,38 @@ class MappingTeam:
             x, y, left = note.target or (0, 0, 0)
             target = None if note.target is None else 0.1 * complex(x, y)
             ahead = 0.1 * complex(*note.ahead)
-            self._teammates[sender] = _Teammate(situation.tick, 0.1 * note.rank, ahead, target, 0.1 * left)
+            self._teammates[sender] = Teammate(situation.tick, 0.1 * note.rank, ahead, note.rejoins, target, 0.1 * left)
         oldest = situation.tick - KEPT_S / self._period
         self._teammates = {robot: each for robot, each in self._teammates.items() if each.tick >= oldest}
-        if self._followed not in self._teammates:
-            self._followed = None
 
     def _leaders(self) -> dict[int, complex]:
         """Return the targets of the teammates that have one."""
         return {robot: each.target for robot, each in self._teammates.items() if each.target is not None}
 
-    def _destination(self, situation: Situation) -> complex | None:
-        """Return where to go: after a teammate that needs this robot, to the target, with the team, or home."""
-        here, places = _places(situation)
-        rows = {robot: row for row, robot in enumerate(situation.others.tolist())}
-        needing = [
-            (each.rank, robot)
-            for robot, each in self._teammates.items()
-            if robot in rows
-            and situation.linked[rows[robot]]
-            and (each.rank, robot) < (self._rank, self._briefing.index)
-            and self._is_leaving(here, places[rows[robot]], each.ahead)
-        ]
-        self._followed = min(needing)[1] if needing else None
-        if self._followed is not None:
+    def _destination(self, situation: Situation) -> Array | None:
+        """Return where to go, (2,) m: after a teammate that needs this robot, or else to its own goal."""
+        if self._target is None:
+            goal = self._without_target(situation)
+            self._rank = math.inf if goal is None else UNHURRIED + math.dist(goal, situation.position[:2])
+        else:
+            goal = np.array((self._target.real, self._target.imag))
+            self._rank = self._cost + DEFERS * ((situation.tick - self._followed) * self._period < DEFERS_S)
+        followed = self._escort.update(situation, self._teammates, self._rank)
+        if followed is None:
+            return goal
+        self._followed = situation.tick
+        if math.hypot(*situation.velocity) > 0.1 * situation.speed:  # being led away is no failure
             self._progress, self._best = situation.tick, math.inf
-            return complex(places[rows[self._followed]])
-        if self._target is not None:
-            return self._target
-        leaders = [rows[robot] for robot in self._leaders() if robot in rows]
-        if leaders:
-            row = min(leaders, key=situation.distance.item)
-            return complex(places[row]) if situation.distance[row] > situation.separation[row] + BESIDE else None
-        base = home(situation, self._briefing.task.base)
-        return None if base is None else complex(*base.tolist())
+        return followed[:2]
 
-    def _is_leaving(self, here: complex, there: complex, ahead: complex) -> bool:
-        """Return whether the link to a teammate that moves from `there` to `ahead` is about to block it."""
-        if abs(ahead - here) > TAUT * self._briefing.link:
-            return abs(ahead - here) > abs(there - here) - 0.1
-        ends = np.array(((here.real, here.imag), (ahead.real, ahead.imag)))
-        return self._briefing.walls_block and abs(there - here) > 1.5 and not self._briefing.guidance.sees(*ends)
+    def _without_target(self, situation: Situation) -> Array | None:
+        """Return the position of the nearest teammate with a target, or else of the base; None once it is there."""
+        rows = np.flatnonzero(np.isin(situation.others, list(self._leaders())))
+        if not len(rows):
+            return home(situation, self._briefing.task.base)
+        row = rows[situation.distance[rows].argmin()]
+        is_there = situation.distance[row] < situation.separation[row] + BESIDE
+        return None if is_there else np.asarray((situation.position - situation.offset[row])[:2])
 
     def _plan(self, situation: Situation) -> None:
         """Select the target, searching ever farther until there is one."""
@@ -171,7 +161,7 @@ class MappingTeam:
         self._is_searching = not self._site.own.changes
         if self._is_searching:
             return
-        self._count_failure(tick)
+        self._count_failure(situation)
         radius, cells = LOCAL, 0
         while True:
             found = Frontiers(self._site, here, radius)
@@ -184,14 +174,18 @@ class MappingTeam:
                 break
         self._next_plan = tick + round(max(PLAN_S, cells / CELLS_PER_S) / self._period)
         if not wanted.any():
-            self._target, self._left, self._rank = None, math.inf, math.inf
+            self._target = None
             return
-        ranks = found.costs + FAILED * failures + self._claims(found)
-        costs = ranks + SPLIT * self._excess(situation, found) - REWARD * np.sqrt(found.areas)
+        ranks = (
+            found.costs + FAILED * failures + self._claims(found) + SMALL * np.maximum(1.0 - found.areas / WORTH, 0.0)
+        )
+        if not self._briefing.walls_block:  # else `Escort` keeps the team together
+            ranks += SPLIT * self._excess(found)
+        costs = ranks.copy()
         if self._target is not None:
             costs -= LOYALTY * np.maximum(1.0 - np.abs(found.places - self._target) / (2.0 * AROUND), 0.0)
         best = int(np.where(wanted, costs, math.inf).argmin())
-        target, self._left, self._rank = complex(found.places[best]), found.costs.item(best), ranks.item(best)
+        target, self._left, self._cost = complex(found.places[best]), found.costs.item(best), ranks.item(best)
         if self._target is None or self._left < self._best - STEP or self._site_has_grown(found):
             self._progress, self._best = tick, self._left
         elif abs(target - self._target) > AROUND:
@@ -202,10 +196,14 @@ class MappingTeam:
         """Return whether the frontier at the previous target has gone."""
         return self._target is not None and bool(np.abs(found.places - self._target).min() > 1.5 * STEP)
 
-    def _count_failure(self, tick: int) -> None:
+    def _count_failure(self, situation: Situation) -> None:
         """Record a failure if the robot has made no progress, and forget all of them after it has long been idle."""
-        if self._target is not None and tick - self._progress > self._patience:
-            self._failures, self._target, self._progress = np.append(self._failures, self._target), None, tick
+        tick, target = situation.tick, self._target
+        if target is not None and (
+            tick - self._progress > self._patience
+            or not self._briefing.guidance.leads(situation.position[:2], np.array((target.real, target.imag)))
+        ):
+            self._failures, self._target, self._progress = np.append(self._failures, target), None, tick
         elif self._target is None and len(self._failures) and tick - self._progress > self._retry_ticks:
             self._failures, self._retry_ticks = self._failures[:0], 2.0 * self._retry_ticks
 
@@ -225,17 +223,15 @@ class MappingTeam:
             penalty += CLAIMED * (1.0 - apart / self._sight) * (is_sooner & found.visible_from(target, self._sight))
         return penalty
 
-    def _excess(self, situation: Situation, found: Frontiers) -> Array:
+    def _excess(self, found: Frontiers) -> Array:
         """Return by how much each target is too far from the teammates' to connect all of them, m."""
-        leaders, link = self._leaders(), self._briefing.link
+        leaders, link = self._leaders(), SPREAD * self._briefing.link
         places = np.array([*leaders.values()], complex)
         if not len(places):
             return np.zeros(len(found.places))
         count, groups = connected_components(np.abs(places[:, None] - places) <= link, directed=False)
         gaps = np.maximum(np.abs(found.places - places[:, None]) - link, 0.0)
-        if self._briefing.walls_block:
-            gaps += HIDDEN * ~np.array([found.visible_from(place, link) for place in places.tolist()])
-        return np.asarray(sum(gaps[groups == group].min(axis=0) for group in range(count)))
+        return np.asarray(sum((groups == group).sum() * gaps[groups == group].min(axis=0) for group in range(count)))
 
 
 def _places(situation: Situation) -> tuple[complex, Points]:

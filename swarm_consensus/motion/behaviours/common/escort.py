@@ -1,0 +1,113 @@
+"""Keeps a team moving when its robots head in different directions and their links would block them.
+
+Each robot that is under way announces its rank and where it will soon be. A robot follows a linked teammate of lower
+rank that is about to leave its range or its line of sight. It inherits that rank, so that relays form a chain.
+
+Where the radio passes through walls, the path to a teammate can lead away from it. The follower then approaches in a
+straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so.
+Points are complex numbers, x + iy, m.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import NamedTuple
+
+import numpy as np
+
+from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import Briefing, Situation
+
+TAUT = 0.92  # share of the longest link from which it is about to block
+NEAR = 0.9  # m beyond the separation, within which a teammate is not followed for the line of sight
+LEASH = 4.0  # m; where walls block the radio, a robot that lags farther behind holds the team up at each corner
+HOLD_S = 2.0  # s for which it then goes on following, to get past the corner
+APPROACH = 0.2  # least cosine between a path and the direction to the teammate
+TAUT_S = 2.0  # s for which a link through a wall stays taut before the follower takes the path
+STUCK_S = 5.0  # s without moving after which it gives that up, and waits as long again
+INHERITED = 0.1  # m, added to the rank at each relay
+
+
+class Teammate(NamedTuple):
+    """The last note of a robot that is under way."""
+
+    tick: int
+    rank: float  # m
+    ahead: complex  # where it will soon be
+    rejoins: int | None  # the robot to which it takes a path that needs slack
+    target: complex | None  # on the frontier
+    left: float  # m, to that target
+
+
+class Escort:
+    """Decides whom one robot follows.
+
+    Attributes
+    ----------
+    followed
+        Index of that teammate, or None.
+    rank
+        The rank that this robot has while it follows, m.
+    is_straight
+        Whether it approaches in a straight line instead of along a path.
+    rejoins
+        `followed`, while this robot takes a path to it that needs slack.
+    """
+
+    def __init__(self, briefing: Briefing) -> None:
+        self._briefing = briefing
+        self.followed: int | None = None
+        self.rejoins: int | None = None
+        self.rank, self.is_straight = math.inf, False
+        self._slack = 0.0  # s, when the followed link last had slack
+        self._moved = 0.0  # s, when this robot last moved
+        self._hidden: dict[int, float] = {}  # s, when each teammate was last about to leave the line of sight
+
+    def update(self, situation: Situation, teammates: Mapping[int, Teammate], rank: float) -> Array | None:
+        """Return the position of the teammate to follow, (d,) m, or None. `rank` is this robot's own, m."""
+        briefing, here, now = self._briefing, situation.position, situation.tick * self._briefing.period
+        rows = {robot: row for row, robot in enumerate(situation.others.tolist()) if robot in teammates}
+        if math.hypot(*situation.velocity) > 0.1 * situation.speed:
+            self._moved = now
+        if self.rejoins is not None:
+            row = rows.get(self.rejoins)
+            if now - self._moved > STUCK_S:
+                self.rejoins, self._slack = None, now + STUCK_S
+            elif row is None or briefing.guidance.sees(here, here - situation.offset[row]):
+                self.rejoins = None
+            else:
+                return np.asarray(here - situation.offset[row])
+        needing = [
+            (each.rejoins != briefing.index, each.rank, robot)
+            for robot, each in teammates.items()
+            if robot in rows
+            and situation.linked[rows[robot]]
+            and (each.rejoins == briefing.index or (each.rank, robot) < (rank, briefing.index))
+            and self._is_leaving(situation, rows[robot], each.ahead)
+        ]
+        if not needing:
+            self.followed, self.is_straight, self._slack = None, False, max(self._slack, now)
+            return None
+        leads, least, self.followed = min(needing)
+        row, self.rank = rows[self.followed], least + INHERITED
+        there = np.asarray(here - situation.offset[row])
+        step, line = (briefing.way(here, there) - here)[:2], (there - here)[:2]
+        self.is_straight = not briefing.walls_block and step @ line < APPROACH * math.hypot(*step) * math.hypot(*line)
+        if briefing.walls_block or not leads or situation.distance[row] < TAUT * briefing.link:
+            self._slack = max(self._slack, now)
+        elif now - self._slack > TAUT_S and not briefing.guidance.sees(here, there):
+            self.rejoins, self.is_straight, self._moved = self.followed, False, now
+        return there
+
+    def _is_leaving(self, situation: Situation, row: int, ahead: complex) -> bool:
+        """Return whether the link to a teammate that moves to `ahead` is about to block it."""
+        briefing, here, offset = self._briefing, situation.position, situation.offset[row]
+        there, distance = np.array((ahead.real, ahead.imag)), situation.distance.item(row)
+        growth = math.dist(here[:2], there) - math.hypot(*offset[:2])
+        if not briefing.walls_block:
+            return distance + growth > TAUT * briefing.link and growth > -0.1
+        robot, now = situation.others.item(row), situation.tick * briefing.period
+        if distance + growth > min(LEASH, TAUT * briefing.link) or not briefing.guidance.sees(here, there):
+            self._hidden[robot] = now
+        return distance > situation.separation.item(row) + NEAR and now - self._hidden.get(robot, -math.inf) < HOLD_S
