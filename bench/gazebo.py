@@ -6,9 +6,9 @@ shapes with the makers' dimensions and limits.
 In the missions, Gazebo and the robots' agents run in lockstep, without ROS. The localiser is a model of a particle
 filter, not AMCL itself.
 
-The cases swap, passthrough, joystick and goal (gazebo_ros.py) run the real nodes in real time, with true poses as
-odometry. They need ``ros2 launch`` and ``unshare``, and goal needs nav2_msgs. In swap, the command $SWARM_FOLLOWER
-replaces the pure-pursuit follower; it gets the arguments WORLD ROBOT X Y.
+The cases swap, passthrough, joystick, goal and lidar (gazebo_ros.py) run the real nodes in real time, with true poses
+as odometry. They need ``ros2 launch`` and ``unshare``; goal needs nav2_msgs, and lidar EGL. In swap, the command
+$SWARM_FOLLOWER replaces the pure-pursuit follower; it gets the arguments WORLD ROBOT X Y.
 """
 
 from __future__ import annotations
@@ -84,10 +84,11 @@ class Trial:
 
     kind: str
     vehicle: str
-    door: float  # m, width
+    door: float = 0.0  # m, width; 0: it has none
     seed: int = 0
     factor: float = 1.0  # Gazebo's real-time factor
     unfiltered: bool = False
+    blind: bool = False
     folder: str = ""  # for its files
 
 
@@ -95,7 +96,7 @@ TRIALS = {
     f"{kind}-{vehicle}": Trial(kind, vehicle, door)
     for kind in ("swap", "passthrough", "joystick", "goal")
     for vehicle, door in (("turtlebot", 1.0), ("jackal", 1.3))
-}
+} | {"lidar-jackal": Trial("lidar", "jackal")}  # a TurtleBot never exceeds the contact speed
 # A network with only loopback, and its own shared memory, through which Fast DDS would reach other nodes.
 ALONE = ["unshare", "-nm", "sh", "-c", 'ip link set lo up && mount -t tmpfs tmpfs /dev/shm && exec "$@"', "sh"]
 
@@ -325,19 +326,21 @@ def main() -> int:
     parser.add_argument("--traces", type=Path, metavar="DIR", help="existing folder for each run's states and logs")
     parser.add_argument("--slower", type=whole(1), default=1, metavar="N", help="with ROS: 1/N of real time (1)")
     parser.add_argument("--unfiltered", action="store_true", help="with ROS: cmd_vel_in drives the base, as a baseline")
+    parser.add_argument("--blind", action="store_true", help="in lidar: robots have no scanner, as a baseline")
     given, missed = parser.parse_args(), False
     try:
         transport.prefix()
     except OSError as error:
         print(f"skipped: {error}")
         return 0
+    options = {"factor": 1.0 / given.slower, "unfiltered": given.unfiltered, "blind": given.blind}
     for name in given.case or [*CASES, *TRIALS]:
-        case: Any = CASES.get(name) or replace(TRIALS[name], factor=1.0 / given.slower, unfiltered=given.unfiltered)
+        case: Any = CASES.get(name) or replace(TRIALS[name], **options)
         if name in TRIALS and (reason := missing(case)):
             print(f"{name}: skipped: {reason}")
             continue
         run, chosen = (mission, given.seeds or range(10)) if name in CASES else (launch, given.seeds or range(3))
-        case, passed = replace(case, door=given.door or case.door), 0
+        case, passed = replace(case, door=case.door and (given.door or case.door)), 0
         calls = (delayed(run)(case, seed, given.traces and given.traces / f"{name}-{seed}") for seed in chosen)
         try:
             for seed, (met, text) in zip(chosen, Parallel(given.jobs, return_as="generator")(calls), strict=True):
@@ -345,7 +348,8 @@ def main() -> int:
                 print(f"{name}, seed {seed}: {text}", flush=True)
         except SwarmError as error:
             print(f"{name}: {error}")
-        print(f"{name}, door {case.door:.2f} m: {passed} of {len(chosen)} passed", flush=True)
+        door = f", door {case.door:.2f} m" if case.door else ""
+        print(f"{name}{door}: {passed} of {len(chosen)} passed", flush=True)
         missed |= passed < len(chosen)
     return int(missed)
 

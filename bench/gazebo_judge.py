@@ -23,15 +23,17 @@ from rclpy.experimental import EventsExecutor
 from rclpy.node import Node
 from rclpy.task import Future
 from rosgraph_msgs.msg import Clock
+from sensor_msgs.msg import LaserScan
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.ros.executor import session
 from swarm_consensus.run.gazebo.messages import read_clock, read_contacts
-from swarm_consensus.run.gazebo.sdf import world_sdf
+from swarm_consensus.run.gazebo.sdf import Chassis, world_sdf
 from swarm_consensus.run.gazebo.transport import GazeboNode
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.simulation.pedestrians import Crowd
 
 PATIENCE_S = 120  # of wall time, for the next step of the simulation
 TRACE_S = 0.1  # between two lines of the trace
@@ -55,10 +57,24 @@ class Command(NamedTuple):
     turn: float
 
 
+class Encounter(NamedTuple):
+    """The start of a contact between a robot's hull and a pedestrian."""
+
+    time: float  # s
+    robot: str
+    speed: float  # m/s, of the robot
+
+
+def chassis_by_name(scenario: Scenario) -> dict[str, Chassis]:
+    """Return the chassis of the presets, and of the world's vehicles that are like one."""
+    return CHASSIS | {name: CHASSIS[each.like] for name, each in scenario.vehicles.items() if each.like}
+
+
 class Judge(Node):
     """Records what the robots do, and runs callbacks only inside `wait`.
 
-    If `unfiltered`, it copies ``cmd_vel_in`` to the bases, which the robots' nodes do not command.
+    If `unfiltered`, it copies ``cmd_vel_in`` to the bases, which the robots' nodes do not command. Scans reach
+    the nodes through it, so that it can withhold them.
     """
 
     def __init__(self, scenario: Scenario, gazebo: GazeboNode, folder: Path, unfiltered: bool) -> None:
@@ -70,12 +86,16 @@ class Judge(Node):
         self.status: dict[str, str] = {}
         self.outputs: dict[str, list[Command]] = {name: [] for name in self.names}  # on cmd_vel
         self.contacts: set[str] = set()
+        self.touches: list[Encounter] = []
+        self.cut: set[str] = set()  # robots that get no scans
         self.to_robot = self.to_wall = math.inf  # m, least true distance from a hull
         self.lag = 0.0  # s, largest age of a non-zero command on Gazebo's own clock; high on an overloaded computer
         self._gazebo_clock = b""
         self.trace: list[str] = []
         self.programs: dict[str, subprocess.Popen[bytes]] = {}
-        self._chassis = CHASSIS[robots[0].vehicle]
+        self._chassis = chassis_by_name(scenario)[robots[0].vehicle]
+        self._crowd = Crowd(scenario.pedestrians) if scenario.pedestrians else None
+        self._touching: dict[str, tuple[float, set[int]]] = {}  # the time of each robot's state, and whom it touches
         self._walls = shapely.MultiPolygon([shapely.Polygon(each.polygon_m) for each in scenario.obstacles])
         self._active: dict[str, str] = {}
         self._stepped, self._trace_due = Future(), 0.0
@@ -87,6 +107,9 @@ class Judge(Node):
             self.create_subscription(Odometry, f"/{name}/odom", partial(self._on_odometry, name), 1)
             self.create_subscription(DiagnosticArray, f"/{name}/status", partial(self._on_status, name), 10)
             self.create_subscription(TwistStamped, f"/{name}/cmd_vel", partial(self._on_output, name), 10)
+            if self.model.scanners:
+                relay = partial(self._on_scan, name, self.create_publisher(LaserScan, f"/{name}/relayed", 1))
+                self.create_subscription(LaserScan, f"/{name}/scan", relay, 1)
             if unfiltered:
                 base = self.create_publisher(TwistStamped, f"/{name}/cmd_vel", 1)
                 self.create_subscription(TwistStamped, f"/{name}/cmd_vel_in", partial(base.publish), 1)
@@ -99,7 +122,22 @@ class Judge(Node):
 
     def _on_odometry(self, name: str, message: Odometry) -> None:
         at, turned, twist = message.pose.pose.position, message.pose.pose.orientation, message.twist.twist
-        self.true[name] = State(at.x, at.y, 2.0 * math.atan2(turned.z, turned.w), twist.linear.x, twist.angular.z)
+        state = State(at.x, at.y, 2.0 * math.atan2(turned.z, turned.w), twist.linear.x, twist.angular.z)
+        if self._crowd is not None:
+            self._meet(name, state, message.header.stamp.sec + 1e-9 * message.header.stamp.nanosec, self._crowd)
+        self.true[name] = state
+
+    def _meet(self, name: str, state: State, time: float, crowd: Crowd) -> None:
+        """Record new contacts. Gazebo's actors have no collisions, and its twist lags, so both come from poses."""
+        gaps = shapely.distance(hull(self._chassis, *state[:3]), shapely.points(crowd.at(time))) - crowd.radius
+        touched = set(np.flatnonzero(gaps <= 0.0).tolist())
+        then, before = self._touching.get(name, (time, touched))
+        self.touches += [Encounter(time, name, self.distance(name, state) / (time - then)) for _ in touched - before]
+        self._touching[name] = time, touched
+
+    def _on_scan(self, name: str, publisher: Any, message: LaserScan) -> None:
+        if name not in self.cut:
+            publisher.publish(message)
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
         self.status[name] = message.status[0].message
@@ -185,10 +223,10 @@ def launched(
     """
     world, sdf = folder / "world.yaml", folder / "world.sdf"
     world.write_text(dump(scenario), encoding="utf-8")
-    text = world_sdf(scenario, place(scenario, np.random.default_rng(0)), CHASSIS)
+    text = world_sdf(scenario, place(scenario, np.random.default_rng(0)), chassis_by_name(scenario))
     sdf.write_text(text.replace("<real_time_factor>1<", f"<real_time_factor>{factor}<"), encoding="utf-8")
     launch = ["ros2", "launch", "swarm_consensus", "gazebo.launch.py", "gui:=false", f"world:={world}", f"sdf:={sdf}"]
-    launch += [f"out:={folder / 'export'}", *(["cmd_vel:=unused"] if unfiltered else [])]
+    launch += [f"out:={folder / 'export'}", "scan:=relayed", *(["cmd_vel:=unused"] if unfiltered else [])]
     with ExitStack() as stack:
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the programs are ended too
         stack.enter_context(session())

@@ -1,4 +1,4 @@
-"""The trials of gazebo.py in which the user's program drives, through the real nodes and ``ros2 launch``.
+"""The trials of gazebo.py that use the real nodes and ``ros2 launch``.
 
 gazebo.py runs this file in a network namespace, with a `Trial` as JSON. It prints the result, and exits with status 1
 if a target is missed. $SWARM_FOLLOWER is a command that replaces gazebo_follower.py and takes the same arguments.
@@ -13,6 +13,7 @@ import shlex
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -24,11 +25,13 @@ from gazebo_judge import Judge, launched
 from rclpy.action import ActionClient
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.evaluation.pedestrians import STANDING
 from swarm_consensus.run.gazebo.sdf import STEP_S
 from swarm_consensus.scenario.reading.loading import parse
 
 FIRST, SECOND = "robot_1", "robot_2"
 SWAP_S = 300.0  # time limit
+LIDAR_S = 60.0  # time limit
 SEND_S = 5 * STEP_S  # between two commands
 STEP_HELD_S = 32.5 * SEND_S  # 33 commands, so that the steps fall into all phases of the control period
 TOLERANCE = 0.01  # of each component of a command that no constraint changes
@@ -38,6 +41,7 @@ STRAIGHT = [(0.3, 0), (0.6, 0), (0.8, 0), (0, 0), (0.8, 0), (-0.8, 0), (0, 0), (
 TURNS = [(0, 0.3), (0, 0.8), (0, -0.8), (0, 0), (0.5, 0.3), (0.8, -0.3), (0.4, 0.8), (-0.5, 0.3), (-0.8, -0.3), (0, 0)]
 # While a vehicle accelerates to its speed limit, its stopping point exceeds that limit. The filter may then slow it.
 AT_THE_LIMIT = [(0, 1), (0, 0), (1, 0), (-1, 0)]
+CONTACT_SPEED = 0.3  # m/s, that a robot may have when a person touches it
 Result = tuple[bool, str]  # whether all targets are met, and the measurements
 
 
@@ -66,7 +70,8 @@ def start(
 def judged(judge: Judge, passed: bool, text: str) -> Result:
     """Add the contacts to a result, and each robot's last state if it is a failure."""
     ends = [f"{name} at ({it.x:.2f}, {it.y:.2f}): {judge.status[name]}" for name, it in sorted(judge.true.items())]
-    contacts = [f"contact of {pair}" for pair in sorted(judge.contacts)] or ["no contact"]
+    none = "no other contact" if judge.touches else "no contact"
+    contacts = [f"contact of {pair}" for pair in sorted(judge.contacts)] or [none]
     lag = [f"overloaded: commands up to {judge.lag:.2f} s old, try --slower"] if judge.lag > 4 * judge.period else []
     return passed and not judge.contacts, "; ".join([text, *contacts, *lag, *([] if passed else ends)])
 
@@ -197,10 +202,60 @@ def goal(trial: Trial) -> Result:
         return judged(judge, passed, f"{text}; goal in the wall refused: {refused}")
 
 
+def lidar(trial: Trial) -> Result:
+    """Four robots drive side by side through a hall, far enough apart to reach full speed.
+
+    A person crosses in front of two, and then walks straight at the second. The third has a pallet in its way that is
+    not on the map. The first loses its scans for a while.
+    """
+    lanes = (-5.25, -1.75, 1.75, 5.25)
+    goals = {f"robot_{i + 1}": (6.0, y) for i, y in enumerate(lanes)}
+    pallet = {"polygon_m": [[2, 1.2], [2.8, 1.2], [2.8, 2.4], [2, 2.4]], "height_m": 0.5, "known": False}
+    walls = [{"polygon_m": [[-7, y], [7, y], [7, y + WALL_M], [-7, y + WALL_M]]} for y in (-6.5 - WALL_M, 6.5)]
+    scanner = {} if trial.blind else {"scanner": {"range_m": 12, "beams": 360, "rate_hz": 10}}
+    keys: dict[str, Any] = {
+        "vehicles": {"base": {"kind": "rover", "like": trial.vehicle, **scanner}},
+        "bounds_m": [[-7, -7], [7, 7]],
+        "obstacles": [pallet, *walls],
+        "pedestrians": [{"path_m": [[-0.5, 6], [-0.5, lanes[1]], [-7, lanes[1]]], "speed_m_s": 1.4}],
+        "people": None if trial.blind else {"contact_speed_m_s": CONTACT_SPEED},
+        "mission": {"behaviour": "go_to", "goals_m": goals},
+    }
+    with start(replace(trial, vehicle="base"), [(-6.0, y) for y in lanes], **keys) as judge:
+        judge.wait(30.0, lambda: any(abs(state.speed) > STILL for state in judge.true.values()))
+        began = judge.time
+        stopped, outage = (True, "no scanners") if trial.blind else without_scans(judge)
+
+        def have_arrived() -> bool:
+            return all(judge.distance(*each) <= ARRIVED_M for each in goals.items())
+
+        judge.wait(began + LIDAR_S - judge.time, lambda: have_arrived() or judge.contacts)
+        arrived, speeds = have_arrived(), [touch.speed for touch in judge.touches]
+        met = ", ".join(f"{robot} at {speed:.2f} m/s ({time:.1f} s)" for time, robot, speed in judge.touches)
+        text = (
+            f"{'arrived' if arrived else 'not arrived'} after {judge.time - began:.1f} s; clearance"
+            f" {judge.to_robot:.2f} m, to obstacles {judge.to_wall:.2f} m; the person touched {met or 'no robot'};"
+            f" {outage}"
+        )
+        return judged(judge, arrived and stopped and max(speeds, default=0.0) <= CONTACT_SPEED, text)
+
+
+def without_scans(judge: Judge) -> Result:
+    """Cut the first robot's scans for 4 s, in mid-run and at speed. It must stop and give the cause."""
+    fast = judge.wait(20.0, lambda: judge.true[FIRST].x > 0.0 and judge.true[FIRST].speed > 0.8 * judge.model.speed)
+    began, at, judge.cut = judge.time, judge.true[FIRST], {FIRST}
+    stands = judge.wait(3.0, lambda: abs(judge.true[FIRST].speed) < STANDING)
+    text = f"scans cut at {at.speed:.2f} m/s: {'stopped' if stands else 'moving'} after {judge.time - began:.2f} s"
+    stays = not judge.wait(began + 4.0 - judge.time, lambda: abs(judge.true[FIRST].speed) >= STANDING)
+    status, judge.cut = judge.status[FIRST], set()
+    text += f", {judge.distance(FIRST, at):.2f} m driven, status '{status}'"
+    return fast and stands and stays and "no scan" in status, text
+
+
 if __name__ == "__main__":
     given = Trial(**json.loads(sys.argv[1]))
     try:
-        met, report = {each.__name__: each for each in (swap, passthrough, joystick, goal)}[given.kind](given)
+        met, report = {each.__name__: each for each in (swap, passthrough, joystick, goal, lidar)}[given.kind](given)
     except SwarmError as failure:
         met, report = False, str(failure)
     print(report)
