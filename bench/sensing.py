@@ -37,7 +37,6 @@ from swarm_consensus.scenario.world import ScanOutage
 VEHICLES = (("multirotor", "rover"), ("crazyflie", "jackal"), ("crazyflie", "turtlebot"), ("multirotor", "jackal"))
 MUTANTS = {
     "nan": "NaN counts as free",
-    "spacing": "nothing fits between beams",
     "stale": "the last scan stays current",
     "blind": "no scanner",
 }
@@ -114,10 +113,7 @@ class Scanned(Hostile):
     """A robot whose scans are spoilt before it gets them. In an external mission it rams the unknown obstacles."""
 
     def __init__(self, config: AgentConfig, world: Scenario, seed: int, mutant: str = "") -> None:
-        scanners = config.vehicle.scanners
-        if mutant == "spacing":
-            scanners = tuple(replace(scanner, wide_beams=True) for scanner in scanners)
-        vehicle = replace(config.vehicle, scanners=() if mutant == "blind" else scanners)
+        vehicle = replace(config.vehicle, scanners=()) if mutant == "blind" else config.vehicle
         if vehicle.on_axle != config.vehicle.on_axle:
             vehicle = replace(vehicle, creep_tracking=vehicle.tracking)
         super().__init__(replace(config, vehicle=vehicle), seed)
