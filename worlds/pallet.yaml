@@ -17,4 +17,4 @@ mission:
   behaviour: go_to
   goals_m: {rover_1: [5, -0.5], rover_2: [3.5, 0]}
 expect: {connected: true, links_kept: true, contacts: 0, inside_fence: true, arrived_within_m: 0.3}
-duration_s: 35
+duration_s: 28

@@ -164,7 +164,7 @@ class PathPlanner:
         if self._mapper is not None:
             self._mapper.update(context, self.dead)
         self._company.held_back.update(
-            [limit.robot for limit in context.active if limit.kind == "link" and limit.robot is not None]
+            [limit.robot for limit in context.active if limit.kind in {"link", "sight"} and limit.robot is not None]
         )
         if context.tick % self._config.rate:
             return

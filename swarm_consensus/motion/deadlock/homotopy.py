@@ -8,6 +8,9 @@ the same side. This also unwinds a chain that is wrapped around a wall, even if 
 
 Where walls do not block the radio, the rule applies only to a robot that is held back by a link at its maximum length.
 
+Robots with different goals can each be the nearest to its own. In a swarm with scanners, which meets obstacles that its
+goals were not chosen for, the robot with the higher index follows if a link holds both back for some seconds.
+
 Links and positions come from relayed link advertisements, which can be seconds old. That costs time, never safety.
 """
 
@@ -29,6 +32,7 @@ from swarm_consensus.motion.safety.tangents import Pieces, pieces_of
 if TYPE_CHECKING:
     from swarm_consensus.motion.planning.sensed_paths import SensedPaths
 
+_PATIENCE: Final = 3  # updates of the network for which a link must hold a robot back until the index decides
 _SAMPLES: Final = 200  # of the sensed obstacles, that are tested against a loop
 
 
@@ -65,6 +69,8 @@ class HomotopyAlignment:
         self._pieces: Pieces | None = None  # of the walls, found on first use
         self._network: Network | None = None
         self._followed: int | None = None
+        self._senior: int | None = None  # the robot that it follows by index
+        self._held = 0  # updates of the network for which a link has held it back
 
     def followed(self, position: Array, network: Network, goal: Array) -> int | None:
         """Return the robot to follow, or None if the paths already pass all walls on the same side.
@@ -74,8 +80,19 @@ class HomotopyAlignment:
         if network is not self._network:
             self._network = network
             self._followed = self._find_followed(position, network, goal)
+            if self._sensed is not None:
+                self._follow_by_index(position, network, goal)
             self.held_back.clear()
         return self._followed
+
+    def _follow_by_index(self, position: Array, network: Network, goal: Array) -> None:
+        self._held = self._held + 1 if self.held_back and self._followed is None else max(self._held - 1, 0)
+        senior = min(self.held_back) if self._held >= _PATIENCE and self.held_back else self._senior
+        self._senior = None
+        if self._followed is None and senior is not None and senior < self._own and network.links[self._own, senior]:
+            place = network.places[[senior]]
+            if np.isfinite(place).all() and self._is_split(position, place, goal):
+                self._followed = self._senior = senior
 
     def _find_followed(self, position: Array, network: Network, goal: Array) -> int | None:
         if self._through and self._followed is None and not self.held_back:  # no link is relevant

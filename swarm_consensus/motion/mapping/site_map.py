@@ -18,6 +18,7 @@ from swarm_consensus.motion.mapping.tiles import CELL, OCCUPIED, SIDE, TILE, Cel
 from swarm_consensus.motion.mapping.travel import travel_costs
 
 DOUBT: Final = 30.0  # s after its last observation, at the earliest, from which an obstacle may have gone
+_SURE: Final = 300.0  # s, the same at the latest
 _PER_TICK: Final = 12  # tiles whose obstacles are updated
 _MOVED: Final = 0.015  # m by which the average return in a cell must move to count as a change
 
@@ -161,8 +162,8 @@ class SiteMap:
         trusted = np.full(len(cells), self._reported.get(key, self.now) + 2.0 * DOUBT)
         if key in self.own.changes:
             own, hits, first, last = self.own.returns(key, cells)
-            # The longer an obstacle has been there, the longer it is trusted, so a wall is checked ever more rarely.
-            offsets[own], trusted[own] = hits, last + np.maximum(DOUBT, 2.0 * (last - first))
+            # The longer an obstacle has been there, the longer it is trusted, so a wall is checked rarely.
+            offsets[own], trusted[own] = hits, last + np.clip(last - first, DOUBT, _SURE)
         points = SIDE * complex(*key) + CELL * (cells // TILE + 1j * (cells % TILE)) + offsets
         unexplained = ~self.static.explains(points)
         return Obstacles(points[unexplained], trusted[unexplained]) if unexplained.any() else None

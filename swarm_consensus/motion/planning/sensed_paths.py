@@ -142,11 +142,11 @@ class SensedPaths:
         return self.known.leads(position, goal) and (detour is None or not detour.failed)
 
     def sees(self, start: Array, end: Array) -> bool:
-        return self.known.sees(start, end) and self.is_clear(np.array((start[:2], end[:2])))
+        return self.known.sees(start, end) and self.is_clear(np.array((start[:2], end[:2])), GRAZE)
 
-    def is_clear(self, corners: Array) -> bool:
-        """Return whether a polyline, (k, 2) m, keeps almost the clearance from all sensed obstacles."""
-        return not len(self._beside(corners @ _XY, GRAZE * self._site.clearance))
+    def is_clear(self, corners: Array, share: float) -> bool:
+        """Return whether a polyline, (k, 2) m, keeps a `share` of the clearance from all sensed obstacles."""
+        return not len(self._beside(corners @ _XY, share * self._site.clearance))
 
     def prepare(self, goal: Array) -> None:
         self.known.prepare(goal)
@@ -166,7 +166,9 @@ class SensedPaths:
         for key in keys:
             if key not in self._closed:
                 points = self._site.obstacles[key].points
-                region = shapely.buffer(shapely.multipoints(shapely.points(points.real, points.imag)), clearance, 3)
+                region = shapely.buffer(
+                    shapely.multipoints(shapely.points(points.real, points.imag)), clearance, quad_segs=3
+                )
                 self._closed[key] = shapely.simplify(region, 0.02)
         return [self._closed[key] for key in keys]
 

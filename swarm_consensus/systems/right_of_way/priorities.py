@@ -37,6 +37,7 @@ _BARGAIN: Final = 3.0  # s between attempts to go ahead of another robot
 _GAIN: Final = 3.0  # s that this must save in all
 _ESCAPE: Final = 30.0  # s, the longest escape
 _PINNED: Final = 3.0  # s after which a robot that cannot avoid an escaping one escapes in turn
+_CLEAR: Final = 0.7  # share of the clearance that a course must keep; the filter slides the robot along the rest
 _REMAPPED: Final = 5.0  # s after which the roadmap follows a change of the sensed obstacles that blocks no course
 
 
@@ -185,7 +186,7 @@ class PrioritisedPlanner:
         (since, version), sensed, course = self._mapped, self._sensed, self.course or []
         if sensed.version == version:
             return
-        if now - since > _REMAPPED or (len(course) > 1 and not sensed.is_clear(np.array(course)[:, 1:])):
+        if now - since > _REMAPPED or (len(course) > 1 and not sensed.is_clear(np.array(course)[:, 1:], _CLEAR)):
             self._own_roadmap, self._field, self._found, self._mapped = None, None, None, (now, sensed.version)
 
     def _field_along(self, direct: Trajectory) -> DistanceField:
