@@ -609,7 +609,7 @@ class Agent:
             requested = shortened(requested[0], requested[1], requested[2], GENTLE * self._speed)
         perception, before = self._perception, self._velocity
         if perception is not None and perception.people is not None:
-            before = perception.people.resumed(before)
+            before = perception.people.resumed(before, requested)
         requested = self._body.eased(requested, before)
         if perception is not None:
             requested = shortened(requested[0], requested[1], requested[2], perception.setpoint_limit(self._speed))

@@ -18,7 +18,7 @@ from msgspec import Raw
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.mapping.tiles import CELL, Cells, Key, assemble
 from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.sight.cells import Link, Points, beside, is_clear, rows_of
+from swarm_consensus.motion.safety.sight.cells import Points, SightLine, beside, is_clear, rows_of
 from swarm_consensus.motion.topology.corridor import Corridor, Layer, add_to, mark, surveyed
 from swarm_consensus.network.decoded_frame import DecodedFrame
 from swarm_consensus.network.frame import Note, packed
@@ -104,9 +104,9 @@ class SensedSight:
                 self.glance = math.atan2(places.y[robot] - here.imag, places.x[robot] - here.real)
                 return
 
-    def _link(self, robot: int, margin: float, step: float) -> Link:
+    def _link(self, robot: int, margin: float, step: float) -> SightLine:
         places, own = self._places, self._config.index
-        return Link(
+        return SightLine(
             own=complex(places.here.x, places.here.y),
             other=complex(places.x[robot], places.y[robot]),
             tail=complex(places.u[robot], places.v[robot]),
@@ -117,7 +117,7 @@ class SensedSight:
             radius=_RADIUS + max(self._errors[own], self._errors[robot]),
         )
 
-    def _cells(self, robot: int, link: Link) -> Points:
+    def _cells(self, robot: int, link: SightLine) -> Points:
         """Return the centres of the cells near a link that neither end has seen to be free."""
         if robot in self._read:
             read, own, other, reach, cells = self._read[robot]

@@ -98,9 +98,9 @@ class PeopleLimit:
         excess = length - (self._lag + 0.5 * speed / self._braking) * speed
         self.pace = max(speed - max(excess, 0.0) / self._period, 0.0)
 
-    def resumed(self, before: Vector) -> Vector:
+    def resumed(self, before: Vector, wanted: Vector) -> Vector:
         """Return the velocity from which the setpoint accelerates, m/s: the tail's, if it has waited for that."""
-        return self._tail if dot(self._tail, self._tail) > dot(before, before) else before
+        return self._tail if dot(before, before) < dot(self._tail, self._tail) < dot(wanted, wanted) else before
 
 
 def _nearest_entry(view: ScanView, own: RobotPlace) -> float:

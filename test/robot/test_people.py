@@ -67,3 +67,10 @@ def test_a_person_who_stands_at_a_mapped_wall_slows_the_robot():
     run = run_alone(lone_world(obstacles=aisle, pedestrians=[person], people=PEOPLE, mission=FAR))
     assert run.speeds.max() > 0.8
     assert run.speeds[np.abs(run.places[:, 0] - 4.5).argmin()] <= 0.3
+
+
+@pytest.mark.slow
+def test_the_robot_does_not_overshoot_its_goal():
+    run = run_alone(lone_world(people=PEOPLE, vehicle={"silence_s": 0.1}))
+    assert run.speeds.max() > 0.9
+    assert 5.9 < run.places[:, 0].max() < 6.05

@@ -9,15 +9,17 @@ import numpy as np
 import pytest
 
 from swarm_consensus.motion.safety.constraints import Constraints
-from swarm_consensus.motion.safety.sight.cells import Link, Points, Row, is_clear, rows_of
+from swarm_consensus.motion.safety.sight.cells import Points, Row, SightLine, is_clear, rows_of
 
 MARGIN, ROOM, RADIUS = 0.2, 0.28, 0.072  # m, those of the built-in rover
-LINK = Link(own=0j, other=4 + 0j, tail=4 + 0j, rho=0.06, step=0.03, margin=MARGIN, rooms=(ROOM, ROOM), radius=RADIUS)
+LINK = SightLine(
+    own=0j, other=4 + 0j, tail=4 + 0j, rho=0.06, step=0.03, margin=MARGIN, rooms=(ROOM, ROOM), radius=RADIUS
+)
 NOTHING_KNOWN = (0.1 * (np.arange(-10, 50)[:, None] + 1j * np.arange(-10, 10)) + (0.05 + 0.05j)).ravel()
-Rule = Callable[[Link, Points], list[Row]]
+Rule = Callable[[SightLine, Points], list[Row]]
 
 
-def moved(link: Link, cells: Points, wish: complex, rule: Rule = rows_of) -> complex:
+def moved(link: SightLine, cells: Points, wish: complex, rule: Rule = rows_of) -> complex:
     """Return the filtered displacement for a wish in shares of the longest step."""
     into = Constraints(2, link.step)
     for normal, gap in rule(link, cells):

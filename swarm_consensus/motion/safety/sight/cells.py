@@ -36,7 +36,7 @@ Row: TypeAlias = tuple[complex, float]  # a unit vector, and how far the setpoin
 
 
 @dataclass(slots=True)
-class Link:
+class SightLine:
     """What one end knows of a link. All in m."""
 
     own: complex  # r
@@ -61,7 +61,7 @@ def beside(cells: Points, start: complex, end: complex, reach: float) -> Points:
     return cells[np.abs(offsets - np.minimum(np.maximum(share, 0.0), 1.0) * along) <= reach]
 
 
-def rows_of(link: Link, cells: Points) -> list[Row]:
+def rows_of(link: SightLine, cells: Points) -> list[Row]:
     """Return the constraints on this end's displacement during one command. `cells` are the centres of the discs."""
     cells = beside(cells, link.own, link.other, link.reach)
     if not len(cells):
@@ -81,12 +81,12 @@ def rows_of(link: Link, cells: Points) -> list[Row]:
     return [(normal * axis, gap) for normal, gap in rows]
 
 
-def is_clear(link: Link, cells: Points) -> bool:
+def is_clear(link: SightLine, cells: Points) -> bool:
     """Return whether the link is certainly c from all discs, wherever within `step` of r this end is."""
     return all(gap > link.step for _, gap in rows_of(link, cells))
 
 
-def _between(link: Link, cells: Points, length: float, tail: complex) -> Points:
+def _between(link: SightLine, cells: Points, length: float, tail: complex) -> Points:
     """Return the cells that are not beyond the ends of a link from 0 to `length`."""
     spread = link.rho + link.step
     tilt = max(math.asin(spread / length), abs(cmath.phase(tail)) + math.asin(spread / abs(tail)))
@@ -98,7 +98,7 @@ def _between(link: Link, cells: Points, length: float, tail: complex) -> Points:
     return cells[(along >= first - link.step) & (along <= max(length, tail.real) + link.rho - last)]
 
 
-def _left(link: Link, cells: Points, length: float, tail: complex) -> tuple[list[Row], float]:
+def _left(link: SightLine, cells: Points, length: float, tail: complex) -> tuple[list[Row], float]:
     """Return the rows for the left of a link from 0 to `length`, and the angle of the inner ray; inf without one."""
     half, bearing, tail_half = math.asin(link.rho / length), cmath.phase(tail), math.asin(link.rho / abs(tail))
     lowest, outer = min(-half, bearing - tail_half), max(half, bearing + tail_half)
