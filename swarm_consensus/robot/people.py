@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Final
+from typing import Any, Final
 
 import numpy as np
 import shapely
@@ -73,7 +73,8 @@ class PeopleLimit:
         """Return for each beam whether it ends on a wall of the map within `radius`, m; empty without walls."""
         if self._walls is None:
             return []
-        near, found = scan.ranges < 1.5 * radius, np.zeros(len(scan.ranges), dtype=bool)
+        near = scan.ranges < 1.5 * radius
+        found: Any = np.zeros(len(near), dtype=bool)
         points = shapely.points(scan.points()[near])
         found[near] = shapely.dwithin(self._walls, points, self._tolerances[scan.scanner] + _AIM * scan.ranges[near])
         beams: list[bool] = found.tolist()
