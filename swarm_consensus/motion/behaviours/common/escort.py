@@ -4,7 +4,9 @@ Each robot that is under way announces its rank and where it will soon be. A rob
 rank that is about to leave its range or its line of sight. It inherits that rank, so that relays form a chain.
 
 Where the radio passes through walls, the path to a teammate can lead away from it. The follower then approaches in a
-straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so.
+straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so. Where walls
+block the radio, the robots stay close together, and a follower always takes the path.
+
 Points are complex numbers, x + iy, m.
 """
 
@@ -35,7 +37,8 @@ class Teammate(NamedTuple):
     tick: int
     rank: float  # m
     ahead: complex  # where it will soon be
-    rejoins: int | None  # the robot to which it takes a path that needs slack
+    follows: int | None
+    rejoins: bool  # it takes a path to that robot that needs slack
     target: complex | None  # on the frontier
     left: float  # m, to that target
 
@@ -52,14 +55,13 @@ class Escort:
     is_straight
         Whether it approaches in a straight line instead of along a path.
     rejoins
-        `followed`, while this robot takes a path to it that needs slack.
+        Whether it takes a path that needs slack.
     """
 
     def __init__(self, briefing: Briefing) -> None:
         self._briefing = briefing
         self.followed: int | None = None
-        self.rejoins: int | None = None
-        self.rank, self.is_straight = math.inf, False
+        self.rank, self.is_straight, self.rejoins = math.inf, False, False
         self._slack = 0.0  # s, when the followed link last had slack
         self._moved = 0.0  # s, when this robot last moved
         self._hidden: dict[int, float] = {}  # s, when each teammate was last about to leave the line of sight
@@ -70,20 +72,21 @@ class Escort:
         rows = {robot: row for row, robot in enumerate(situation.others.tolist()) if robot in teammates}
         if math.hypot(*situation.velocity) > 0.1 * situation.speed:
             self._moved = now
-        if self.rejoins is not None:
-            row = rows.get(self.rejoins)
+        if self.followed is not None and self.rejoins:
+            row = rows.get(self.followed)
             if now - self._moved > STUCK_S:
-                self.rejoins, self._slack = None, now + STUCK_S
+                self.rejoins, self._slack = False, now + STUCK_S
             elif row is None or briefing.guidance.sees(here, here - situation.offset[row]):
-                self.rejoins = None
+                self.rejoins = False
             else:
                 return np.asarray(here - situation.offset[row])
         needing = [
-            (each.rejoins != briefing.index, each.rank, robot)
+            (each.follows != briefing.index, each.rank, robot)
             for robot, each in teammates.items()
             if robot in rows
             and situation.linked[rows[robot]]
-            and (each.rejoins == briefing.index or (each.rank, robot) < (rank, briefing.index))
+            # a follower's rank is this robot's own, and may be out of date
+            and (each.rejoins if each.follows == briefing.index else (each.rank, robot) < (rank, briefing.index))
             and self._is_leaving(situation, rows[robot], each.ahead)
         ]
         if not needing:
@@ -93,11 +96,12 @@ class Escort:
         row, self.rank = rows[self.followed], least + INHERITED
         there = np.asarray(here - situation.offset[row])
         step, line = (briefing.way(here, there) - here)[:2], (there - here)[:2]
-        self.is_straight = not briefing.walls_block and step @ line < APPROACH * math.hypot(*step) * math.hypot(*line)
+        approaches = float(step @ line) >= APPROACH * math.hypot(*step) * math.hypot(*line)
+        self.is_straight = not (briefing.walls_block or approaches)
         if briefing.walls_block or not leads or situation.distance[row] < TAUT * briefing.link:
             self._slack = max(self._slack, now)
         elif now - self._slack > TAUT_S and not briefing.guidance.sees(here, there):
-            self.rejoins, self.is_straight, self._moved = self.followed, False, now
+            self.rejoins, self.is_straight, self._moved = True, False, now
         return there
 
     def _is_leaving(self, situation: Situation, row: int, ahead: complex) -> bool:

@@ -7,7 +7,6 @@ Points are complex numbers, x + iy, m.
 from __future__ import annotations
 
 import math
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -15,10 +14,9 @@ from scipy.ndimage import label, maximum_filter, minimum_filter
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.mapping.site_map import SiteMap
-from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, UNKNOWN, Points
 from swarm_consensus.motion.mapping.travel import travel_costs
 
-Points: TypeAlias = NDArray[np.complex128]
 SPECK = 3  # cells; unknown space that is narrower is ignored
 SPACING = 5  # cells; one target stands for the frontier in a square of this side
 _RIM = 4  # cells around the mapped tiles, so that the frontier at their edge is found
@@ -55,10 +53,10 @@ class Frontiers:
         squares = (x[order] + low[0]) // SPACING + 1j * ((y[order] + low[1]) // SPACING)
         nearest = order[np.unique(squares, return_index=True)[1]]
         x, y = x[nearest], y[nearest]
-        self.places: Points = self._corner + CELL * (x + 0.5 + 1j * (y + 0.5))
+        self.places: Points = np.asarray(self._corner + CELL * (x + 0.5 + 1j * (y + 0.5)))
         self.costs: Array = costs[x, y]
         regions = label(unknown)[0]
-        self.areas: Array = CELL**2 * np.bincount(regions.ravel())[regions[x, y]]
+        self.areas: Array = np.asarray(CELL**2 * np.bincount(regions.ravel())[regions[x, y]])
 
     def visible_from(self, place: complex, reach: float) -> NDArray[np.bool_]:
         """Return which targets are within `reach`, m, of a place, with no mapped wall in between."""

@@ -16,16 +16,18 @@ from typing import Annotated
 
 import msgspec
 import numpy as np
+from numpy.typing import NDArray
 from scipy.sparse.csgraph import connected_components
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation
 from swarm_consensus.motion.behaviours.common.escort import Escort, Teammate
-from swarm_consensus.motion.behaviours.common.frontiers import Frontiers, Points
+from swarm_consensus.motion.behaviours.common.frontiers import Frontiers
 from swarm_consensus.motion.behaviours.common.home import home
 from swarm_consensus.motion.behaviours.common.making_way import making_way
 from swarm_consensus.motion.mapping.site_map import SiteMap
+from swarm_consensus.motion.mapping.tiles import Points
 from swarm_consensus.motion.potential import attraction, saturate
 
 GAIN = 2.0  # 1/s
@@ -52,16 +54,17 @@ BESIDE = 1.0  # m beyond the separation, up to which a robot approaches the one 
 _Decimetres = Annotated[int, msgspec.Meta(ge=-(10**9), le=10**9)]
 
 
-class Note(msgspec.Struct, array_like=True):
+class ScoutNote(msgspec.Struct, array_like=True):
     """What a robot that is under way announces, in dm."""
 
     rank: Annotated[int, msgspec.Meta(ge=0, le=10**9)]
     ahead: tuple[_Decimetres, _Decimetres]  # where it will soon be
-    rejoins: int | None
+    follows: int | None  # as in `Teammate`
+    rejoins: bool
     target: tuple[_Decimetres, _Decimetres, _Decimetres] | None  # x, y and the path length
 
 
-_decoder = msgspec.msgpack.Decoder(Note)
+_decoder = msgspec.msgpack.Decoder(ScoutNote)
 
 
 class MappingTeam:
@@ -110,7 +113,9 @@ class MappingTeam:
     def _note(self, rank: float, ahead: Array) -> bytes:
         target, (x, y) = self._target, np.rint(10.0 * ahead[:2]).astype(int).tolist()
         claim = None if target is None else (round(10 * target.real), round(10 * target.imag), round(10 * self._left))
-        return msgspec.msgpack.encode(Note(round(10.0 * rank), (x, y), self._escort.rejoins, claim))
+        return msgspec.msgpack.encode(
+            ScoutNote(round(10.0 * rank), (x, y), self._escort.followed, self._escort.rejoins, claim)
+        )
 
     def _receive(self, situation: Situation) -> None:
         """Store the teammates' notes, ignoring malformed ones, and drop those that are too old."""
@@ -122,7 +127,9 @@ class MappingTeam:
             x, y, left = note.target or (0, 0, 0)
             target = None if note.target is None else 0.1 * complex(x, y)
             ahead = 0.1 * complex(*note.ahead)
-            self._teammates[sender] = Teammate(situation.tick, 0.1 * note.rank, ahead, note.rejoins, target, 0.1 * left)
+            self._teammates[sender] = Teammate(
+                situation.tick, 0.1 * note.rank, ahead, note.follows, note.rejoins, target, 0.1 * left
+            )
         oldest = situation.tick - KEPT_S / self._period
         self._teammates = {robot: each for robot, each in self._teammates.items() if each.tick >= oldest}
 
@@ -186,13 +193,13 @@ class MappingTeam:
             costs -= LOYALTY * np.maximum(1.0 - np.abs(found.places - self._target) / (2.0 * AROUND), 0.0)
         best = int(np.where(wanted, costs, math.inf).argmin())
         target, self._left, self._cost = complex(found.places[best]), found.costs.item(best), ranks.item(best)
-        if self._target is None or self._left < self._best - STEP or self._site_has_grown(found):
+        if self._target is None or self._left < self._best - STEP or self._has_gone(found):
             self._progress, self._best = tick, self._left
         elif abs(target - self._target) > AROUND:
             self._best = self._left
         self._target = target
 
-    def _site_has_grown(self, found: Frontiers) -> bool:
+    def _has_gone(self, found: Frontiers) -> bool:
         """Return whether the frontier at the previous target has gone."""
         return self._target is not None and bool(np.abs(found.places - self._target).min() > 1.5 * STEP)
 
@@ -207,7 +214,7 @@ class MappingTeam:
         elif self._target is None and len(self._failures) and tick - self._progress > self._retry_ticks:
             self._failures, self._retry_ticks = self._failures[:0], 2.0 * self._retry_ticks
 
-    def _within_chain(self, situation: Situation, targets: Points) -> np.typing.NDArray[np.bool_]:
+    def _within_chain(self, situation: Situation, targets: Points) -> NDArray[np.bool_]:
         """Return which targets the last robot of a straight chain from the base could see."""
         _, others = _places(situation)
         base = others[~situation.moving]

@@ -1,0 +1,135 @@
+"""Exploration of unknown floors: four connected robots against one, with walls that pass or block the radio.
+
+The robots move at 1 m/s and scan 7 m all round. The radio reaches 8 m and loses 30 % of the frames.
+"""
+
+from __future__ import annotations
+
+import argparse
+import math
+import time
+from collections.abc import Iterator
+from itertools import pairwise, product
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import shapely
+
+from swarm_consensus.maps.occupancy import read_cells
+from swarm_consensus.maps.outlines import without_holes
+from swarm_consensus.robot.states import Reason
+from swarm_consensus.run.disks import Disks
+from swarm_consensus.run.experiment import make_engine, resolve
+from swarm_consensus.run.memory import TickLoop
+from swarm_consensus.run.options import Options
+from swarm_consensus.run.run_record import RunRecord
+
+SIDE, WALL, DOOR = 20.0, 0.2, 1.4  # m, of a generated floor
+ROOM = 3.5  # m, least width of a generated room
+LONGEST_S = 600.0
+HEADING = (
+    "floor | seed | robots | walls | 95 % seen, s | speed-up | all arrived, s | share seen | failed | map, B/s | "
+    "frames, B/s | CPU per robot and tick, simulation included, ms"
+)
+SCANNER = {"range_m": 7.0, "rate_hz": 5.0, "thinnest_m": 0.125}  # 360 beams are 0.125 m apart at 7 m
+
+
+def generated(seed: int) -> shapely.Polygon:
+    """Return the free area of a floor that is divided recursively, with a door in each wall and two in a long one."""
+    rng, walls, doors = np.random.default_rng(seed), [], []
+    rooms = [np.array([[0.0, 0.0], [SIDE, SIDE]])]
+    for room in rooms:
+        size = room[1] - room[0]
+        across = int(size.argmax())
+        if size[across] < 2.4 * ROOM:
+            continue
+        first, second = room.copy(), room.copy()
+        first[1, across] = second[0, across] = round(rng.uniform(room[0, across] + ROOM, room[1, across] - ROOM), 1)
+        rooms += [first, second]
+        wall = shapely.LineString([second[0], first[1]])
+        walls.append(wall.buffer(WALL / 2.0, cap_style="flat"))
+        for start, end in pairwise(np.linspace(0.0, wall.length, 3 if wall.length > 10.0 else 2)):
+            door = wall.interpolate(round(rng.uniform(start + DOOR, end - DOOR), 1))
+            doors.append(door.buffer(DOOR / 2.0, cap_style="square"))
+    return shapely.box(0.0, 0.0, SIDE, SIDE).difference(shapely.union_all(walls).difference(shapely.union_all(doors)))
+
+
+def floors(folder: Path | None, count: int) -> Iterator[tuple[str, shapely.Polygon]]:
+    """Return the name and the free area of each floor."""
+    for path in sorted(folder.glob("*.pgm")) if folder else ():
+        cells = read_cells({"image": path.name, "resolution": 0.1, "origin": [0.0, 0.0, 0.0]}, path)
+        yield path.stem, cells.areas[0]
+    for seed in range(count):
+        yield f"generated_{seed}", generated(seed)
+
+
+def world(free: shapely.Polygon, count: int, walls: str, seed: int) -> dict[str, Any]:
+    """Return a world in which all walls are unknown, also the outer ones. The start depends only on the seed."""
+    rng, inner = np.random.default_rng(seed), free.buffer(-1.5)
+    places = rng.uniform(inner.bounds[:2], inner.bounds[2:], (1000, 2))
+    start = places[shapely.contains_xy(inner, *places.T)][0].round(2)
+    fence = shapely.box(*np.add(free.bounds, (-WALL, -WALL, WALL, WALL)))
+    outlines = [shapely.get_coordinates(each)[:-1].tolist() for each in without_holes(fence.difference(free))]
+    offsets = [(0.7, 0.0), (0.0, 0.7), (-0.7, 0.0), (0.0, -0.7)][:count]
+    return {
+        "file_version": 1,
+        "name": "floor",
+        "bounds_m": np.reshape(fence.bounds, (2, 2)).tolist(),
+        "vehicles": {
+            "scout": {"kind": "rover", "like": "rover", "speed_m_s": 1.0, "tracking_m": 0.09, "scanner": SCANNER}
+        },
+        "obstacles": [{"polygon_m": outline, "height_m": 2.0, "known": False} for outline in outlines],
+        "radio": {"range_m": 8.0, "loss": 0.3, "walls": walls},
+        "robots": [
+            {"name": f"scout_{index}", "vehicle": "scout", "position_m": (start + offset).tolist()}
+            for index, offset in enumerate(offsets)
+        ],
+        "mission": {"behaviour": "explore"},
+        "expect": {"connected": True, "links_kept": True, "contacts": 0, "explored_share": 0.99},
+        "duration_s": LONGEST_S,
+    }
+
+
+def explored(content: dict[str, Any], seed: int) -> tuple[float, str]:
+    """Run until all robots have arrived. Return the time until 95 % was seen, s, and the other columns."""
+    options, disks, began = Options(content, seed=seed), Disks(), time.process_time()
+    engine = make_engine(options, resolve(options))
+    loop, record = TickLoop(engine, disks=disks), RunRecord(options, engine, disks)
+    sent, has_arrived = np.zeros(len(engine.robots)), False
+    while not (engine.done or has_arrived):
+        outputs = loop.step()
+        sent += [len(each.frame or b"") for each in outputs]
+        has_arrived = all(each.status and each.status.reason == Reason.ARRIVED for each in outputs)
+    verdict = record.verdict(0.0, [], complete=True)
+    metrics, failed = verdict.metrics, [each.name for each in verdict.expectations if not each.held]
+    columns = (
+        f"{engine.time:.0f}" if has_arrived else "never",
+        f"{metrics['explored_share']:.3f}",
+        ", ".join(failed) or "none",
+        f"{metrics['shared_map']['bytes_s_most']:.0f}",
+        f"{sent.max() / engine.time:.0f}",
+        f"{1e3 * (time.process_time() - began) / engine.tick / len(sent):.1f}",
+    )
+    return metrics["explored_95_s"] or math.inf, " | ".join(columns)
+
+
+def main() -> None:
+    """Four connected robots explore unknown floors, against one robot."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", nargs="?", type=Path, help="Explore-Bench floor plans: *.pgm with cells of 0.1 m")
+    parser.add_argument("--generated", type=int, default=2, help="number of generated floors (2)")
+    parser.add_argument("--seeds", type=int, default=1, help="starts on each floor (1)")
+    parser.add_argument("--walls", nargs="+", choices=("pass", "block"), default=("pass", "block"))
+    options = parser.parse_args()
+    print(HEADING)
+    for (name, free), seed in product(floors(options.folder, options.generated), range(options.seeds)):
+        alone = math.nan
+        for count, walls in [(1, "pass"), *[(4, walls) for walls in options.walls]]:
+            seen, rest = explored(world(free, count, walls, seed), seed)
+            alone = seen if count == 1 else alone
+            print(f"{name} | {seed} | {count} | {walls} | {seen:.0f} | {alone / seen:.1f} | {rest}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
