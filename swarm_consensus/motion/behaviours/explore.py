@@ -40,9 +40,9 @@ def explore(briefing: Briefing) -> Law:
     """Map an unknown site if any robot has a scanner, else visit the known one."""
     if briefing.map is None:
         return Explore(briefing)
-    from swarm_consensus.motion.behaviours.common.mapping_team import MappingTeam  # noqa: PLC0415 - only with scanners
+    from swarm_consensus.motion.behaviours.common.mapping_team import SiteExplorer  # noqa: PLC0415 - only with scanners
 
-    return MappingTeam(briefing, briefing.map)
+    return SiteExplorer(briefing, briefing.map)
 
 
 class Explore:

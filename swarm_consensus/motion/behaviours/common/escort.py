@@ -4,8 +4,8 @@ Each robot that is under way announces its rank and where it will soon be. A rob
 rank that is about to leave its range or its line of sight. It inherits that rank, so that relays form a chain.
 
 Where the radio passes through walls, the path to a teammate can lead away from it. The follower then approaches in a
-straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so. Where walls
-block the radio, the robots stay close together, and a follower always takes the path.
+straight line. If a wall stops it, it takes the path after all, and the teammate gives it the slack to do so. Where
+walls block the radio, the robots stay close together, and a follower always takes the path.
 
 Points are complex numbers, x + iy, m.
 """

@@ -67,7 +67,7 @@ class ScoutNote(msgspec.Struct, array_like=True):
 _decoder = msgspec.msgpack.Decoder(ScoutNote)
 
 
-class MappingTeam:
+class SiteExplorer:
     """One robot's part. The base and robots without a scanner take no targets; the latter serve as relays."""
 
     def __init__(self, briefing: Briefing, site: SiteMap) -> None:
