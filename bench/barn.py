@@ -21,7 +21,7 @@ from typing import Any
 import numpy as np
 from joblib import Parallel, delayed
 
-from swarm_consensus import Simulation
+from swarm_consensus.api.simulation import Simulation
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.trail import distance_to_segment
 from swarm_consensus.run.options import Physics
@@ -66,7 +66,7 @@ def worlds(folder: Path) -> Iterator[World]:
         if not line.startswith("#"):
             number, length, bits = line.split()
             cells = np.argwhere(np.unpackbits(np.frombuffer(bytes.fromhex(bits), np.uint8)).reshape(30, 64))
-            yield World(int(number), float(length), (-4.425, 0.075) + 0.15 * cells)
+            yield World(int(number), float(length), np.asarray((-4.425, 0.075) + 0.15 * cells, float))
 
 
 def scene(world: World, braking: float) -> dict[str, Any]:

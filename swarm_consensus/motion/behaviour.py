@@ -25,7 +25,7 @@ from msgspec import Raw
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, Vector
-from swarm_consensus.motion.planning.guidance import Guidance
+from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.motion.safety.obstacles import Prism
 
@@ -163,7 +163,7 @@ class Briefing(msgspec.Struct, frozen=True):
         Corners of the geofence, shape (m, 2), m.
     obstacles : tuple of Prism
         Obstacles of the map.
-    guidance : Guidance
+    guidance : PathGuide
         Path planner for the known walls and the sensed obstacles.
     way : callable
         ``way(position, goal)``, (d,) m each, returns the next waypoint, (d,) m, towards any point, such as another
@@ -190,7 +190,7 @@ class Briefing(msgspec.Struct, frozen=True):
     clearance: float
     fence: Array
     obstacles: tuple[Prism, ...]
-    guidance: Guidance
+    guidance: PathGuide
     way: Way
     rise: Rise = level
     speeds: tuple[float, ...] = ()

@@ -29,7 +29,7 @@ from swarm_consensus.robot.tick_context import TickContext
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
-    from swarm_consensus.motion.planning.guidance import Guidance
+    from swarm_consensus.motion.planning.guidance import PathGuide
     from swarm_consensus.robot.mapper import Mapper
 
 GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
@@ -111,7 +111,7 @@ class PathPlanner:
         self._config, self.clearance = config, clearance
         self._dims = config.vehicle.dims
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
-        self._back: Guidance | None = None
+        self._back: PathGuide | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
         self.map: SiteMap | None = None  # None if no robot has a scanner
         self._mapper: Mapper | None = None
@@ -128,7 +128,7 @@ class PathPlanner:
         fence, closed = self._changes(fence)
         known = self._guidance(task, fence, closed)
         sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered)
-        self.guidance: Guidance = known if sensed is None else sensed
+        self.guidance: PathGuide = known if sensed is None else sensed
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         walled = config.obstacles or not known.open  # concave corners of a fence are walls too
         self._among_dead = partial(

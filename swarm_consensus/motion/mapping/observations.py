@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.mapping.sweep import Sweep
+from swarm_consensus.motion.mapping.sweep import ScanCoverage
 from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, TILE, UNKNOWN, Cells, Key, Points, assemble
 from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
 
@@ -107,7 +107,7 @@ class Observations:
             self._mark(points, np.abs(points - complex(*scan.position[:2])) < resolved, scan.time)
         if self.is_due(scan, _FREE_EVERY):
             self._used[scan.scanner, _FREE_EVERY] = scan.time
-            self._carve(Sweep(scan, model), scan.time)
+            self._carve(ScanCoverage(scan, model), scan.time)
 
     def _mark(self, points: Points, is_near: NDArray[np.bool_], time: float) -> None:
         i, j = np.floor(points.real / CELL).astype(np.intp), np.floor(points.imag / CELL).astype(np.intp)
@@ -121,7 +121,7 @@ class Observations:
         self._seen[cells[lasts | (states == OCCUPIED)]], self._before[new] = time, self._states[new]
         self._set(new, OCCUPIED)
 
-    def _carve(self, sweep: Sweep, time: float) -> None:
+    def _carve(self, sweep: ScanCoverage, time: float) -> None:
         """Mark the free cells, and drop the returns of obstacles that have gone."""
         west, south, east, north = [math.floor(side / CELL) for side in sweep.bounds(_FREE_RANGE)]
         columns, rows = np.arange(west, east + 1), np.arange(south, north + 1)
@@ -138,7 +138,7 @@ class Observations:
         slots = np.array(list(self._slots.values()))[near]
         tile, cell = np.divmod(np.flatnonzero(self._states.reshape(-1, _AREA)[slots] == OCCUPIED), _AREA)
         cells = slots[tile] * _AREA + cell
-        hits = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
+        hits: Points = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
         gone = cells[sweep.covered(sweep.passed, hits.real, hits.imag, 0.0)]
         self._seen[gone], self._last[gone] = time, -math.inf
         self._set(gone, self._before[gone])

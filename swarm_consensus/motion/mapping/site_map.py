@@ -23,7 +23,7 @@ _PER_TICK: Final = 12  # tiles whose obstacles are updated
 _MOVED: Final = 0.015  # m by which the average return in a cell must move to count as a change
 
 
-class Reports(Protocol):
+class TeamReports(Protocol):
     """The observations of teammates. Their owner calls `SiteMap.touch` for each tile that changes."""
 
     def keys(self) -> Iterable[Key]:
@@ -57,7 +57,7 @@ class SiteMap:
         self.clearance = clearance
         self.static = StaticLayer(walls, fence)
         self.own = Observations()
-        self.reports: Reports | None = None
+        self.reports: TeamReports | None = None
         self.obstacles: dict[Key, Obstacles] = {}
         self.now = 0.0
         self._touches = 0

@@ -11,7 +11,7 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.sensing.scan import Scan, ScannerModel
 
 
-class Sweep:
+class ScanCoverage:
     """The sectors between the valid beams of a cleaned scan.
 
     A sector of angle g is empty up to (1 - g) times the shorter of its two beams, which leaves room for a corner

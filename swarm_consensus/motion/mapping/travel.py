@@ -41,5 +41,5 @@ def travel_costs(cells: Cells, x: float, y: float, clearance: float, unknown: bo
     targets = numbers[nodes[:, None] + _MOVES @ (blocks.shape[1], 1)].ravel()
     rows = np.minimum(len(_MOVES) * np.arange(count + 2, dtype=np.int32), len(targets))
     graph = csr_array((np.tile(2.0 * CELL * np.hypot(*_MOVES.T), count), targets, rows), (count + 1, count + 1))
-    lengths = dijkstra(graph, indices=start)[numbers].reshape(blocks.shape)[1:, 1:] + away[start]
+    lengths = dijkstra(graph, indices=[start])[0, numbers].reshape(blocks.shape)[1:, 1:] + away[start]
     return np.where(passable, lengths.repeat(2, 0).repeat(2, 1)[:nx, :ny], math.inf)

@@ -9,7 +9,7 @@ import shapely
 from swarm_consensus.arrays import Array
 
 
-class Guidance(Protocol):
+class PathGuide(Protocol):
     """`ShortestPaths`, which documents the methods, or `SensedPaths` if a robot of the swarm has a scanner."""
 
     @property

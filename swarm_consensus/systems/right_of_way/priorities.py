@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from swarm_consensus.motion.planning.guidance import Guidance
+from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.planning.path_planner import ShortestPaths
 from swarm_consensus.systems.right_of_way.messages import FIXED, PARKED, MotionPlan
 from swarm_consensus.systems.right_of_way.plan_field import PlanField
@@ -66,7 +66,7 @@ class _Escape:
 class PrioritisedPlanner:
     """The planner of the robot with this `index`, whose minimum separation from its own kind is `apart`, m."""
 
-    def __init__(self, index: int, apart: float, paths: Guidance) -> None:
+    def __init__(self, index: int, apart: float, paths: PathGuide) -> None:
         self._index, self._cell, self.paths = index, 0.5 * (apart + MARGIN), paths
         self._target = (math.inf, math.inf)
         self._field: DistanceField | None = None
@@ -175,7 +175,7 @@ class PrioritisedPlanner:
 
     @property
     def _roadmap(self) -> Roadmap:
-        if self._sensed is None:
+        if isinstance(self.paths, ShortestPaths):
             return roadmap_of(self.paths, self._cell)
         if self._own_roadmap is None:
             self._own_roadmap = Roadmap(self.paths.free, self._cell, self._sensed)

@@ -13,7 +13,7 @@ import numpy as np
 import shapely
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.planning.guidance import Guidance
+from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.systems.right_of_way.plan_field import SPACING
 from swarm_consensus.systems.right_of_way.trajectory import Trajectory, position_at
 from swarm_consensus.systems.right_of_way.trip import THERE
@@ -56,7 +56,7 @@ class SharedControl:
         """Return the speed at which the program drives, m/s; half of the `limit` until it has driven."""
         return min(self._speed, limit) or 0.5 * limit
 
-    def ahead(self, route: Array, paths: Guidance, clearance: float) -> PlanAhead | None:
+    def ahead(self, route: Array, paths: PathGuide, clearance: float) -> PlanAhead | None:
         """Return the part of a `SystemComponent.route` to announce, up to the first wall that it crosses.
 
         None if the robot is at the end of that, or if its program has left the plan.

@@ -118,7 +118,7 @@ def test_an_old_obstacle_is_doubted_if_the_detour_is_long(length: float, looks_a
     assert walker.site.window(14, 0, 1, 1) == OCCUPIED
 
 
-class Report:
+class WallReport:
     """A teammate has seen a wall at x = 200 m, from y = -3.2 to 3.2 m."""
 
     def keys(self) -> list[Key]:
@@ -131,7 +131,7 @@ class Report:
 
 
 def test_a_report_changes_the_path_on_a_large_site_in_short_ticks() -> None:
-    walker, goal, report = Walker(1000.0, 1000.0), np.array([900.0, 0.0]), Report()
+    walker, goal, report = Walker(1000.0, 1000.0), np.array([900.0, 0.0]), WallReport()
     walker.here, walker.site.reports = np.array([170.0, 0.0]), report
     for key in report.keys():
         walker.site.touch(key)
