@@ -16,9 +16,8 @@ _AGAIN: Final = 2.0  # s between searches while the path stays good, since a bet
 _WATCHED: Final = 40  # nodes ahead whose clearance is checked in between
 _NARROWED: Final = 0.06  # m of lost clearance at one of them that call for a new search
 _STRAYED: Final = 0.6  # m from the path that do too, or by which its end has moved
-_AHEAD: Final = 25  # nodes, the longest shortcut
-_CUT: Final = 0.1  # m by which a shortcut may be nearer to an obstacle than the path is
-_GRAZE: Final = 0.02  # m, the same inside the clearance
+_AHEAD: Final = 20  # nodes, the longest shortcut
+_CUT: Final = 0.05  # m by which a shortcut may be nearer to an obstacle than the path is
 
 
 class Detour:
@@ -102,8 +101,7 @@ class Detour:
         places: Points = np.concatenate(([self.start], self.path[1 : _AHEAD + 1]))
         points = self._lattice.near(places)
         room = np.minimum.accumulate(np.minimum(np.abs(places[:, None] - points), self._lattice.reach))[1:]
-        least = np.maximum(room - _CUT, np.minimum(room, self._lattice.site.clearance) - _GRAZE)
-        cuts = np.asarray((distances(places[:1], places[1:], points) < least).any(axis=1))
+        cuts = np.asarray((distances(places[:1], places[1:], points) < room - _CUT).any(axis=1))
         cuts[:2] = False  # a nearer aim would make the direction jitter
         if not cuts.any() and len(self.path) <= _AHEAD and abs(self.path[-1] - self._target) < 1.5 * STEP:
             return None if not len(self.rest) else complex(self.path[-1])
