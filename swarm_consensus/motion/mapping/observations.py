@@ -139,7 +139,7 @@ class Observations:
         tile, cell = np.divmod(np.flatnonzero(self._states.reshape(-1, _AREA)[slots] == OCCUPIED), _AREA)
         cells = slots[tile] * _AREA + cell
         hits: Points = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
-        gone = cells[sweep.covered(sweep.passed, hits.real.astype(float), hits.imag.astype(float), 0.0)]
+        gone = cells[sweep.covered(sweep.passed, hits.real.astype(np.float64), hits.imag.astype(np.float64), 0.0)]
         self._seen[gone], self._last[gone] = time, -math.inf
         self._set(gone, self._before[gone])
 

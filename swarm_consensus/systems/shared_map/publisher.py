@@ -12,6 +12,7 @@ from swarm_consensus.systems.shared_map.gossip import Gossip
 _AGAIN_S = 1.5  # shortest time between two assessments of one tile
 _CHANGED = 20  # worth of a cell that contradicts the shared map; one that is new to it is worth 1
 _CONFIRMS = 128  # unpublished cells that are worth sending as a vote, although the shared map has them
+_CONFIRMS_WALL = 10  # the same for occupied cells, which the vote counts, and which are mapped later if they are far
 
 
 class Publisher:
@@ -61,7 +62,8 @@ class Publisher:
                     self._site.touch(key)  # its own view has not changed, but is the newer again
                 knows_better = (sent == cells) | (known & (self._rate * times > seen))
                 worth += _CHANGED * np.count_nonzero(changed & knows_better)
-            if np.count_nonzero(known) - np.count_nonzero(sent) >= _CONFIRMS:
+            walls = np.count_nonzero((own == OCCUPIED) & (sent == UNKNOWN))
+            if walls >= _CONFIRMS_WALL or np.count_nonzero(known) - np.count_nonzero(sent) >= _CONFIRMS:
                 worth += 0.5
         if worth:
             self._worth[key] = worth

@@ -133,7 +133,7 @@ class WallReport:
 def test_a_report_changes_the_path_on_a_large_site_in_short_ticks() -> None:
     walker, goal, report = Walker(1000.0, 1000.0), np.array([900.0, 0.0]), WallReport()
     walker.here, walker.site.reports = np.array([170.0, 0.0]), report
-    for key in report.keys():
+    for key in ((62, -1), (62, 0)):
         walker.site.touch(key)
     weights = walker.paths._lattice.weights
     for _ in range(25):
