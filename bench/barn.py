@@ -89,7 +89,7 @@ def scene(world: World, braking: float) -> dict[str, Any]:
 def driven(world: World, physics: Physics, braking: float) -> Result:
     time, gap, best, bound, error = 0.0, math.inf, world.length / 2.0, 0.0, 0.0
     with Simulation(scene(world, braking), physics=physics, seed=world.number) as simulation:
-        agent = simulation._loop.agents[0]
+        agent: Any = simulation._loop.agents[0]
         decay = math.exp(-simulation.period / agent.config.vehicle.settling)
         while time < LIMIT and not simulation.done:
             here = simulation.step().positions[0, :2]

@@ -124,7 +124,7 @@ class Observations:
     def _carve(self, sweep: ScanCoverage, time: float) -> None:
         """Mark the free cells, and drop the returns of obstacles that have gone."""
         west, south, east, north = [math.floor(side / CELL) for side in sweep.bounds(_FREE_RANGE)]
-        columns, rows = np.arange(west, east + 1), np.arange(south, north + 1)
+        columns, rows = np.arange(west, east + 1, dtype=np.float64), np.arange(south, north + 1, dtype=np.float64)
         free = sweep.covered(sweep.free, CELL * (columns[:, None] + 0.5), CELL * (rows + 0.5), CELL / math.sqrt(2.0))
         if len(free):
             i = free // len(rows)
@@ -139,7 +139,7 @@ class Observations:
         tile, cell = np.divmod(np.flatnonzero(self._states.reshape(-1, _AREA)[slots] == OCCUPIED), _AREA)
         cells = slots[tile] * _AREA + cell
         hits: Points = corners[near][tile] + CELL * (cell // TILE + 1j * (cell % TILE)) + self._hits[cells]
-        gone = cells[sweep.covered(sweep.passed, hits.real.astype(np.float64), hits.imag.astype(np.float64), 0.0)]
+        gone = cells[sweep.covered(sweep.passed, hits.real, hits.imag, 0.0)]
         self._seen[gone], self._last[gone] = time, -math.inf
         self._set(gone, self._before[gone])
 
