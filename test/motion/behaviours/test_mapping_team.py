@@ -136,6 +136,12 @@ def test_whom_a_robot_of_rank_five_follows(teammates: dict[int, Teammate], linke
     assert robot.followed == followed
 
 
+def test_a_robot_does_not_follow_on_a_link_that_a_relay_replaces() -> None:
+    robot = Escort(brief(Task("explore")))
+    robot.update(seen(ORIGIN, np.array([[5.8, 0.0], [3.0, 2.0]])), leaving(2.0), 5.0)
+    assert robot.followed is None
+
+
 def test_a_follower_approaches_a_wall_before_it_takes_the_path_that_leads_away() -> None:
     pocket = shapely.box(-2.0, -1.2, 1.2, 1.2).difference(shapely.box(-3.0, -1.0, 1.0, 1.0))  # open to the west
     paths = ShortestPaths(pocket, 2.0 * SQUARE, 0.3)

@@ -17,11 +17,15 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 import numpy as np
+from scipy.sparse.csgraph import connected_components
+from scipy.spatial.distance import pdist, squareform
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, Situation
+from swarm_consensus.motion.topology.topology_control import FORM
 
 TAUT = 0.92  # share of the longest link from which it is about to block
+SHORTER = 0.05  # m by which one link is certainly shorter than another
 NEAR = 0.9  # m beyond the separation, within which a teammate is not followed for the line of sight
 LEASH = 4.0  # m; where walls block the radio, a robot that lags farther behind holds the team up at each corner
 HOLD_S = 2.0  # s for which it then goes on following, to get past the corner
@@ -76,7 +80,7 @@ class Escort:
             row = rows.get(self.followed)
             if now - self._moved > STUCK_S:
                 self.rejoins, self._slack = False, now + STUCK_S
-            elif row is None or briefing.guidance.sees(here, here - situation.offset[row]):
+            elif row is None or self._approaches(here, here - situation.offset[row]):
                 self.rejoins = False
             else:
                 return np.asarray(here - situation.offset[row])
@@ -95,14 +99,17 @@ class Escort:
         leads, least, self.followed = min(needing)
         row, self.rank = rows[self.followed], least + INHERITED
         there = np.asarray(here - situation.offset[row])
-        step, line = (briefing.way(here, there) - here)[:2], (there - here)[:2]
-        approaches = float(step @ line) >= APPROACH * math.hypot(*step) * math.hypot(*line)
-        self.is_straight = not (briefing.walls_block or approaches)
-        if briefing.walls_block or not leads or situation.distance[row] < TAUT * briefing.link:
+        self.is_straight = not (briefing.walls_block or self._approaches(here, there))
+        if not (self.is_straight and leads) or situation.distance[row] < TAUT * briefing.link:
             self._slack = max(self._slack, now)
-        elif now - self._slack > TAUT_S and not briefing.guidance.sees(here, there):
+        elif now - self._slack > TAUT_S:
             self.rejoins, self.is_straight, self._moved = True, False, now
         return there
+
+    def _approaches(self, here: Array, there: Array) -> bool:
+        """Return whether the path to a teammate begins by getting nearer to it."""
+        step, line = (self._briefing.way(here, there) - here)[:2], (there - here)[:2]
+        return float(step @ line) >= APPROACH * math.hypot(*step) * math.hypot(*line)
 
     def _is_leaving(self, situation: Situation, row: int, ahead: complex) -> bool:
         """Return whether the link to a teammate that moves to `ahead` is about to block it."""
@@ -110,8 +117,16 @@ class Escort:
         there, distance = np.array((ahead.real, ahead.imag)), situation.distance.item(row)
         growth = math.dist(here[:2], there) - math.hypot(*offset[:2])
         if not briefing.walls_block:
-            return distance + growth > TAUT * briefing.link and growth > -0.1
+            return growth > 0.0 and distance + growth > briefing.link and not _is_spare(situation, row, briefing.link)
         robot, now = situation.others.item(row), situation.tick * briefing.period
         if distance + growth > min(LEASH, TAUT * briefing.link) or not briefing.guidance.sees(here, there):
             self._hidden[robot] = now
         return distance > situation.separation.item(row) + NEAR and now - self._hidden.get(robot, -math.inf) < HOLD_S
+
+
+def _is_spare(situation: Situation, row: int, link: float) -> bool:
+    """Return whether shorter links can connect this robot to a teammate, so that topology control releases theirs."""
+    places = np.vstack((situation.offset, np.zeros(len(situation.position))))
+    joined = squareform(pdist(places) < min(situation.distance[row] - SHORTER, FORM * link))
+    groups = connected_components(joined, directed=False)[1]
+    return bool(groups[row] == groups[-1])
