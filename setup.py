@@ -28,6 +28,7 @@ COMPILED = (
     "motion/deadlock/time_slicing.py",
     "motion/planning/edge_grid.py",
     "motion/planning/kept_corner.py",
+    "motion/planning/lattice_search.py",
     "motion/safety/links.py",
     "motion/safety/obstacles.py",
     "motion/planning/overflight.py",

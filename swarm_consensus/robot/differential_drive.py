@@ -22,11 +22,13 @@ _WAITS: Final = 0.5  # share of the bound by which such a setpoint is beside the
 _TOLERATED: Final = 0.9
 _PURSUIT: Final = 2.0  # least distance over which a lateral error is corrected, in tracking error bounds
 _ASIDE: Final = 0.25  # lateral speed of the setpoint, as a share of the tracking error bound times the heading gain
+_ASIDE_SENSING: Final = 0.5  # the same with a scanner, whose paths bend more often; it stays below `LEASH`
 
 
 class DifferentialDrive:
     def __init__(self, model: VehicleModel) -> None:
         self._gain: float = model.gain
+        self._aside: float = _ASIDE_SENSING if model.scanners else _ASIDE
         self._yaw_rate: float = model.yaw_rate
         self._yaw_braking: float = model.braking / model.radius  # rad/s^2, if the rim brakes as the vehicle does
 
@@ -37,7 +39,7 @@ class DifferentialDrive:
         tracking error bound, m. A step towards the vehicle is not limited.
         """
         closing = max(-gap if velocity > 0.0 else gap, 0.0)
-        most = _ASIDE * bound * self._gain + closing / period
+        most = self._aside * bound * self._gain + closing / period
         return most / abs(velocity) if abs(velocity) > most else 1.0
 
     def turn(
