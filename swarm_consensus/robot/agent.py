@@ -549,7 +549,7 @@ class Agent:
 
     def _towards_vehicle(self, here: Point) -> Vector:
         """Return the velocity of a ground robot's setpoint along the shortest path to the vehicle, m/s."""
-        x, y, _ = spatial(self._planner.ahead(here.array[:2], np.array(self._body.rests[:2])))
+        x, y, _ = spatial(self._planner.past_known(here.array[:2], np.array(self._body.rests[:2])))
         return shortened((x - here.numbers[0]) / self._period, (y - here.numbers[1]) / self._period, 0.0, self._speed)
 
     def _stay_near(self, decision: TickDecision) -> TickDecision:

@@ -188,6 +188,11 @@ class PathPlanner:
         self.asked = goal
         return self._waypoint(position, goal)
 
+    def past_known(self, position: Array, goal: Array) -> Array:
+        """Return `ahead` for a setpoint that moves without its vehicle, which sensed obstacles do not concern."""
+        self.asked = goal
+        return goal if self._paths is None else self._paths.waypoint(position, goal)
+
     def _waypoint(self, position: Array, goal: Array, followers: Array = NOBODY) -> Array:
         ahead = goal if self._paths is None else self._paths.waypoint(position, goal, followers)
         return ahead if self._mapper is None else self._mapper.paths.around(position, goal, ahead)
