@@ -320,9 +320,8 @@ class Agent:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
         if self._perception is not None:
-            sensed = neighbours.sensed
-            if sensed is not None and sensed.glance is not None and pose is not None:
-                sensed.glance = None if self._perception.gaze.glance(sensed.glance, pose.heading) else sensed.glance
+            if pose is not None and (held is None or held.cause is ALONE):  # a stop also forbids turning
+                _glance(self._perception, neighbours, pose)
             turned = self._perception.gaze.turned(command)
             command = command if command is STOP else turned
         if self._dims == 2:
@@ -747,6 +746,13 @@ class Agent:
         return self._link_security.seal(
             build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room)
         )
+
+
+def _glance(perception: Perception, neighbours: Neighbours, pose: VehiclePose) -> None:
+    """Turn towards a link that may lie in the scanner's blind sector."""
+    sensed = neighbours.sensed
+    if sensed is not None and sensed.glance is not None and perception.gaze.glance(sensed.glance, pose.heading):
+        sensed.glance = None
 
 
 def _holding(cause: Hold) -> TickDecision:

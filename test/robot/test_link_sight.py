@@ -69,6 +69,14 @@ def test_robots_with_a_blind_sector_look_along_their_link() -> None:
     assert judge.positions[0, 1] < -0.7
 
 
+def test_a_stopped_robot_does_not_turn_to_look_along_its_link() -> None:
+    judge = corner(2, 4.0, {"field_of_view_rad": 1.5 * math.pi, "range_m": 2.2, "loss": 1.0})
+    before = judge.simulation.state.headings
+    driven(judge, -NORTH, 0.0 * NORTH)
+    assert {status.reason.value for status in judge.simulation.state.status} == {"no_scan"}
+    assert np.abs(judge.simulation.state.headings - before).max() < 0.05
+
+
 def test_a_person_who_stops_on_a_link_does_not_hold_it() -> None:
     person = {"path_m": [[0.0, -2.5], [0.0, -0.4]], "speed_m_s": 1.5}
     judge = corner(2, 5.0, pedestrians=[person])

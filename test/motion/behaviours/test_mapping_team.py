@@ -101,11 +101,11 @@ def test_a_malformed_note_changes_nothing(words: object) -> None:
 
 def test_a_robot_that_cannot_move_tries_each_frontier_then_rests_and_tries_again() -> None:
     law = explore(scout(mapped(CORRIDOR)))
-    wishes = [law(seen(ORIGIN, NOBODY, tick=20 * second)) for second in range(110)]
+    velocities = [law(seen(ORIGIN, NOBODY, tick=20 * second)) for second in range(110)]
     # two ends, three tries each, and each try lasts for the patience, 5.8 s, rounded up to the next plan
-    rests = [second for second, wish in enumerate(wishes) if wish.arrived]
+    rests = [second for second, preferred in enumerate(velocities) if preferred.arrived]
     assert rests == list(range(36, 36 + 61))
-    assert [target_of(wish)[0] > 0 for wish in wishes[:36:6]].count(True) == 3
+    assert [target_of(preferred)[0] > 0 for preferred in velocities[:36:6]].count(True) == 3
 
 
 def test_a_robot_without_a_scanner_takes_no_frontier_but_joins_one_that_does() -> None:

@@ -19,12 +19,12 @@ NOTHING_KNOWN = (0.1 * (np.arange(-10, 50)[:, None] + 1j * np.arange(-10, 10)) +
 Rule = Callable[[SightLine, Points], list[Row]]
 
 
-def moved(link: SightLine, cells: Points, wish: complex, rule: Rule = rows_of) -> complex:
-    """Return the filtered displacement for a wish in shares of the longest step."""
+def moved(link: SightLine, cells: Points, preferred: complex, rule: Rule = rows_of) -> complex:
+    """Return the filtered displacement for a preferred in shares of the longest step."""
     into = Constraints(2, link.step)
     for normal, gap in rule(link, cells):
         into.add(normal.real, normal.imag, 0.0, 0.0, gap, "sight")
-    result = into.nearest(link.step * wish.real, link.step * wish.imag, 0.0)
+    result = into.nearest(link.step * preferred.real, link.step * preferred.imag, 0.0)
     return complex(result.x, result.y)
 
 
@@ -45,8 +45,8 @@ def test_no_cell_and_distant_cells_constrain_nothing() -> None:
 
 def test_a_wall_behind_either_end_does_not_hold_the_link() -> None:
     wall = 0.1j * np.arange(-10, 10) - (ROOM - RADIUS)  # the nearest that its cells can be
-    for wish in (1, 1j, -1j):
-        assert moved(LINK, np.concatenate((wall, 4 - wall)), wish) == pytest.approx(LINK.step * wish)
+    for preferred in (1, 1j, -1j):
+        assert moved(LINK, np.concatenate((wall, 4 - wall)), preferred) == pytest.approx(LINK.step * preferred)
 
 
 def test_a_robot_that_knows_nothing_stops_unless_the_other_has_announced_a_stop() -> None:
@@ -73,9 +73,9 @@ def approaches(rule: Rule, trials: int) -> int:
         tail = other + within(rng, rng.choice([0.0, 0.4]))
         link = replace(LINK, other=other, tail=tail, rho=rng.choice([0.03, 0.1, 0.4]), step=rng.choice([0.03, 0.3]))
         end = other + rng.choice([0.0, rng.random(), 1.0]) * (tail - other) + within(rng, link.rho)
-        # Choose the wall so that it touches the link if the robot moves as it wishes, and hide it among other cells.
-        wish, when = within(rng, 1.0), rng.choice([0.0, rng.random(), 1.0])
-        start = when * link.step * wish
+        # Choose the wall so that it touches the link if the robot moves as it prefers, and hide it among other cells.
+        preferred, when = within(rng, 1.0), rng.choice([0.0, rng.random(), 1.0])
+        start = when * link.step * preferred
         along, first = end - start, math.sqrt(ROOM**2 - MARGIN**2)
         if abs(along) < 2.0 * first:
             continue
@@ -83,7 +83,7 @@ def approaches(rule: Rule, trials: int) -> int:
         wall = start + along / abs(along) * complex(foot, rng.choice([-1.0, 1.0]) * MARGIN)
         others = [rng.random() * other + within(rng, 0.6) for _ in range(rng.integers(3))]
         path = np.linspace(0.0, 1.0, 21) * moved(
-            link, np.array([wall + within(rng, RADIUS - 0.001), *others]), wish, rule
+            link, np.array([wall + within(rng, RADIUS - 0.001), *others]), preferred, rule
         )
         gaps = distance(wall, path, end)
         is_apart = np.abs(path - wall) >= ROOM - 1e-9  # the constraints from scans see to that
