@@ -28,10 +28,12 @@ from swarm_consensus.arrays import Array, Vector
 from swarm_consensus.motion.planning.guidance import PathGuide
 from swarm_consensus.motion.potential import repelled
 from swarm_consensus.motion.safety.obstacles import Prism
+from swarm_consensus.motion.sensing.scan import ScannerModel
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
-    from swarm_consensus.motion.sensing.scan import ScannerModel
+else:  # annotations must resolve at run time, but a swarm without scanners does not load the map's code
+    SiteMap = Any
 
 Aside: TypeAlias = Callable[[Array, Array], Array]
 """Maps a waypoint and its goal, (d,) m each, to an adjusted waypoint at which no wall cuts the robot's links."""
