@@ -29,7 +29,7 @@ def engine_of(world: dict[str, Any], physics: Physics = "kinematic") -> Engine:
 
 
 def received(world: dict[str, Any], ticks: int = 1) -> list[tuple[int, Scan]]:
-    """Return the scans of the first robot, which stands still, each with the tick of its arrival."""
+    """Return the scans of the first robot, which is at rest, each with the tick of its arrival."""
     engine, found = engine_of(world), []
     for tick in range(ticks):
         inputs = engine.begin()
