@@ -9,18 +9,15 @@ import msgspec
 from numpy.random import Generator
 
 from swarm_consensus.agreement.host import LogClient, LogHost
+from swarm_consensus.agreement.job_client import MemberJobs, NamedJobs
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.machines import LOCKS
 from swarm_consensus.agreement.raft.messages import Count, Member, Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import LogStorage
-from swarm_consensus.agreement.schedule import Every
 from swarm_consensus.agreement.semaphore import Ask, Place, Semaphores
 from swarm_consensus.agreement.semaphore import read as read_permit
-from swarm_consensus.agreement.trigger import Attempt, End, Foreman, JobState, MissedRule, Times, Triggers
-from swarm_consensus.agreement.trigger import pack as pack_job
-from swarm_consensus.agreement.trigger import read as read_job
 from swarm_consensus.errors import UNREADABLE
 
 LINES, JOBS = "lines", "jobs"  # names of state machines
@@ -73,20 +70,6 @@ class NamedLocks(Semaphores):
         super().restore(state)
 
 
-class NamedJobs(Triggers):
-    """Jobs created on first use."""
-
-    def apply(self, index: int, command: bytes) -> bytes:
-        request = read_job(command)
-        if request is not None:
-            self.jobs.setdefault(request.job, JobState())
-        return super().apply(index, command)
-
-    def restore(self, state: bytes) -> None:
-        self.jobs = {name: JobState() for name in msgspec.msgpack.decode(state, type=dict[str, msgspec.Raw])}
-        super().restore(state)
-
-
 class LineLedger:
     """A state machine that stores lines in log order."""
 
@@ -124,34 +107,6 @@ class _LineClient(LogClient):
             del self.results[next(iter(self.results))]
 
 
-class _JobClient(LogClient):
-    """Begins the jobs that are due while the member leads, and collects the attempts that it must run."""
-
-    def __init__(self, own: int, triggers: Triggers, rate: int, patience: int) -> None:
-        self.schedules: dict[str, Times] = {}
-        self.missed: dict[str, MissedRule] = {}
-        self.due: dict[str, Attempt] = {}
-        self._own, self._triggers, self._rate = own, triggers, rate
-        self._foreman = Foreman(own, self.schedules, 0, patience, self.missed)
-        self._last_attempt: dict[str, int] = {}  # by job: token of this member's latest attempt
-        self._tick = -1
-
-    def begin(self, tick: int, jump: int = 0) -> None:
-        if self._tick < 0:
-            self._foreman.since = tick // self._rate
-        self._tick = max(tick, self._tick)
-
-    def act(self, leads: bool) -> None:
-        known = {name: self._triggers.jobs.get(name) or JobState() for name in self.schedules}
-        for request in self._foreman.due(known, self._tick // self._rate, self._tick, leads):
-            self.submit(pack_job(request))
-        for name, job in known.items():
-            attempt = job.open
-            if attempt is not None and attempt.robot == self._own and attempt.token > self._last_attempt.get(name, 0):
-                self._last_attempt[name] = attempt.token
-                self.due[name] = attempt
-
-
 class LogParticipant(LogHost):
     """The log of a stand-alone member.
 
@@ -177,14 +132,13 @@ class LogParticipant(LogHost):
         self.ledger, locks, jobs = LineLedger(), NamedLocks(places), NamedJobs(())
         super().__init__(own, settings, storage, {LOCKS: locks, LINES: self.ledger, JOBS: jobs})
         self._locks, self._lines = self.lock_client(own, lease, locks), _LineClient()
-        self._jobs = _JobClient(own, jobs, rate, patience)
+        self.jobs = MemberJobs(own, jobs, rate, patience)
         self.attach(LOCKS, self._locks)
         self.attach(LINES, self._lines)
-        self.attach(JOBS, self._jobs)
+        self.attach(JOBS, self.jobs)
         self.start(rng)
         self.wanted = self._locks.wanted  # the locks that this member requests or holds; add a name to request it
         self.results = self._lines.results  # by request number: the line's position, or 0 if rejected
-        self.due = self._jobs.due  # by job: the attempt that this member must run; the caller removes it
         self._appended = 0  # number of lines submitted
 
     def token(self, lock: str, tick: int) -> int:
@@ -200,15 +154,6 @@ class LogParticipant(LogHost):
         self._appended += 1
         number = self._tick * 2**16 + self._appended % 2**16
         return number if self._lines.submit(_encoder.encode(AddedLine(self._own, number, line))) else 0
-
-    def keep_job(self, name: str, every: int, missed: MissedRule) -> None:
-        """Schedule a job at each multiple of `every` seconds, to run on the leader at that time."""
-        self._jobs.schedules[name], self._jobs.missed[name] = Every(every), missed
-
-    def end_job(self, name: str, attempt: Attempt, done: bool) -> None:
-        """Report the outcome of an attempt."""
-        self.due.pop(name, None)
-        self._jobs.submit(pack_job(End(name, attempt.token, "done" if done else "failed")))
 
     @property
     def leader(self) -> int | None:

@@ -31,8 +31,8 @@ from swarm_consensus.agreement.participant import LogParticipant
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.agreement.trigger import Attempt, MissedRule
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
+from swarm_consensus.member.jobs import JobRunner
 from swarm_consensus.robot.folder_disk import open_disk
 
 RATE = 20  # ticks per second
@@ -142,7 +142,7 @@ class Member:
         self._clock_offset = time.time() - time.monotonic()  # immune to later steps of the wall clock
         self._changed = threading.Condition()
         self._turns: dict[str, threading.Lock] = {}  # serialises this member's own threads
-        self._work: dict[str, Callable[[int], object]] = {}
+        self._jobs = JobRunner(self._core.jobs, self._changed, lambda: None, Path(folder))
         self._fault: StorageError | None = None
         self._ends, self._over = threading.Event(), False
         self._thread = threading.Thread(target=self._run, name=f"member {name}", daemon=True)
@@ -157,6 +157,7 @@ class Member:
     def close(self) -> None:
         """Stop the member. Locks that it holds become free when their leases expire."""
         if not self._ends.is_set():
+            self._jobs.close()
             self._ends.set()
             self._thread.join()
             self._transport.close()
@@ -245,18 +246,7 @@ class Member:
         `do` runs in its own thread and receives the second at which it was due. It runs once, unless the member crashes
         during the run, `do` raises, or it takes more than a minute. It is then retried, possibly on another member.
         """
-        with self._changed:
-            self._work[name] = do
-            self._core.keep_job(name, every_s, MissedRule(missed == "latest", expires_s))
-
-    def _do(self, name: str, attempt: Attempt) -> None:
-        done = False
-        try:
-            self._work[name](attempt.number)
-            done = True
-        finally:
-            with self._changed:
-                self._core.end_job(name, attempt, done)
+        self._jobs.add(name, do, every_s, missed, expires_s)
 
     def _now(self) -> int:
         return int((self._clock_offset + time.monotonic()) * RATE)
@@ -292,13 +282,10 @@ class Member:
         received = [message for data in self._transport.receive() if (message := self._read(data))]
         with self._changed:
             outgoing = self._core.act(self._now(), received)
-            due = self._core.due.copy()
-            self._core.due.clear()
+            self._jobs.start_due()
             self._changed.notify_all()
         for message in outgoing:
             self._transport.send(self.names[message.to], _encoder.encode(message))
-        for name, attempt in due.items():
-            threading.Thread(target=self._do, args=(name, attempt), name=f"job {name}", daemon=True).start()
 
     def _read(self, data: bytes) -> Message | None:
         """Decode a message; return None unless it is from a peer and addressed to this member."""

@@ -135,14 +135,14 @@ def test_job_runs_once_and_is_retried_on_failure() -> None:
     yard, done = Yard(2), []
     yard.ahead = [20 * 3600] * 3
     for member in yard.all:
-        member.keep_job("tea", 5, MissedRule())
+        member.jobs.keep("tea", 5, MissedRule())
     for _ in range(1200):
         yard.tick()
         for member in yard.all:
-            for name, attempt in list(member.due.items()):
+            for name, attempt in list(member.jobs.due.items()):
                 fails = attempt.number % 25 == 0 and attempt.number not in done
                 done.append(attempt.number)
-                member.end_job(name, attempt, not fails)
+                member.jobs.end(name, attempt, not fails)
     assert done[0] < 3600 + 15
     assert sorted(set(done)) == list(range(done[0], done[-1] + 1, 5))
     assert all(done.count(number) == 1 + (number % 25 == 0) for number in done[:-2])
