@@ -50,10 +50,12 @@ class MemoryStorage:
         """Discard the writes that were not synced."""
         self._unsynced.clear()
 
-    def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Append lines to the journal atomically."""
+    def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
+        """Append lines to the journal atomically. With `anew` they replace all earlier lines."""
         if self.broken:
             raise StorageError(self.broken)
+        if anew:
+            self._journal = []
         self._journal += lines
 
     def journal(self) -> list[bytes]:

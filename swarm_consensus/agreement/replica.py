@@ -24,8 +24,8 @@ class LogStorage(Protocol):
     def save(self, ready: Ready) -> None:
         """Persist vote, snapshot and entries atomically, safe from power loss on return; else raise `StorageError`."""
 
-    def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Append lines to the journal atomically."""
+    def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
+        """Append lines to the journal atomically. With `anew` they replace all earlier lines."""
 
     def journal(self) -> Iterable[bytes]:
         """Return the lines of the journal."""

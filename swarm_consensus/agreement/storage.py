@@ -129,8 +129,8 @@ class Storage:
                 self._write_head(head)
             self._head, self._sums, self._first = head, sums, base
 
-    def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Append lines to the journal atomically, and sync.
+    def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
+        """Append lines to the journal atomically, and sync. With `anew` they replace all earlier lines.
 
         Raises
         ------
@@ -139,12 +139,13 @@ class Storage:
         """
         with self._translate_errors():
             with self._transaction():
-                total = self._head.journal_sum
-                for place, line in enumerate(lines, self._head.journal_size):
+                total, first = (b"", 0) if anew else (self._head.journal_sum, self._head.journal_size)
+                if anew:
+                    self._base.execute("DELETE FROM journal")
+                for place, line in enumerate(lines, first):
                     total = _chained(total, place, line)
                     self._base.execute("INSERT INTO journal VALUES (?, ?, ?)", (place, line, total))
-                size = self._head.journal_size + len(lines)
-                head = msgspec.structs.replace(self._head, journal_sum=total, journal_size=size)
+                head = msgspec.structs.replace(self._head, journal_sum=total, journal_size=first + len(lines))
                 self._write_head(head)
             self._head = head
 
