@@ -11,6 +11,7 @@ SEVERAL = b"SB"  # a batch of one tick's frames, between processes on one machin
 ORDER = b"SO"  # an operator's signed order, from a ground station
 RULING = b"SJ"  # an executor's reply about a job
 DOCK = b"SD"  # a reply from a dock that arbitrates its own access
+NOTICE = b"SF"  # a change of the fleet, signed by the fleet key
 PacketHandler: TypeAlias = Callable[[bytes], None]
 
 

@@ -39,6 +39,7 @@ from swarm_consensus.robot.following import VehiclePose, lead
 from swarm_consensus.robot.frame_builder import StateRelay, build, note
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.robot.link_security import LinkSecurity, refusals
 from swarm_consensus.robot.local_orders import LocalOrder
 from swarm_consensus.robot.navigation import PathPlanner
@@ -129,6 +130,7 @@ class Agent:
             secrets=secrets,
             components=self._components,
             progress=self._progress,
+            fleet=Ledger([Seat()] * len(config.roster)),
         )
         self._components.make(config.systems, robot)
         self._inbox = Inbox(

@@ -157,5 +157,12 @@ class SystemComponent:
         """Return the number of packets refused since the start, by cause."""
         return {}
 
+    def grow(self) -> None:
+        """Note that a robot was appended to ``config.roster``. Existing robot indices stay as they are."""
+
+    def leave(self) -> bool:
+        """Hand over duties before a clean shutdown; return whether that is done. Called in each tick until the end."""
+        return True
+
     def close(self) -> None:
         """Release storage at shutdown."""

@@ -163,6 +163,13 @@ class Components:
                 found[cause] = found.get(cause, 0) + count
         return found
 
+    def grow(self) -> None:
+        for part in self._all:
+            part.grow()
+
+    def leave(self) -> bool:
+        return all([part.leave() for part in self._all])  # noqa: C419 - every component is called
+
     def close(self) -> None:
         for part in self._all:
             part.close()

@@ -1,4 +1,4 @@
-"""One robot's configuration. It does not change during a mission."""
+"""One robot's configuration. During a mission only the roster changes, by additions at its end."""
 
 from __future__ import annotations
 
@@ -89,6 +89,15 @@ class AgentConfig:
     walls_block: bool = False  # solid obstacles block the radio, also those that are not in `blocking`
     walls: tuple[Prism, ...] = ()  # the solid ones among `obstacles`
     people: PeopleModel | None = None  # None: all obstacles are taken to stand still
+    anywhere: bool = False  # robots announce their start positions, and the fleet may change (`membership`)
+    begins: bool = False  # with `anywhere`: this start is not a restart after a crash
+    parking: tuple[Prism, ...] = ()  # where robots are that are switched off and not heard of
+    additions: tuple[bytes, ...] = ()  # the notices that added the last robots of the roster
+
+    @property
+    def restarted(self) -> bool:
+        """Whether the robot rejoins a mission that it was part of."""
+        return self.start is None and not self.begins
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -93,6 +93,8 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "meet": _ignore,
     "hear": _ignore,
     "act": _ignore,
+    "grow": _ignore,
+    "leave": bool,
     "close": _ignore,
     "aim": _point,
     "goal": _point,

@@ -73,6 +73,7 @@ class Trust:
     people: tuple[tuple[bytes, Person], ...] = ()  # initial operators by public key; empty: no orders
     freshness: Freshness = Freshness()  # how long a view of the roles stays valid
     devices: tuple[tuple[str, Identity], ...] = ()  # docks and job executors, by name
+    fleet: Identity | None = None  # signs notices that change the fleet; None: robots accept none
 
 
 @dataclass(frozen=True, slots=True)

@@ -44,7 +44,7 @@ class LocalOrders:
     def __init__(self, config: AgentConfig, active_orders: ActiveOrders, disk: Disk) -> None:
         self._active_orders, self._disk = active_orders, disk
         stored = self._load()
-        self._record = stored if config.start is None else LocalRecord(stored.halted_at)
+        self._record = stored if config.restarted else LocalRecord(stored.halted_at)
         if self._record != stored:
             self._save()
         armed = self._record.armed

@@ -13,6 +13,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.ledger import Ledger
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.progress_monitor import ProgressMonitor
 from swarm_consensus.robot.tick_context import TickContext
@@ -33,3 +34,4 @@ class RobotContext:
     secrets: Secrets | None
     components: Components  # those created so far; shipped systems come first
     progress: ProgressMonitor
+    fleet: Ledger  # read only; with ``starts: file`` every robot is a member

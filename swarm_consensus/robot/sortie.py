@@ -53,7 +53,7 @@ class SortieControl:
         self._flies: bool = model.dims == 3
         self._rate: int = config.rate
         self.orders = LocalOrders(config, active_orders, disk)
-        self.life = LifeCycle(active_orders, config.rate, self._flies, config.start is None, self.orders.flown)
+        self.life = LifeCycle(active_orders, config.rate, self._flies, config.restarted, self.orders.flown)
         self.vehicle = VehicleMonitor(config, self.life)
         self._facts, self._arming = Facts(), Arming(config)
         self._site = LandingSite(config, geofence, planner)

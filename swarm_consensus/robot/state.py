@@ -110,6 +110,7 @@ class Status:
     state: LifeState = LifeState.IN_SWARM  # of the life cycle
     reason: Reason = Reason.NONE  # why it is not under way on its mission
     detail: str = ""  # the robot, operator, link or wall that the reason concerns
+    members: tuple[tuple[str, str], ...] = ()  # robots that are not members: "joining", "left", "away" or "retired"
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

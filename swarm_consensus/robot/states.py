@@ -46,6 +46,8 @@ class Reason(str, Enum):
     TRACKING_ERROR = "tracking_error"
     WAITING_FOR_ROBOT = "waiting_for_robot"  # nothing has been received from it yet
     NOT_ACKNOWLEDGED = "not_acknowledged"  # another robot has not confirmed that it knows this one
+    WORLD_DIFFERS = "world_differs"  # a neighbour has other safety-relevant settings
+    LEFT = "left"  # it shuts down, or is retired
     STALE_NEIGHBOUR = "stale_neighbour"
     NO_QUORUM = "no_quorum"
     ALONE = "alone"

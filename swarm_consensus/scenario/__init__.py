@@ -106,6 +106,7 @@ class Scenario(Strict, frozen=True):
     altitude_m: tuple[Number, Number] = (0.3, 3.0)  # band for the centres of multirotors
     origin: Origin | None = None  # geodetic position of the world frame
     obstacles: list[Obstacle] = []
+    parking_m: list[list[Point]] = []  # polygons in which switched-off robots stand, with `control.starts: anywhere`
     people: People | None = None  # None: robots take all obstacles to stand still
     pedestrians: list[Pedestrian] = []  # simulation only
     vehicles: dict[str, Vehicle] = {}  # in addition to the presets

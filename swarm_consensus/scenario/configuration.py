@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -9,13 +10,14 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Peak, Shape, Task
-from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.motion.safety.obstacles import Prism, fence_corners
 from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer, PeopleModel
+from swarm_consensus.robot.notices import Addition, roster_digest
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
-from swarm_consensus.scenario.identities import trust_of
+from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links
-from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by
+from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.systems import systems_of
 
 
@@ -29,13 +31,15 @@ def agent_configs(
     """
     control, people = scenario.control, scenario.people
     links = start_links(scenario, robots)
-    roster = tuple(_peer(robot) for robot in robots)
+    anywhere = control.starts == "anywhere"
+    placed = not (rejoin or anywhere)
+    roster = tuple(peer_of(robot, anywhere) for robot in robots)
     obstacles = tuple(prisms(scenario))
     walls = tuple(solids(scenario, known_only=True))
     fence = fence_corners(scenario.bounds_m)
     trust = trust_of(scenario)
     systems = systems_of(scenario) if equipped else ()
-    return tuple(
+    configs = tuple(
         AgentConfig(
             index=index,
             roster=roster,
@@ -52,9 +56,9 @@ def agent_configs(
             land_after=round(control.land_after_s * control.rate_hz),
             drift=control.drift_m_s,
             redundancy=control.redundancy,
-            start=None if rejoin else np.array(robot.position),
-            heading=None if rejoin else robot.heading or None,  # 0 is the default, and means any heading
-            start_links=frozenset() if rejoin else frozenset(np.flatnonzero(links[index]).tolist()),
+            start=np.array(robot.position) if placed else None,
+            heading=robot.heading or None if placed else None,  # 0 is the default, and means any heading
+            start_links=frozenset(np.flatnonzero(links[index]).tolist()) if placed else frozenset(),
             obstacles=obstacles,
             fence=fence,
             altitude=scenario.altitude_m,
@@ -66,8 +70,34 @@ def agent_configs(
             people=None if people is None else PeopleModel(people.walking_speed_m_s, people.contact_speed_m_s),
             battery=battery_of(scenario),
             systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
+            anywhere=anywhere,
+            begins=anywhere and not rejoin,
+            parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
         )
         for index, robot in enumerate(robots)
+    )
+    founders = sum(len(names_of(entry)) for entry in scenario.robots if not entry.added)
+    return configs if founders == len(robots) else _with_additions(scenario, configs, founders)
+
+
+def _with_additions(scenario: Scenario, configs: Sequence[AgentConfig], founders: int) -> tuple[AgentConfig, ...]:
+    """Cut each robot's roster after the founders or after itself, and give it the notices that add the rest."""
+    roster, trust = configs[0].roster, configs[0].trust
+    keys = [b""] * len(roster) if trust is None else [identity.key.raw for identity in trust.roster]
+    notices = tuple(
+        simulated_notice(scenario, Addition(index, peer, keys[index], roster_digest(configs[0].names[:index])))
+        for index, peer in enumerate(roster)
+        if index >= founders
+    )
+    counts = [max(founders, config.index + 1) for config in configs]
+    return tuple(
+        replace(
+            config,
+            roster=roster[:count],
+            trust=None if trust is None else replace(trust, roster=trust.roster[:count]),
+            additions=notices[: count - founders],
+        )
+        for config, count in zip(configs, counts, strict=True)
     )
 
 
@@ -87,7 +117,8 @@ def battery_of(scenario: Scenario) -> BatteryModel | None:
     return BatteryModel(battery.capacity_j, battery.idle_w, battery.motion_j_m, battery.charge_w)
 
 
-def _peer(robot: PlacedRobot) -> Peer:
+def peer_of(robot: PlacedRobot, anywhere: bool = True) -> Peer:
+    """Return a robot's entry in the roster; with its start position unless robots start `anywhere`."""
     vehicle = robot.model
     return Peer(
         name=robot.name,
@@ -96,7 +127,7 @@ def _peer(robot: PlacedRobot) -> Peer:
         speed=robot.speed,
         trails=vehicle.trails,
         silence=vehicle.silence,
-        home=tuple(robot.position.tolist()),
+        home=None if anywhere else tuple(robot.position.tolist()),
         flies=vehicle.dims == 3,
         height=vehicle.height,
         localisation=vehicle.localisation if vehicle.dims == 3 else (vehicle.localisation[0], 0.0),

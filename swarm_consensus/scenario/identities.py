@@ -19,13 +19,14 @@ from swarm_consensus.network.seal import Identity, by_group, by_identity
 from swarm_consensus.robot.devices import EXECUTOR, Voice, dock_device, plain, voice
 from swarm_consensus.robot.identity import Freshness, Person, Secrets, Trust
 from swarm_consensus.robot.link_security import FrameVerifier
+from swarm_consensus.robot.notices import FLEET, Addition, Word, pack_notice
 from swarm_consensus.scenario import Agreement, Scenario
 from swarm_consensus.scenario.roster import robot_names
 
 ASK_S = 0.25  # between two reads of the log while a request awaits its ruling
 TRIPS = 4  # one-way mesh latencies per read of the log
 SPARE_S = 0.5
-Kin = Literal["robot", "operator", "group", "stranger", "device"]
+Kin = Literal["robot", "operator", "group", "stranger", "device", "fleet"]
 
 
 def swarm_of(scenario: Scenario) -> bytes:
@@ -53,6 +54,7 @@ def secrets_of(scenario: Scenario) -> list[bytes]:
     swarm = swarm_of(scenario)
     found = [_seed(swarm, "robot", name) for name in robot_names(scenario)]
     found += [_seed(swarm, "operator", each.name) for each in scenario.operators]
+    found.append(_seed(swarm, "fleet", FLEET))
     return [*found, *(_seed(swarm, "device", name) for name in devices_of(scenario)), group_secret(swarm)]
 
 
@@ -84,7 +86,15 @@ def trust_of(scenario: Scenario) -> Trust | None:
         people=tuple(founders(scenario).items()),
         freshness=freshness_of(scenario),
         devices=tuple((name, Identity(simulated_key(swarm, "device", name).public)) for name in devices_of(scenario)),
+        fleet=Identity(simulated_key(swarm, "fleet", FLEET).public),
     )
+
+
+def simulated_notice(scenario: Scenario, notice: Word | Addition) -> bytes:
+    """Return the packet of a notice, signed by the simulated fleet key if frames are authenticated."""
+    if scenario.security is None or scenario.security.seal == "none":
+        return pack_notice(notice)
+    return pack_notice(notice, simulated_key(swarm_of(scenario), "fleet", FLEET), swarm_of(scenario))
 
 
 def devices_of(scenario: Scenario) -> list[str]:

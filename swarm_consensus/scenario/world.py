@@ -128,6 +128,7 @@ class Robot(Strict, frozen=True):
     speed_m_s: Positive | None = None  # speed limit; None: that of the vehicle
     sensors: Sensors = Sensors()
     joins_s: NotNegative = 0.0  # when it is switched on
+    added: bool = False  # by `swarm fleet add`: the others learn of it while they run
 
 
 class Fault(Strict, frozen=True):
@@ -149,6 +150,7 @@ class Gust(Strict, frozen=True):
 class Control(Strict, frozen=True):
     """Control parameters. docs/guarantees.md gives the reasons for the defaults."""
 
+    starts: Literal["file", "anywhere"] = "file"  # anywhere: robots start where they are, and the fleet may change
     rate_hz: Annotated[int, Meta(ge=5, le=100)] = 20  # ticks per second; a divisor of 240
     max_age_s: Positive = 1.0  # a robot stops if a linked neighbour's state is older
     lost_after_s: Positive = 5.0  # silence after which a robot is marked as lost

@@ -1,0 +1,131 @@
+"""The membership ledger: which robots of the roster are on the site and count towards the quorum.
+
+Each robot keeps a copy. Copies merge by taking the newest entry for each robot, so they converge in any order.
+docs/guarantees.md proves that two groups of robots with different copies never both have a quorum.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import IntEnum
+from typing import Annotated, Final, TypeAlias
+
+import msgspec
+from msgspec import Meta
+from msgspec.structs import replace
+
+_Second: TypeAlias = Annotated[int, Meta(ge=0, le=2**53)]
+_Centimetres: TypeAlias = Annotated[int, Meta(ge=-(10**9), le=10**9)]
+Place: TypeAlias = tuple[_Centimetres, _Centimetres, _Centimetres]
+
+
+class Stage(IntEnum):
+    """A robot's membership. Of two changes in the same second, the one with the higher value counts."""
+
+    LEFT = 0  # shut down cleanly, and still on the site
+    AWAY = 1  # off the site: an operator has said so, or it was added and has not started yet
+    JOINING = 2  # running, but not yet acknowledged by a quorum
+    MEMBER = 3
+
+
+class Seat(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True, gc=False):
+    """One robot's entry. The defaults describe a founder that has never started."""
+
+    since: _Second = 0  # of the last change of `stage`, on the swarm's clock; it orders the changes
+    stage: Stage = Stage.MEMBER
+    boot: _Second = 0  # when it last announced its start position
+    seated: bool = True  # it has been a member since it was last away
+    place: Place | None = None  # its setpoint when it LEFT; None if it is elsewhere
+    forced: bool = False  # an operator has removed it with ``force``
+    retired: bool = False  # it never joins again
+
+    def merged(self, other: Seat) -> Seat:
+        newest = max(self, other, key=lambda seat: (seat.since, seat.stage, seat.forced, seat.seated, seat.place or ()))
+        return replace(newest, boot=max(self.boot, other.boot), retired=self.retired or other.retired)
+
+
+NEWCOMER: Final = Seat(stage=Stage.AWAY, seated=False)
+
+
+class Ledger:
+    """One robot's copy, by robot index. Sets of robots are bitmaps."""
+
+    def __init__(self, seats: Sequence[Seat]) -> None:
+        self.seats: list[Seat] = []
+        self.revision = 0  # increases with every change
+        self.members = self.joiners = self._seated = 0
+        for robot, seat in enumerate(seats):
+            self.put(robot, seat)
+
+    def stage(self, robot: int) -> Stage:
+        return self.seats[robot].stage
+
+    def is_gone(self, robot: int) -> bool:
+        """Return whether a robot has left or is away."""
+        return self.seats[robot].stage < Stage.JOINING
+
+    def is_retired(self, robot: int) -> bool:
+        return self.seats[robot].retired
+
+    def is_forced(self, robot: int) -> bool:
+        """Return whether an operator has removed a robot with ``force``, and it has not returned."""
+        return self.seats[robot].forced
+
+    def put(self, robot: int, seat: Seat) -> None:
+        """Set a robot's entry; the next free index appends one."""
+        if self.seats[robot : robot + 1] == [seat]:
+            return
+        self.seats[robot : robot + 1] = [seat]
+        self.revision += 1
+        others = ~(1 << robot)
+        self.members = self.members & others | (seat.stage is Stage.MEMBER) << robot
+        self.joiners = self.joiners & others | (seat.stage is Stage.JOINING) << robot
+        self._seated = self._seated & others | seat.seated << robot
+
+    def merge(self, seats: Sequence[Seat]) -> None:
+        """Take in a whole copy, whose roster may be shorter. Part of a copy could show a departure without its past."""
+        for robot, seat in enumerate(seats):
+            if seat != self.seats[robot]:
+                self.put(robot, self.seats[robot].merged(seat))
+
+    def change(self, robot: int, stage: Stage, second: int, place: Place | None = None, forced: bool = False) -> None:
+        """Record that a robot joins, leaves or is away. The entry is newer than the last even if the clock is not."""
+        seat = self.seats[robot]
+        since, seated = max(second, seat.since + 1), seat.seated and stage is not Stage.AWAY
+        self.put(robot, replace(seat, since=since, stage=stage, seated=seated, place=place, forced=forced))
+
+    def announce(self, robot: int, second: int) -> None:
+        """Record a robot's start, so that no earlier acknowledgement counts for it."""
+        if self.is_gone(robot):
+            self.change(robot, Stage.JOINING, second)
+        self.put(robot, replace(self.seats[robot], boot=max(second, self.seats[robot].boot + 1)))
+
+    def retire(self, robot: int) -> None:
+        self.put(robot, replace(self.seats[robot], retired=True))
+
+    def admit(self, robots: int) -> None:
+        """Make members of the joiners among these robots. A quorum must have acknowledged this copy."""
+        for robot, seat in enumerate(self.seats):
+            if (robots & self.joiners) >> robot & 1 and not seat.retired:
+                self.put(robot, replace(seat, stage=Stage.MEMBER, seated=True))
+
+    def is_quorum(self, present: int) -> bool:
+        """Return whether the members among these robots outnumber the members and joiners that are missing.
+
+        A missing joiner counts against them because it may have been admitted elsewhere. The first robot breaks a tie.
+        """
+        running = self.members | self.joiners
+        votes, missing = self.members & present, running & ~present
+        return 2 * votes.bit_count() + bool(votes & running & -running) > 2 * missing.bit_count()
+
+    def may_admit(self, present: int) -> bool:
+        """Return whether these robots are a quorum or, if all members have left, a majority of those on the site."""
+        if self.members:
+            return self.is_quorum(present)
+        votes, seated = self._seated & present, self._seated
+        is_majority = 2 * votes.bit_count() + bool(votes & seated & -seated) > seated.bit_count()
+        return is_majority and not self.joiners & ~present
+
+    def missing(self, present: int) -> int:
+        """Return the robots that would count towards `may_admit` if they were present too."""
+        return (self.members | self.joiners | (0 if self.members else self._seated)) & ~present
