@@ -13,6 +13,13 @@ condition-triggered job it is the previous number plus one, so robots that detec
 
 After an outage, `MissedRule` selects whether to run all missed occurrences in order, only the latest, or only those
 that have not expired. Skipped occurrences are recorded in the log and are no longer sent to the executor.
+
+**Clock corrections.** A job remembers the *spans* of seconds that its schedule has passed through. After a correction
+it continues from the end of the span that the clock is in or has last left, or begins a new one (`Move`), so no second
+is due twice. A move backwards adds `ERA` to the occurrence numbers, which therefore still increase (`second_of`).
+
+**Leases.** Where an attempt takes time, its holder commits `RenewJob` periodically. A command that supersedes the
+attempt names the last renewal that its proposer saw, and is ignored if there has been another.
 """
 
 from __future__ import annotations
@@ -25,11 +32,24 @@ from typing import Literal, Protocol, TypeAlias
 import msgspec
 
 from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.kinds import RULING
 
 REMEMBERED = 16  # latest attempts retained per job
+NOBODY = 255  # in place of the index of a robot that has left the roster
+ERA = 2**36  # s, until the year 4147
+SPANS = 16  # spans retained per job, besides the current one
+SLACK_S = 10  # the schedule ignores smaller gaps and clock differences
+SET_S = 86_400  # a longer step of the clock means that it was set; after a shorter one, missed jobs are caught up
+OUTAGE_S = 366 * 86_400  # a schedule that is further behind is taken to come from a wrong clock
+Span: TypeAlias = tuple[int, int]  # (a, b): the seconds in a < s <= b
 Outcome: TypeAlias = Literal["open", "done", "failed", "unknown"]
+
+
+def second_of(number: int) -> int:
+    """Return the second at which an occurrence of a scheduled job was due."""
+    return number % ERA
 
 
 class Notice(msgspec.Struct, array_like=True, frozen=True, tag=0):
@@ -45,18 +65,19 @@ class Begin(msgspec.Struct, array_like=True, frozen=True, tag=1):
     job: str
     number: Count
     robot: Member
+    seen: Count | None = None  # with leases: the job's `renewed` as the proposer saw it
 
 
 class End(msgspec.Struct, array_like=True, frozen=True, tag=2):
-    """Records the outcome that the executor reported. The result is 1 if the attempt is known."""
+    """Records an outcome; `unknown` hands the occurrence over. The result is 1 if the attempt is known."""
 
     job: str
     token: Count
-    outcome: Literal["done", "failed"]
+    outcome: Literal["done", "failed", "unknown"]
 
 
 class Start(msgspec.Struct, array_like=True, frozen=True, tag=3):
-    """Skips occurrences up to `number` that predate the start or a clock correction. The result is 1 if accepted."""
+    """Skips occurrences up to `number`. Logs of 0.2.0 and before contain it in place of `Move`."""
 
     job: str
     number: Count
@@ -69,9 +90,25 @@ class GiveUp(msgspec.Struct, array_like=True, frozen=True, tag=4):
     job: str
     number: Count
     token: Count  # of the latest attempt that the proposer saw; 0 if none
+    seen: Count | None = None  # as in `Begin`
 
 
-Request: TypeAlias = Notice | Begin | End | Start | GiveUp
+class Move(msgspec.Struct, array_like=True, frozen=True, tag=5):
+    """Continues the schedule after `second`, or after the span that contains it. The result is 1 if accepted."""
+
+    job: str
+    second: Count
+    done: Count  # the job's `done` as the proposer saw it; the command is ignored if that has changed
+
+
+class RenewJob(msgspec.Struct, array_like=True, frozen=True, tag=6):
+    """Extends the lease of an attempt. The result is its token, or 0 if the attempt is over."""
+
+    job: str
+    token: Count
+
+
+Request: TypeAlias = Notice | Begin | End | Start | GiveUp | Move | RenewJob
 
 
 class Attempt(msgspec.Struct, array_like=True, frozen=True):
@@ -90,6 +127,20 @@ class JobState:
     done: int = 0  # latest completed occurrence; earlier ones are completed, skipped or abandoned
     noticed: int = 0  # for a condition-triggered job: the latest due occurrence
     attempts: list[Attempt] = field(default_factory=list)  # oldest first
+    renewed: int = 0  # log index at which a lease was last granted or renewed, or the schedule moved
+    first: int | None = None  # second at which the current span began; None before the first `Move`
+    spans: list[Span] = field(default_factory=list)  # the other spans, sorted and disjoint
+
+    @property
+    def span(self) -> Span:
+        """The current span. If its beginning was not recorded, it is taken to be a day long."""
+        last = second_of(self.done)
+        return max(last - SET_S, 0) if self.first is None else min(self.first, last), last
+
+    def is_held(self, token: int) -> bool:
+        """Return whether this attempt is open, and its occurrence is still outstanding."""
+        attempt = self.open
+        return attempt is not None and attempt.token == token and attempt.number > self.done
 
     @property
     def open(self) -> Attempt | None:
@@ -108,9 +159,20 @@ class JobState:
         return not self.attempts or self.attempts[-1].number <= self.done
 
 
+class _Stored(msgspec.Struct, array_like=True):
+    """A `JobState` in a snapshot. Without the optional fields it has the bytes of 0.2.0, which squads hash."""
+
+    done: int
+    noticed: int
+    attempts: list[Attempt]
+    renewed: int = 0
+    first: int | None = None
+    spans: list[Span] = []
+
+
 _encoder = msgspec.msgpack.Encoder()
 _request_decoder: msgspec.msgpack.Decoder[Request] = msgspec.msgpack.Decoder(Request)
-_state_decoder = msgspec.msgpack.Decoder(dict[str, tuple[int, int, list[Attempt]]])
+_state_decoder = msgspec.msgpack.Decoder(dict[str, _Stored])
 
 
 def read(data: bytes) -> Request | None:
@@ -123,7 +185,13 @@ def read(data: bytes) -> Request | None:
 
 def pack(request: Request) -> bytes:
     """Encode a request as a log command."""
-    return _encoder.encode(request)
+    fields = msgspec.to_builtins(request)
+    return _encoder.encode(fields[:-1] if fields[-1] is None else fields)  # without leases, the bytes of 0.2.0
+
+
+def result_of(data: bytes) -> int:
+    """Decode the result of a request; 0 if it is unknown because the session expired."""
+    return msgspec.msgpack.decode(data, type=int) if data else 0
 
 
 class Triggers:
@@ -153,11 +221,36 @@ class Triggers:
             fresh = job.is_committed and job.done == request.done < request.number
             job.done = request.number if fresh else job.done
             return int(fresh)
-        if isinstance(request, GiveUp):
-            return self._give_up(job, request)
-        if isinstance(request, Begin):
-            return self._begin(index, job, request)
-        return self._end(job, request)
+        if isinstance(request, End):
+            return self._end(job, request)
+        if isinstance(request, Move | RenewJob):
+            return self._move(index, job, request) if isinstance(request, Move) else self._renew(index, job, request)
+        if request.seen not in (None, job.renewed):
+            return 0
+        return self._begin(index, job, request) if isinstance(request, Begin) else self._give_up(job, request)
+
+    def _renew(self, index: int, job: JobState, request: RenewJob) -> int:
+        if not job.is_held(request.token):
+            return 0
+        job.renewed = index
+        return request.token
+
+    def _move(self, index: int, job: JobState, request: Move) -> int:
+        if job.done != request.done or not job.is_committed or request.second >= ERA:
+            return 0
+        spans = sorted([*job.spans, *([] if job.is_new else [job.span]), (request.second, request.second)])
+        for place in reversed(range(len(spans) - 1)):
+            while place + 1 < len(spans) and spans[place + 1][0] <= spans[place][1]:
+                spans[place] = (spans[place][0], max(spans[place][1], spans.pop(place + 1)[1]))
+        first, last = here = next(each for each in spans if each[0] <= request.second <= each[1])
+        if len(spans) > SPANS + 1:  # close the shortest gap: its seconds count as passed, so nothing can repeat
+            gaps = [place for place in range(len(spans) - 1) if here not in spans[place : place + 2]]
+            place = min(gaps, key=lambda place: spans[place + 1][0] - spans[place][1])
+            spans[place : place + 2] = [(spans[place][0], spans[place + 1][1])]
+        spans.remove(here)
+        job.done += (last - job.done) % ERA
+        job.renewed, job.first, job.spans = index, first, spans
+        return 1
 
     def _begin(self, index: int, job: JobState, request: Begin) -> int:
         newest = job.attempts[-1] if job.attempts else None
@@ -168,6 +261,8 @@ class Triggers:
             job.attempts[-1] = msgspec.structs.replace(job.attempts[-1], outcome="unknown")
         job.attempts.append(Attempt(index, request.number, request.robot))
         del job.attempts[:-REMEMBERED]
+        if request.seen is not None:
+            job.renewed = index
         return index
 
     def _give_up(self, job: JobState, request: GiveUp) -> int:
@@ -191,16 +286,26 @@ class Triggers:
 
     def snapshot(self) -> bytes:
         """Serialise the state of all jobs."""
-        return _encoder.encode({name: (job.done, job.noticed, job.attempts) for name, job in self.jobs.items()})
+        return _encoder.encode({name: _stored(job) for name, job in self.jobs.items()})
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
-        for name, (done, noticed, attempts) in _state_decoder.decode(state).items():
-            if name in self.jobs:
-                self.jobs[name] = JobState(done, noticed, attempts)
+        stored = _state_decoder.decode(state)
+        for name in self.jobs:
+            self.jobs[name] = JobState(*msgspec.structs.astuple(stored[name])) if name in stored else JobState()
+
+    def renumber(self, change: Renumbering) -> None:
+        """Follow a change of the roster. The attempts of a robot that was removed belong to `NOBODY`."""
+        for job in self.jobs.values():
+            for place, attempt in enumerate(job.attempts):
+                robot = change.of(attempt.robot)
+                job.attempts[place] = msgspec.structs.replace(attempt, robot=NOBODY if robot is None else robot)
 
 
-_UNSEEN = Attempt(-1, -1, 0)
+def _stored(job: JobState) -> tuple[object, ...]:
+    """Return the fields of `_Stored`."""
+    fields = (job.done, job.noticed, job.attempts, job.renewed, job.first, job.spans)
+    return fields if job.renewed else fields[:3]
 
 
 class Times(Protocol):
@@ -231,12 +336,13 @@ class Foreman:
     schedules
         The schedule of each scheduled job. All other jobs are condition-triggered.
     since
-        Second at which this robot started. The first leader, and any leader whose clock was corrected, records in the
-        log that nothing was due earlier.
+        Second at which this robot started. The first leader records in the log that nothing was due earlier.
     patience
-        Ticks after which an open or failed attempt is retried.
+        Ticks after which a failed attempt, or an open one that was not renewed, is retried.
     missed
         Policy for late occurrences, by job. By default all are run.
+    leased
+        Attempts take time and hold a lease. An interrupted one is then retried even if a later occurrence is due.
     """
 
     def __init__(
@@ -246,44 +352,88 @@ class Foreman:
         since: int,
         patience: int,
         missed: Mapping[str, MissedRule] = MappingProxyType({}),
+        leased: bool = False,
     ) -> None:
         self._own = own
         self._missed = missed
         self._schedules = schedules
         self.since = since
-        self.skipped = 0  # nothing is due up to this second, to which the clock was stepped forward
         self._patience = patience
-        # By job: the last seen (latest attempt, `done`), and the tick of that change or of the last proposal.
-        self._seen: dict[str, tuple[tuple[Attempt | None, int], int]] = {}
+        self._leased = leased
+        self._step = (-1, -1)  # the seconds before and after the clock was last set forward
+        self._seen: dict[str, tuple[object, int]] = {}  # by job: its progress, and the tick at which that changed
+        self._asked: dict[str, int] = {}  # by job: tick of the last proposal since that change
 
-    def due(self, jobs: Mapping[str, JobState], second: int, tick: int, leads: bool) -> list[Begin | Start | GiveUp]:
-        """Return the commands to propose. Call once per tick."""
+    def clock_stepped(self, before: int, after: int) -> None:
+        """Note a step of the clock between two seconds. Nothing was due in a step of more than `SET_S`."""
+        if after - before > SET_S:
+            self._step = (before, after)
+
+    def due(self, jobs: Mapping[str, JobState], second: int, tick: int, leads: bool) -> list[Begin | Move | GiveUp]:
+        """Return the commands to propose. `second` is the wall clock; `tick` never decreases."""
         if not leads:
-            self._seen.clear()
-            return []
-        found: list[Begin | Start | GiveUp] = []
+            self._asked.clear()
+            if not self._leased:  # without a lease, the former leader gets the full time to report
+                self._seen.clear()
+                return []
+        found = []
         for name, job in jobs.items():
-            number = self._next(name, job)
-            if number > self._limit(name, job, second):
-                self._seen.pop(name, None)
-                continue
-            newest = job.attempts[-1] if job.attempts else None
-            seen, since = self._seen.get(name, ((_UNSEEN, 0), tick))
-            now = (newest, job.done)
-            pending = newest is not None and newest.number == number  # open, failed or unknown
-            if seen != now:
-                since = tick
-            if (seen != now and not pending) or tick - since >= self._patience:
-                late = self._late(name, job, number, second)
-                if self._must_start(name, job):
-                    found.append(Start(name, number, job.done))
-                elif late >= number:
-                    found.append(GiveUp(name, late, 0 if newest is None else newest.token))
-                else:
-                    found.append(Begin(name, number, self._own))
-                since = tick
-            self._seen[name] = (now, since)
+            progress = (job.attempts[-1:], job.done, job.renewed)
+            if name not in self._seen or self._seen[name][0] != progress:
+                self._seen[name] = (progress, tick)
+                self._asked.pop(name, None)
+            since = self._asked.get(name, self._seen[name][1])
+            waits = (name in self._asked or self._is_taken(job)) and tick - since < self._patience
+            if leads and not waits and 0 <= second < ERA and (request := self._request(name, job, second)):
+                self._asked[name] = tick
+                found.append(request)
         return found
+
+    def _is_taken(self, job: JobState) -> bool:
+        """Return whether the latest attempt may still be running, or has failed."""
+        if job.is_committed:
+            return self._leased and job.open is not None
+        return job.attempts[-1].outcome != "unknown"
+
+    def _request(self, name: str, job: JobState, second: int) -> Begin | Move | GiveUp | None:
+        schedule, seen = self._schedules.get(name), job.renewed if self._leased else None
+        era = job.done - second_of(job.done)
+        if not job.is_committed:
+            number = job.attempts[-1].number
+        elif schedule is None:
+            number = job.done + 1
+            if number > job.noticed:
+                return None
+        elif (place := self._place(job, schedule, second)) is not None:
+            return Move(name, place, job.done)
+        elif (number := era + schedule.after(job.done - era)) > era + second:
+            return None
+        late = self._late(name, job, number, second)
+        if late < number:
+            return Begin(name, number, self._own, seen)
+        if schedule is not None and (
+            late > number + SLACK_S or any(second_of(number) <= a < second for a, _ in job.spans)
+        ):
+            if job.is_committed:  # leave a gap, in case it is the clock that is ahead
+                return Move(name, late - era, job.done)
+            late = number
+        return GiveUp(name, late, job.attempts[-1].token if job.attempts else 0, seen)
+
+    def _place(self, job: JobState, schedule: Times, second: int) -> int | None:
+        """Return the second after which the schedule must continue, or None if it is in the right place."""
+        if job.is_new:
+            return self.since - 1 if self.since > 1 else None
+        first, last = job.span
+        entered = max((span for span in job.spans if span[0] < second), default=None)
+        if second + SLACK_S < first or (entered is not None and entered[0] > first):
+            first, last = entered or (second - 1, second - 1)
+        before, after = self._step
+        if first <= before and last < after <= second:
+            last = after - 1
+        if second - last > OUTAGE_S and second - schedule.after(last) > OUTAGE_S:
+            last = second - 1
+        is_unrecorded = job.first is None and last > SET_S
+        return max(last, 0) if last != second_of(job.done) or is_unrecorded else None
 
     def is_late(self, name: str, job: JobState, number: int, second: int) -> bool:
         """Return whether an occurrence must be abandoned, and so no longer be sent to the executor."""
@@ -294,30 +444,15 @@ class Foreman:
         rule, schedule = self._missed.get(name, _EACH), self._schedules.get(name)
         if schedule is None:
             return job.noticed - 1 if rule.latest else 0
-        late = second - rule.expires - 1 if rule.expires else 0
-        if rule.latest:  # bisect for the greatest x that is followed by a due occurrence
-            low, high = number - 1, second
+        late = second - rule.expires - 1 if rule.expires else -1
+        is_interrupted = self._leased and not job.is_committed and job.attempts[-1].outcome != "failed"
+        if rule.latest and not is_interrupted:  # bisect for the greatest x that is followed by a due occurrence
+            low, high = second_of(number) - 1, second
             while high - low > 1:
                 middle = (low + high) // 2
                 low, high = (middle, high) if schedule.after(middle) <= second else (low, middle)
             late = max(late, low)
-        return late
-
-    def _next(self, name: str, job: JobState) -> int:
-        """Return the next occurrence to run: the outstanding one, if any, else the one after the last."""
-        if job.attempts and job.attempts[-1].number > job.done:
-            return job.attempts[-1].number
-        if self._must_start(name, job):
-            return self.since - 1 if job.is_new else self.skipped
-        schedule = self._schedules.get(name)
-        return job.done + 1 if schedule is None else schedule.after(max(job.done, self.skipped))
-
-    def _must_start(self, name: str, job: JobState) -> bool:
-        began = self.since > 1 and job.is_new
-        return name in self._schedules and job.is_committed and (began or self.skipped > job.done)
-
-    def _limit(self, name: str, job: JobState, second: int) -> int:
-        return second if name in self._schedules else job.noticed
+        return number - second_of(number) + late
 
 
 class JobRuling(msgspec.Struct, array_like=True, frozen=True):

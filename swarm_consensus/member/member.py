@@ -38,7 +38,7 @@ from swarm_consensus.robot.folder_disk import open_disk
 RATE = 20  # ticks per second
 VOTERS = 7  # the first members by name vote; the rest are learners
 SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2)
-JOB_S = 60  # s; a job that takes longer is retried by another member
+JOB_S = 4  # s, or as many election timeouts if those are longer: the lease of a running job
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
@@ -135,14 +135,14 @@ class Member:
         indices = range(len(self.names))
         disk = open_disk(Path(folder), name, members(indices[:VOTERS], indices[VOTERS:]))
         lease, own = lease or LeaseSettings(), self.names.index(name)
-        rng, job_timeout = np.random.default_rng(), JOB_S * RATE
+        rng, job_timeout = np.random.default_rng(), JOB_S * max(RATE, settings.election_ticks)
         self._core = LogParticipant(own, disk, rng, settings, lease, places, RATE, job_timeout)
         self._own, self._longest, self._transport = own, settings.message_bytes - 64, transport
         self.log = SharedLines(self)
         self._clock_offset = time.time() - time.monotonic()  # immune to later steps of the wall clock
         self._changed = threading.Condition()
         self._turns: dict[str, threading.Lock] = {}  # serialises this member's own threads
-        self._jobs = JobRunner(self._core.jobs, self._changed, lambda: None, Path(folder))
+        self._jobs = JobRunner(self._core.jobs, self._changed, lambda: None, Path(folder) / f"{name}.jobs", self._now)
         self._fault: StorageError | None = None
         self._ends, self._over = threading.Event(), False
         self._thread = threading.Thread(target=self._run, name=f"member {name}", daemon=True)
@@ -240,13 +240,21 @@ class Member:
         every_s: int,
         missed: Literal["each", "latest"] = "latest",
         expires_s: int = 0,
+        timeout_s: float | None = None,
     ) -> None:
         """Run `do` on one member at each multiple of `every_s` of the wall clock. Register the job on every member.
 
-        `do` runs in its own thread and receives the second at which it was due. It runs once, unless the member crashes
-        during the run, `do` raises, or it takes more than a minute. It is then retried, possibly on another member.
+        `do` runs in its own thread and receives the second at which it was due; `member.jobs.current_job` gives it a
+        fencing token. An occurrence is repeated if `do` raises or exceeds `timeout_s`, or if the member loses contact
+        for about 4 s before it has reported the end. Of the occurrences missed during an outage, `each` or only the
+        `latest` runs, unless it is more than `expires_s` late (0: no limit).
+
+        Raises
+        ------
+        InputError
+            If an argument is out of range.
         """
-        self._jobs.add(name, do, every_s, missed, expires_s)
+        self._jobs.add(name, do, every_s, missed, expires_s, timeout_s)
 
     def _now(self) -> int:
         return int((self._clock_offset + time.monotonic()) * RATE)

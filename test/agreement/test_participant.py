@@ -13,7 +13,6 @@ from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.semaphore import PermitGrant
-from swarm_consensus.agreement.trigger import MissedRule
 
 SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2, snapshot_entries=40)
 DOCK = "dock"
@@ -129,20 +128,3 @@ def test_a_full_ledger_takes_nothing_and_is_restored_whole() -> None:
     one.apply(7, b"\x93\x00\x01\xc4\x01x")
     other.restore(one.snapshot())
     assert other.lines == one.lines != []
-
-
-def test_job_runs_once_and_is_retried_on_failure() -> None:
-    yard, done = Yard(2), []
-    yard.ahead = [20 * 3600] * 3
-    for member in yard.all:
-        member.jobs.keep("tea", 5, MissedRule())
-    for _ in range(1200):
-        yard.tick()
-        for member in yard.all:
-            for name, attempt in list(member.jobs.due.items()):
-                fails = attempt.number % 25 == 0 and attempt.number not in done
-                done.append(attempt.number)
-                member.jobs.end(name, attempt, not fails)
-    assert done[0] < 3600 + 15
-    assert sorted(set(done)) == list(range(done[0], done[-1] + 1, 5))
-    assert all(done.count(number) == 1 + (number % 25 == 0) for number in done[:-2])

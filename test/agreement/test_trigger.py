@@ -26,6 +26,7 @@ from swarm_consensus.agreement.trigger import (
     Foreman,
     GiveUp,
     MissedRule,
+    Move,
     Notice,
     Request,
     Start,
@@ -90,6 +91,7 @@ def test_few_attempts_are_remembered_and_a_snapshot_brings_everything_back() -> 
 REQUESTS = st.one_of(
     st.builds(Notice, st.just("a"), st.integers(0, 4)),
     st.builds(Start, st.just("a"), st.integers(0, 4)),
+    st.builds(Move, st.just("a"), st.integers(0, 4), st.integers(0, 4)),
     st.builds(GiveUp, st.just("a"), st.integers(0, 4), st.integers(0, 9)),
     st.builds(Begin, st.just("a"), st.integers(0, 4), st.integers(0, 2)),
     st.builds(End, st.just("a"), st.integers(1, 30), st.sampled_from(["done", "failed"])),
@@ -141,11 +143,11 @@ def test_occurrences_before_startup_are_skipped_once() -> None:
     """Real clocks count from 1970; without this, every occurrence since then would be run."""
     now = 1_800_000_030
     triggers, foreman = Triggers(["report"]), Foreman(1, {"report": Every(60)}, since=now, patience=20)
-    assert foreman.due(triggers.jobs, now, 1, leads=True) == [Start("report", now - 1)]
+    assert foreman.due(triggers.jobs, now, 1, leads=True) == [Move("report", now - 1, 0)]
     assert foreman.due(triggers.jobs, now, 2, leads=True) == []
-    assert foreman.due(triggers.jobs, now, 21, leads=True) == [Start("report", now - 1)]  # it was lost
-    assert told(triggers, 3, Start("report", now - 1)) == 1
-    assert told(triggers, 4, Start("report", now + 500)) == 0  # from a robot that started later
+    assert foreman.due(triggers.jobs, now, 21, leads=True) == [Move("report", now - 1, 0)]  # it was lost
+    assert told(triggers, 3, Move("report", now - 1, 0)) == 1
+    assert told(triggers, 4, Move("report", now + 500, 0)) == 0  # from a robot that started later
     assert foreman.due(triggers.jobs, now + 1, 22, leads=True) == []
     later = Foreman(2, {"report": Every(60)}, since=now + 500, patience=20)  # a leader that started later
     assert later.due(triggers.jobs, now + 501, 23, leads=True) == [Begin("report", now + 30, 2)]

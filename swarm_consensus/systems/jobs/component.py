@@ -49,3 +49,6 @@ class JobsComponent(SystemComponent):
 
     def say(self, room: int) -> tuple[Raw, ...]:
         return self._client.worker.efforts(room)
+
+    def leave(self) -> bool:
+        return self._client.leave()

@@ -10,7 +10,7 @@ from rich.table import Table
 from swarm_consensus.agreement.machines import JOBS, Machines
 from swarm_consensus.agreement.raft.messages import COMMAND
 from swarm_consensus.agreement.sessions import Sessions
-from swarm_consensus.agreement.trigger import JobState, Triggers
+from swarm_consensus.agreement.trigger import JobState, Triggers, second_of
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import Job as JobOrders
 from swarm_consensus.scenario import Scenario
@@ -70,12 +70,12 @@ def jobs_table(log: SharedLog, jobs: dict[str, tuple[str, JobState]]) -> Table:
     """Return one row per retained attempt, with each job's newest last."""
     shown = Table("job", "due", "done up to", "attempt", "at occurrence", "by", "outcome")
     for name, (due, job) in jobs.items():
-        first = (escape(name), escape(due), when(job.done) if job.done else "nothing yet")
+        first = (escape(name), escape(due), when(second_of(job.done)) if job.done else "nothing yet")
         if not job.attempts:
             shown.add_row(*first, "", "", "", "")
         for place, attempt in enumerate(job.attempts):
-            robot = log.names[attempt.robot] if attempt.robot < len(log.names) else f"robot {attempt.robot}"
-            cells = (str(attempt.token), when(attempt.number), escape(robot), attempt.outcome)
+            robot = log.names[attempt.robot] if attempt.robot < len(log.names) else "a former robot"
+            cells = (str(attempt.token), when(second_of(attempt.number)), escape(robot), attempt.outcome)
             shown.add_row(*(first if place == 0 else ("", "", "")), *cells)
     return shown
 

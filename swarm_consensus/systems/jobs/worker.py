@@ -1,7 +1,8 @@
 """Scheduled and conditional jobs on one robot: detects due occurrences, executes attempts, and records outcomes.
 
 A robot repeats its request until the executor replies, since only the executor knows whether the job took effect and
-its replies may be lost. The robot then records the outcome in the log.
+its replies may be lost. The robot then records the outcome in the log. It acts only on attempts that it has begun
+since it started, so replaying a stored log sends nothing.
 """
 
 from __future__ import annotations
@@ -15,14 +16,24 @@ from msgspec import Raw
 from swarm_consensus.agreement import trigger
 from swarm_consensus.agreement.host import LogClient
 from swarm_consensus.agreement.machines import JOBS
-from swarm_consensus.agreement.trigger import Attempt, End, Foreman, JobRuling, MissedRule, Notice, Times, Triggers
+from swarm_consensus.agreement.trigger import (
+    Attempt,
+    Begin,
+    End,
+    Foreman,
+    JobRuling,
+    MissedRule,
+    Notice,
+    Times,
+    Triggers,
+)
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.robot.devices import EXECUTOR, Devices
 
-SET_S = 86_400  # s; a longer jump means that the clock was set, and after a shorter one missed jobs are caught up
 AGAIN_S = 0.5  # retransmission interval
+HAND_OVER_S = 1.0  # for which a robot that shuts down waits for the executor
 Values = Callable[[str], Array | None]  # returns the robot's current estimate of a quantity
 
 
@@ -94,18 +105,39 @@ class Jobs:
         self._foreman = Foreman(own, times, since=0, patience=patience, missed=dict(missed))
         self._rate = rate
         self._patience = patience
+        self._begun: dict[str, int] = {}  # by job: token of the latest attempt that this worker began
+        self._leaves: int | None = None  # tick at which the robot began to shut down
         self._sent: dict[str, tuple[int, int]] = {}  # by job: token and tick of the last request
-        self._ruled: dict[str, int] = {}  # by job: token that the executor confirmed
+        self._ruled: dict[str, int] = {}  # by job: token whose outcome was proposed
         self._rulings: list[JobRuling] = []  # received since the last tick
         self._noticed: dict[str, tuple[int, int]] = {}  # by job: newest occurrence, and the tick it was first seen
         self._asked: dict[str, int] = {}  # by job: tick at which it was last proposed as due
         self._efforts: dict[str, Effort] = {}  # by job: unsent request
 
-    def start(self, tick: int, *, was_set: bool = False) -> None:
-        """Record when the robot started or its clock was set; it treats nothing as due before that."""
+    def start(self, tick: int, jump: int = 0) -> None:
+        """Record when the robot started or its clock jumped; a new job has nothing due before that."""
         self._foreman.since = tick // self._rate
-        if was_set:
-            self._foreman.skipped = self._foreman.since - 1
+        self._foreman.clock_stepped((tick - jump) // self._rate, tick // self._rate)
+
+    def began(self, job: str, token: int) -> None:
+        """Record that the log accepted an attempt that this worker proposed."""
+        self._begun[job] = token
+
+    def begin_anew(self) -> None:
+        """Forget all tokens, because another log has replaced this one."""
+        for by_job in (self._begun, self._sent, self._ruled, self._efforts):
+            by_job.clear()
+
+    def leave(self, tick: int) -> bool:
+        """Begin no further attempt; return whether the log has an outcome for each of this worker's attempts."""
+        if self._leaves is None:
+            self._leaves = tick
+        return not self._held()
+
+    def _held(self) -> dict[str, Attempt]:
+        """Return the open attempts that this worker began."""
+        found = ((name, job.open) for name, job in self.triggers.jobs.items())
+        return {name: attempt for name, attempt in found if attempt and attempt.token == self._begun.get(name)}
 
     def take_ruling(self, packet: bytes, now: int = 0) -> None:
         """Handle a reply of the executor; `now` is this robot's clock, s."""
@@ -118,7 +150,9 @@ class Jobs:
         """Return the commands to propose in this tick."""
         wanted: list[trigger.Request] = [*self._ends(), *self._notices(tick, values)]
         ours = {name: job for name, job in self.triggers.jobs.items() if self.is_ours(name)}
-        wanted += self._foreman.due(ours, tick // self._rate, tick, leads)
+        wanted += self._foreman.due(ours, tick // self._rate, tick, leads and self._leaves is None)
+        if self._leaves is not None and tick - self._leaves >= HAND_OVER_S * self._rate:
+            wanted += self._handed_over()
         self._do(tick)
         return [trigger.pack(each) for each in wanted]
 
@@ -150,12 +184,18 @@ class Jobs:
         self._rulings = []
         return found
 
+    def _handed_over(self) -> list[End]:
+        """Give up the unanswered attempts, so that the next leader repeats them without waiting."""
+        tokens = {name: each.token for name, each in self._held().items() if self._ruled.get(name, 0) < each.token}
+        self._ruled |= tokens
+        return [End(name, token, "unknown") for name, token in tokens.items()]
+
     def _do(self, tick: int) -> None:
         """Queue a request for each of this robot's open attempts, until the executor replies."""
-        for name, job in self.triggers.jobs.items():
-            attempt = job.open
-            if attempt is None or attempt.robot != self._own or self._ruled.get(name, 0) >= attempt.token:
+        for name, attempt in self._held().items():
+            if self._ruled.get(name, 0) >= attempt.token:
                 continue
+            job = self.triggers.jobs[name]
             token, when = self._sent.get(name, (0, 0))
             again = attempt.token > token or tick - when >= AGAIN_S * self._rate
             if again and not self._foreman.is_late(name, job, attempt.number, tick // self._rate):
@@ -196,15 +236,31 @@ class JobClient(LogClient):
         self.values: Values = nothing  # for the conditions
         self._rate = rate
         self._tick = -1
+        self._beginning: set[bytes] = set()  # proposed attempts without a result
 
     def begin(self, tick: int, jump: int = 0) -> None:
         if self._tick < 0 or jump:  # a clock that is set just after boot may jump by months, for which no job was due
-            self.worker.start(tick, was_set=jump > SET_S * self._rate)
+            self.worker.start(tick, jump)
         self._tick = max(tick, self._tick)
 
     def act(self, leads: bool) -> None:
         for command in self.worker.act(self._tick, leads, self.values):
-            self.submit(command)
+            if self.submit(command) and isinstance(trigger.read(command), Begin):
+                self._beginning.add(command)
+
+    def answered(self, command: bytes, result: bytes) -> None:
+        self._beginning.discard(command)
+        request = trigger.read(command)
+        if isinstance(request, Begin) and (token := trigger.result_of(result)):
+            self.worker.began(request.job, token)
+
+    def begin_anew(self) -> None:
+        self._beginning.clear()
+        self.worker.begin_anew()
+
+    def leave(self) -> bool:
+        """Finish or hand over this robot's attempts; return whether that is done."""
+        return self.worker.leave(self._tick) and not self._beginning
 
     def hear_executor(self, packet: bytes) -> None:
         """Handle a packet from a job executor."""

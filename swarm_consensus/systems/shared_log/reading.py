@@ -175,10 +175,13 @@ def _describe_command(machine: str, data: bytes, names: Sequence[str], rate: int
 
 def _describe_job(request: trigger.Request, names: Sequence[str]) -> str:
     """Describe a job command. An attempt's token is the index of the entry that begins it."""
+    if isinstance(request, trigger.Move):
+        return f"{request.job}: the schedule continues after {when(request.second)}"
     if isinstance(request, trigger.Begin):
         return f"{name_of(names, request.robot)} is assigned {request.job}, occurrence {when(request.number)}"
-    if isinstance(request, trigger.End):
-        return f"{request.job}, attempt of entry {request.token}: {request.outcome}"
+    if isinstance(request, trigger.End | trigger.RenewJob):
+        outcome = request.outcome if isinstance(request, trigger.End) else "renewed"
+        return f"{request.job}, attempt of entry {request.token}: {outcome}"
     if isinstance(request, trigger.Start):
         return f"{request.job}: nothing was due up to {when(request.number)}"
     if isinstance(request, trigger.GiveUp):
@@ -190,7 +193,7 @@ def when(number: int) -> str:
     """Format an occurrence: a simulation second, a UTC time, or the number of a conditional occurrence."""
     if number < REAL:
         return str(number)
-    return datetime.fromtimestamp(number, timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC")
+    return datetime.fromtimestamp(trigger.second_of(number), timezone.utc).strftime("%Y-%m-%d %H:%M:%S UTC")
 
 
 def _describe_permit(request: semaphore.Request, names: Sequence[str], rate: int) -> str:

@@ -35,8 +35,10 @@ def jobs(own: int = 0, *, condition: bool = False) -> Jobs:
 
 
 def told(robot: Jobs, index: int, request: Request) -> None:
-    """Apply a log entry."""
+    """Apply a log entry that this robot proposed."""
     robot.triggers.apply(index, trigger.pack(request))
+    if isinstance(request, Begin):
+        robot.began(request.job, index)
 
 
 def asked(robot: Jobs, tick: int, *, leads: bool = False, values: Values = nothing) -> list[Request | None]:
@@ -98,13 +100,15 @@ def test_after_a_crash_the_executor_says_that_it_is_done_already() -> None:
     executor = Executor()
     assert executor.admits(trigger.Attempt(5, 10, 0), "tea") == "go"  # told before the crash
     robot = jobs()
-    told(robot, 5, Begin("tea", 10, 0))  # read from the disk
-    asked(robot, 400)
-    assert efforts(robot) == [5]
-    verdict = executor.admits(trigger.Attempt(5, 10, 0), "tea")
+    robot.triggers.apply(5, trigger.pack(Begin("tea", 10, 0)))  # replayed from the disk
+    assert asked(robot, 400, leads=True) == []
+    assert efforts(robot) == []
+    assert asked(robot, 400 + PATIENCE, leads=True) == [Begin("tea", 10, 0)]
+    told(robot, 8, Begin("tea", 10, 0))
+    verdict = executor.admits(trigger.Attempt(8, 10, 0), "tea")
     assert verdict == "done"
-    robot.take_ruling(pack_ruling(JobRuling("tea", 0, 5, verdict, 10)))
-    assert asked(robot, 401) == [End("tea", 5, "done")]
+    robot.take_ruling(pack_ruling(JobRuling("tea", 0, 8, verdict, 10)))
+    assert asked(robot, 401 + PATIENCE) == [End("tea", 8, "done")]
 
 
 @given(st.binary(max_size=40))
