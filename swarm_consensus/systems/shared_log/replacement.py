@@ -1,17 +1,19 @@
-"""Voter replacement: the leader promotes a learner in place of a voter that has been silent for too long.
+"""Voter replacement: the leader keeps the votes with robots that are running and stay.
 
-Changes go through the log one at a time, and the silent voter is removed before the new one is added. The quorum of
-2k + 1, of 2k and again of 2k + 1 voters is then always k + 1. In the other order it would temporarily be k + 2, and
-permanently if the new voter failed just then. A change is proposed only if a majority of the voters before and after it
-have been heard from recently, so a partitioned leader changes nothing.
+Changes go through the log one at a time. A silent voter is removed before its successor is added. The quorum of 2k + 1,
+of 2k and again of 2k + 1 voters is then always k + 1. In the other order it would temporarily be k + 2, and permanently
+if the new voter failed just then. A voter that is about to leave still replies, so its successor is added first; without
+a successor, the set of voters shrinks. A leader that leaves goes last. A change is proposed only if a majority of the
+voters before and after it have been heard from recently, so a partitioned leader changes nothing.
 
-These rules serve liveness only. Quorum intersection depends neither on them nor on whether the silent voter has really
-failed (`raft/membership`). A removed voter that returns is a learner and may be promoted again.
+These rules serve liveness only. Quorum intersection depends neither on them nor on whether a voter has really failed or
+left (`raft/membership`). A removed voter that returns is a learner and may be promoted again.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
+from contextlib import suppress
 
 from swarm_consensus.agreement.errors import AgreementError
 from swarm_consensus.agreement.quorum import has_majority
@@ -20,24 +22,46 @@ from swarm_consensus.agreement.raft.messages import Config
 from swarm_consensus.agreement.raft.node import Node
 
 
-def next_config(config: Config, own: int, heard: Collection[int], fit: Collection[int], wanted: int) -> Config | None:
-    """Return the next configuration on the way to `wanted` responsive voters, or None if there is none.
+def next_config(
+    config: Config,
+    own: int,
+    heard: Collection[int],
+    fit: Collection[int],
+    wanted: int,
+    leaving: Collection[int] = (),
+    patient: bool = False,
+) -> Config | None:
+    """Return the next configuration on the way to `wanted` responsive voters that stay, or None if there is none.
 
-    `own` is the leader, which always stays. `heard` are the members heard from recently, and `fit` those learners among
-    them that have nearly the whole log.
+    Parameters
+    ----------
+    own
+        The leader. It keeps its vote unless it is the last of `leaving` to have one.
+    heard, fit
+        The members heard from recently, and those learners among them that have nearly the whole log.
+    leaving
+        Members that must give up their votes, and get none.
+    patient
+        The leader is too new to conclude that a silent voter has failed.
     """
     voters, living = set(config.voters), {own, *heard}
-    silent = sorted(voters - living)
-    if fit and len(voters) < wanted:
-        after = voters | {min(fit)}
-    elif len(voters) > wanted or (silent and fit):
-        after = voters - {silent[0] if silent else max(voters - {own})}  # else the highest robot index
-    else:
-        return None
-    if not (has_majority(voters, living) and has_majority(after, living)):
-        return None
-    everybody = {*config.voters, *config.learners}
-    return members(sorted(after), sorted(everybody - after))
+    staying, silent = voters.difference(leaving), sorted(voters - living)
+    successors = sorted(set(fit).difference(leaving))
+    promoted = successors[:1] if len(staying) < wanted else []
+    spare = sorted(voters - staying - {own}) if staying & living else []  # never shrink onto robots that leave
+    steps = [voter for voter in silent if voter in spare]
+    steps += promoted + spare if len(voters) <= wanted else spare + promoted
+    if len(staying) > wanted:
+        steps += silent[:1] or [max(staying - {own})]
+    if not patient and (successors or staying != voters):
+        steps += silent[:1]
+    if voters - staying == {own}:
+        steps.append(own)
+    for member in steps:
+        after = voters ^ {member}
+        if has_majority(voters, living) and has_majority(after, living):
+            return members(sorted(after), sorted({*voters, *config.learners} - after))
+    return None
 
 
 class VoterReplacement:
@@ -48,7 +72,9 @@ class VoterReplacement:
         self._wanted = wanted
         self._silence = silence
         self._since: int | None = None  # tick at which this robot became leader; members do not reply to it before that
+        self._patient = True  # it has led for less than `silence`
         self._heard: dict[int, int] = {}  # by member: tick of its last message
+        self._transfer_due = 0  # tick from which a leadership transfer may be repeated
 
     def note_heard(self, senders: Iterable[int], tick: int) -> None:
         """Record the senders of this tick's messages."""
@@ -57,27 +83,43 @@ class VoterReplacement:
 
     def act(self, node: Node, tick: int) -> None:
         """Propose a membership change if this robot is the leader and one is due."""
-        lead = node.lead
+        lead, state = node.lead, node.state
         if lead is None:
             self._since = None
             return
         if self._since is None:
             self._since = tick
-        if tick - self._since < self._silence:
+        self._patient = tick - self._since < self._silence
+        log, config = state.log, state.members.current
+        if state.members.index > log.commit or not lead.is_established:
             return
-        heard = {member for member, when in self._heard.items() if tick - when < self._silence}
-        log, config = node.state.log, node.state.members.current
         if not all(lead.counts(voter) for voter in config.voters if voter != self._own):
             return  # a voter has lost its storage and must be readmitted first
-        near = {m for m, progress in lead.followers.items() if log.last - progress.match <= node.state.settings.window}
-        target = self._next(config, heard, near.intersection(config.learners, heard))
+        heard = {member for member, when in self._heard.items() if tick - when < self._silence}
+        fit = {
+            member
+            for member in heard.intersection(config.learners, lead.followers)
+            if lead.followers[member].match >= max(log.last - state.settings.window, 1)
+            and tick - self._heard[member] < state.settings.election_ticks  # a wrong guess could cost the quorum
+        }
+        target = self._next(config, heard, fit)
         if target is None:
             return
-        try:
-            node.change(target)
-        except AgreementError:
-            return  # another change or a leadership transfer is in progress; retried in the next tick
+        with suppress(AgreementError):  # a leadership transfer is in progress; retried in the next tick
+            if self._own in target.voters:
+                node.change(target)
+            elif tick >= self._transfer_due:
+                self._transfer_due = tick + state.settings.heartbeat_ticks
+                self._resign(node, target, heard.intersection(target.voters))
+
+    def _resign(self, node: Node, target: Config, heirs: set[int]) -> None:
+        """Transfer leadership to the most advanced voter, which then removes this one."""
+        assert node.lead is not None
+        followers = node.lead.followers
+        if not has_majority(node.state.members.current.voters, heirs):
+            node.change(target)  # the heirs could not finish the handover if this robot were switched off first
+        node.transfer(max(heirs, key=lambda heir: (followers[heir].match, self._heard[heir])))
 
     def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
         """Return the next configuration or None, as `next_config` does."""
-        return next_config(config, self._own, heard, fit, self._wanted)
+        return next_config(config, self._own, heard, fit, self._wanted, patient=self._patient)

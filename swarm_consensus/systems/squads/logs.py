@@ -6,7 +6,7 @@ ensures by itself that it belongs to one squad's log at a time (`member`).
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from hashlib import blake2b
 from types import MappingProxyType
@@ -60,7 +60,7 @@ def log_config(config: SquadConfig, squad: int) -> LogConfig:
 
 
 def root_config(config: SquadConfig) -> LogConfig:
-    """Return the configuration of the root log: each squad's first delegate votes, and timeouts are longer."""
+    """Return the configuration of the root log: each squad's first delegate founds it, and timeouts are longer."""
     first = tuple([next(robot for robot in squad if robot in config.delegates) for squad in config.squads])
     everybody = tuple(sorted(config.delegates))
     usual, times = config.log.settings, config.farther
@@ -71,6 +71,17 @@ def root_config(config: SquadConfig) -> LogConfig:
         delay_ticks=usual.delay_ticks * times,
     )
     return small(LogConfig(first, settings, config.log.mesh, replace=config.log.replace * times, members=everybody))
+
+
+def root_voters(squads: Sequence[Sequence[int]]) -> set[int]:
+    """Return the voters of the root log, given each squad's delegates in order of preference.
+
+    All delegates vote, so that any minority of them may fail at once. If a minority of the squads would then hold half
+    of the votes, each squad gets one vote instead, because whole squads are partitioned more often.
+    """
+    counts = sorted(map(len, squads), reverse=True)
+    is_even = 2 * sum(counts[: (len(counts) - 1) // 2]) < sum(counts)
+    return {robot for squad in squads for robot in (squad if is_even else squad[:1])}
 
 
 class _SquadMembership(VoterReplacement):
@@ -88,7 +99,7 @@ class _SquadMembership(VoterReplacement):
             return members(sorted(voters - {left[0]}), sorted(learners))
         if learners != mine - voters:
             return members(sorted(voters), sorted(mine - voters))
-        return next_config(config, self._own, heard, fit - self._log.delegates, self._wanted)
+        return next_config(config, self._own, heard, fit - self._log.delegates, self._wanted, patient=self._patient)
 
 
 class SquadLog(LogNode):
@@ -193,16 +204,20 @@ class SquadLog(LogNode):
 
 
 class _RootMembership(VoterReplacement):
-    """Keeps one root voter per initial squad, and replaces a silent one with that squad's next delegate."""
+    """Gives the root log's votes to the delegates that respond; see `root_voters`."""
 
     def __init__(self, own: int, config: SquadConfig, silence: int) -> None:
         super().__init__(own, len(config.squads), silence)
         self._squads = [config.delegates.intersection(squad) for squad in config.squads]
 
     def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
-        living = {self._own, *heard}.intersection(config.voters)
-        served = {robot for squad in self._squads if squad & living for robot in squad}
-        return next_config(config, self._own, heard, fit - served, self._wanted)
+        voters = set(config.voters)
+        able = {self._own, *fit, *(voters if self._patient else voters & heard)}
+        ranked = sorted(able | voters, key=lambda robot: (robot != self._own, robot not in voters, robot))
+        squads = [[robot for robot in ranked if robot in squad] for squad in self._squads]
+        # a squad without a responsive delegate keeps one vote
+        target = root_voters([[robot for robot in squad if robot in able] or squad[:1] for squad in squads])
+        return next_config(config, self._own, heard, fit & target, len(target), voters - target, patient=True)
 
 
 class RootLog(LogNode):

@@ -9,6 +9,7 @@ from simulator.planted import PLANTED, planted
 from simulator.squads import HURRIED, SquadCluster, play, squad_config
 
 from swarm_consensus.systems.squads import barriers
+from swarm_consensus.systems.squads.logs import root_voters
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.orders import TERM
 
@@ -321,3 +322,28 @@ def test_safety_and_progress_under_packet_loss_partitions_and_crashes(seed: int)
     assert not found.broken
     assert found.turns > 10
     assert found.effects > 60
+
+
+# failed delegates
+
+
+@pytest.mark.parametrize(
+    "waves",
+    [[(0, 5)], [(0, 1)], [(0,), (5,), (10,)], [(0, 5), (10, 11)]],
+    ids=["first of two squads", "both of one squad", "one of each in turn", "two, then a whole squad"],
+)
+def test_barriers_go_on_after_delegates_fail(waves: list[tuple[int, ...]]) -> None:
+    made = cluster(size=5)  # delegates: 0 and 1, 5 and 6, 10 and 11
+    for wave in waves:
+        for robot in wave:
+            made.crash(robot)
+        made.step(3 * BARRIER)
+    before = made.robots[7].state.number
+    made.step(2 * BARRIER)
+    assert made.robots[7].state.number > before
+    assert not made.found.broken
+
+
+def test_a_minority_of_the_squads_never_holds_half_of_the_root_votes() -> None:
+    assert root_voters([[0, 1], [5, 6], [10]]) == {0, 1, 5, 6, 10}
+    assert root_voters([[1, 0], [5], [9]]) == {1, 5, 9}
