@@ -12,12 +12,12 @@ from typing import TypeAlias
 from numpy.random import Generator
 
 from swarm_consensus.agreement.machines import Machines, pack, unpack
-from swarm_consensus.agreement.raft.messages import Message
+from swarm_consensus.agreement.raft.messages import Message, Ready
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.replica import LogStorage, Replica, ReplicaNews
-from swarm_consensus.agreement.requests import Requests
-from swarm_consensus.agreement.sessions import Machine, Sessions
+from swarm_consensus.agreement.requests import Answer, Requests
+from swarm_consensus.agreement.sessions import Machine, Outcome, Sessions
 
 ROUND_TRIPS = 3  # after which a command is proposed again
 REPLAYED = 4  # election timeouts; a longer time jump counts as this long, since all timers have expired by then
@@ -43,6 +43,9 @@ class LogClient:
     def answered(self, command: bytes, result: bytes) -> None:
         """Receive the result of a submitted command; it is empty if the session expired before it was known."""
 
+    def begin_anew(self) -> None:
+        """Forget the tokens and indexes of the log, which was set aside and is empty again."""
+
 
 class LogHost:
     """The log of member `own`. Call `start` once, then `begin` and `step` in each tick.
@@ -66,12 +69,12 @@ class LogHost:
 
     def attach(self, machine: str, client: LogClient) -> None:
         """Add the client of a state machine, before the first tick."""
-        client.submit = lambda command: self._requests.ask(pack(machine, command))
+        client.submit = lambda command: self._ask(pack(machine, command))
         self.clients[machine] = client
 
     def start(self, rng: Generator) -> None:
         """Start the replica from storage. `rng` must be seeded differently on each member and at each start."""
-        sessions = Sessions(self._machines)
+        sessions = self._sessions()
         self._replica = Replica(self._own, self._settings, self._storage, sessions, rng, alone_after=self._alone_after)
 
     def begin(self, tick: int) -> None:
@@ -94,8 +97,8 @@ class LogHost:
             replica.node.tick()
         self._deliver(replica, received)
         self._propose(replica)
-        output = replica.pump()
-        for answer in self._requests.match(output.outcomes):
+        output = replica.pump(self._save)
+        for answer in self._match(output.outcomes):
             machine, command = unpack(answer.data) or ("", b"")
             if machine in self.clients:
                 self.clients[machine].answered(command, answer.answer if answer.known else b"")
@@ -117,7 +120,19 @@ class LogHost:
         """Close the storage."""
         self._storage.close()
 
-    # A transport that is short of bandwidth overrides these.
+    # A subclass overrides these to suit its transport.
+
+    def _sessions(self) -> Sessions:
+        return Sessions(self._machines)
+
+    def _ask(self, command: bytes) -> bool:
+        return self._requests.ask(command)
+
+    def _match(self, outcomes: list[Outcome]) -> list[Answer]:
+        return self._requests.match(outcomes)
+
+    def _save(self, ready: Ready) -> None:
+        self._storage.save(ready)
 
     def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
         for message in received:

@@ -99,6 +99,11 @@ class LeaseClient(LogClient):
     def answered(self, command: bytes, result: bytes = b"") -> None:
         self._pending = {key: pending for key, pending in self._pending.items() if pending != command}
 
+    def begin_anew(self) -> None:
+        """Forget the tokens and requests of a log that was set aside."""
+        for record in (self._released, self._renewals, self._pending, self._holders):
+            record.clear()
+
     # for subclasses
 
     def _wants(self, queue: str) -> bool | None:
@@ -127,7 +132,10 @@ class LeaseClient(LogClient):
         elif exchanges and not waits:
             self._send(ExchangePermit(queue, grant.token, self._tick))
         elif self._holder(queue).renewal_due(self._tick) and self._send(Renew(queue, grant.token, self._tick)):
-            self._renewals[queue] = [*self._renewals.get(queue, [])[-KEPT:], self._tick]
+            self._note_renewal(queue)
+
+    def _note_renewal(self, queue: str) -> None:
+        self._renewals[queue] = [*self._renewals.get(queue, [])[-KEPT:], self._tick]
 
     def _release_stale(self, queue: str, wants: bool) -> None:
         """Release a grant that is already released locally, is unwanted, or predates a restart."""
@@ -140,7 +148,10 @@ class LeaseClient(LogClient):
                 return
             when = max(self._tick, held.renewed)  # not before any known renewal, even if the clock was set back
             self._released[queue] = (held.token, when)
-        self.submit(pack(GiveBack(queue, self._own, when)))  # identical each time, so the request queue drops repeats
+        self._release(queue, when)  # identical each time, so the request queue drops repeats
+
+    def _release(self, queue: str, when: int) -> None:
+        self.submit(pack(GiveBack(queue, self._own, when)))
 
     def _note_release(self, queue: str) -> None:
         grant = self.grant(queue)
@@ -187,7 +198,7 @@ class LockClient(LeaseClient):
         """Release a lock at once, even though the log shows it as held until the release is applied."""
         self.wanted.discard(lock)
         self._note_release(lock)
-        self.submit(pack(GiveBack(lock, self._own, self._tick)))
+        self._release(lock, self._tick)
 
     def _wants(self, queue: str) -> bool:
         return queue in self.wanted

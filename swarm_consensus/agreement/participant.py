@@ -2,124 +2,51 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from types import MappingProxyType
 
 import msgspec
 from numpy.random import Generator
 
-from swarm_consensus.agreement.host import LogClient, LogHost
+from swarm_consensus.agreement.host import LogHost, retry_ticks
 from swarm_consensus.agreement.job_client import MemberJobs, NamedJobs
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
-from swarm_consensus.agreement.machines import LOCKS
-from swarm_consensus.agreement.raft.messages import Count, Member, Message
+from swarm_consensus.agreement.lines import AddedLine, LineLedger
+from swarm_consensus.agreement.machines import LOCKS, pack
+from swarm_consensus.agreement.named_locks import NamedLocks, PromptLocks
+from swarm_consensus.agreement.pipeline import BatchSessions, Pipeline
+from swarm_consensus.agreement.raft.leader import BACKLOG
+from swarm_consensus.agreement.raft.messages import Append, Forward, Message, Ready
 from swarm_consensus.agreement.raft.settings import Settings
-from swarm_consensus.agreement.replica import LogStorage
-from swarm_consensus.agreement.semaphore import Ask, Place, Semaphores
-from swarm_consensus.agreement.semaphore import read as read_permit
-from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.agreement.replica import LogStorage, Replica
+from swarm_consensus.agreement.requests import Answer
+from swarm_consensus.agreement.sessions import Outcome
 
 LINES, JOBS = "lines", "jobs"  # names of state machines
-MOST = 10_000  # capacity of the ledger, lines
-WAITED = 256  # uncollected results that are retained
-
-
-class AddedLine(msgspec.Struct, array_like=True, frozen=True):
-    """A command that appends a line."""
-
-    member: Member
-    number: Count  # distinguishes a member's identical lines
-    data: bytes
-
-
-class KeptLine(msgspec.Struct, array_like=True, frozen=True):
-    """An applied line."""
-
-    index: int
-    member: int
-    data: bytes
-
-
+FLIGHTS = 8  # batches in flight per session
 _encoder = msgspec.msgpack.Encoder()
-_line_decoder = msgspec.msgpack.Decoder(AddedLine)
-_lines_decoder = msgspec.msgpack.Decoder(list[KeptLine])
-
-
-class NamedLocks(Semaphores):
-    """Semaphores created on first use, with one permit unless configured otherwise."""
-
-    def __init__(self, permits: Mapping[str, int]) -> None:
-        super().__init__(permits)
-        self._given = frozenset(permits)
-
-    def apply(self, index: int, command: bytes) -> bytes:
-        """Apply a request, and delete the unconfigured locks that have become idle."""
-        request = read_permit(command)
-        if isinstance(request, Ask):
-            self.places.setdefault(request.place, Place(1))
-        answer = super().apply(index, command)
-        for name in [name for name, each in self.places.items() if not (each.grants or each.waiting)]:
-            if name not in self._given:
-                del self.places[name]
-        return answer
-
-    def restore(self, state: bytes) -> None:
-        _, places = msgspec.msgpack.decode(state, type=tuple[int, dict[str, msgspec.Raw]])
-        self.places = {name: self.places.get(name) or Place(1) for name in {*self._given, *places}}
-        super().restore(state)
-
-
-class LineLedger:
-    """A state machine that stores lines in log order."""
-
-    def __init__(self, most: int = MOST) -> None:
-        self.lines: list[KeptLine] = []
-        self._most = most
-
-    def apply(self, index: int, command: bytes) -> bytes:
-        """Append a line; return the new number of lines, or 0 if the ledger is full or the command is malformed."""
-        try:
-            line = _line_decoder.decode(command)
-        except UNREADABLE:
-            return _encoder.encode(0)
-        if len(self.lines) >= self._most:
-            return _encoder.encode(0)
-        self.lines.append(KeptLine(index, line.member, line.data))
-        return _encoder.encode(len(self.lines))
-
-    def snapshot(self) -> bytes:
-        return _encoder.encode(self.lines)
-
-    def restore(self, state: bytes) -> None:
-        self.lines = _lines_decoder.decode(state)
-
-
-class _LineClient(LogClient):
-    """Collects the results of a member's lines."""
-
-    def __init__(self) -> None:
-        self.results: dict[int, int] = {}
-
-    def answered(self, command: bytes, result: bytes) -> None:
-        self.results[_line_decoder.decode(command).number] = msgspec.msgpack.decode(result) if result else 0
-        if len(self.results) > WAITED:
-            del self.results[next(iter(self.results))]
 
 
 class LogParticipant(LogHost):
     """The log of a stand-alone member.
 
-    `own` is the member's index, and `rng` must be seeded differently on each member. `settings`, `lease` and `places`
-    (the permits of each lock that has more than one) must be the same on all. `rate` is in ticks per second. A job that
-    has not ended after `patience` ticks is reassigned.
+    Locks and jobs have one session and lines another, so that a lease renewal never queues behind lines.
+
+    `own` is the member's index in `names`, and `rng` must be seeded differently on each member. `settings`, `lease` and
+    `places` (the permits of each lock that has more than one) must be the same on all. `rate` is in ticks per second. A
+    job that has not ended after `patience` ticks is reassigned.
     """
 
-    lock_client: type[LockClient] = LockClient
+    lock_client: type[LockClient] = PromptLocks
+    # Encloses each write to disk, and gets the messages that may be sent before it; `act` does not return those.
+    syncing: Callable[[list[Message]], AbstractContextManager[object]] | None = None
 
     def __init__(
         self,
         own: int,
+        names: Sequence[str],
         storage: LogStorage,
         rng: Generator,
         settings: Settings,
@@ -129,17 +56,25 @@ class LogParticipant(LogHost):
         patience: int = 1200,
     ) -> None:
         lease.validate()
-        self.ledger, locks, jobs = LineLedger(), NamedLocks(places), NamedJobs(())
-        super().__init__(own, settings, storage, {LOCKS: locks, LINES: self.ledger, JOBS: jobs})
-        self._locks, self._lines = self.lock_client(own, lease, locks), _LineClient()
+        self.ledger, self.locks, jobs = LineLedger(names), NamedLocks(places), NamedJobs(())
+        super().__init__(own, settings, storage, {LOCKS: self.locks, LINES: self.ledger, JOBS: jobs})
+        self._name, self._table = names[own], BatchSessions(self._machines)
+        self._locks = self.lock_client(own, lease, self.locks)
         self.jobs = MemberJobs(own, jobs, rate, patience)
         self.attach(LOCKS, self._locks)
-        self.attach(LINES, self._lines)
         self.attach(JOBS, self.jobs)
         self.start(rng)
+        again, size = retry_ticks(settings), settings.message_bytes
+        share = BACKLOG * settings.window // (2 * len(names))  # all members' lines fill at most half the backlog
+        self._urgent = Pipeline(rng, again, FLIGHTS, size)
+        self._bulk = Pipeline(rng, again, max(min(FLIGHTS, share), 1), size)
         self.wanted = self._locks.wanted  # the locks that this member requests or holds; add a name to request it
-        self.results = self._lines.results  # by request number: the line's position, or 0 if rejected
+        self.results: dict[bytes, int] = {}  # by `append`'s key: the line's number, 0 if unknown; the caller removes it
+        self.longest_line = size - max(64, 48 + len(self._name.encode()))  # bytes; the rest is for headers
+        self.longest_name = size - 64
         self._appended = 0  # number of lines submitted
+        self._restores = self._table.restores
+        self._proposed_to: tuple[int, int | None] = (0, None)  # term and leader
 
     def token(self, lock: str, tick: int) -> int:
         """Return the lock's fencing token if the lease is valid in this tick, else 0."""
@@ -149,11 +84,20 @@ class LogParticipant(LogHost):
         """Release a lock at once, even though the log shows it as held until the release is applied."""
         self._locks.give_back(lock)
 
-    def append(self, line: bytes) -> int:
-        """Submit a line; return its key in `results`, or 0 if too many requests are pending."""
+    def append(self, line: bytes) -> bytes:
+        """Submit a line; return its key in `results`, or b'' if too many lines are pending."""
         self._appended += 1
-        number = self._tick * 2**16 + self._appended % 2**16
-        return number if self._lines.submit(_encoder.encode(AddedLine(self._own, number, line))) else 0
+        command = pack(LINES, _encoder.encode(AddedLine(self._name, self._appended % 2**32, line)))
+        return command if self._bulk.ask(command) else b""
+
+    def withdraw(self, key: bytes) -> bool:
+        """Cancel a line that has not been proposed yet; return whether that succeeded."""
+        return self._bulk.withdraw(key)
+
+    @property
+    def is_due(self) -> bool:
+        """Whether `act` has commands to propose without a further tick or message."""
+        return self.leader is not None and (self._urgent.is_due(self._tick) or self._bulk.is_due(self._tick))
 
     @property
     def leader(self) -> int | None:
@@ -166,4 +110,50 @@ class LogParticipant(LogHost):
         Raises `StorageError` if storage fails; no message that depends on unpersisted state has then been returned.
         """
         self.begin(tick)
-        return self.step(received).messages
+        output = self.step(received)
+        if output.outcomes:  # for example, a lock that was granted needs its first renewal
+            for client in self.clients.values():
+                client.act(self.leads)
+        return output.messages
+
+    def _sessions(self) -> BatchSessions:
+        return self._table
+
+    def _ask(self, command: bytes) -> bool:
+        return self._urgent.ask(command)
+
+    def _propose(self, replica: Replica) -> None:
+        for client in self.clients.values():
+            client.act(self.leads)
+        state = replica.node.state
+        before, self._proposed_to = self._proposed_to, (state.term, state.leader)
+        if state.leader is not None:
+            for pipeline in (self._urgent, self._bulk):
+                if before != self._proposed_to:
+                    pipeline.repeat()
+                for entry in pipeline.due(self._tick):
+                    replica.node.propose(entry)
+
+    def _match(self, outcomes: list[Outcome]) -> list[Answer]:
+        if self._restores != self._table.restores:
+            self._restores = self._table.restores
+            self._urgent.skipped()
+            self._bulk.skipped()
+        for answer in self._bulk.match(outcomes, self._tick):
+            self.results[answer.data] = msgspec.msgpack.decode(answer.answer) if answer.known else 0
+        return self._urgent.match(outcomes, self._tick)
+
+    def _save(self, ready: Ready) -> None:
+        """Replicate new entries while syncing them (Raft dissertation, section 10.2.1).
+
+        This is safe because the leader counts itself only for synced entries. Acknowledgements wait for the sync, and
+        all messages wait if the term or the vote is not yet stored.
+        """
+        if not (ready.entries or ready.snapshot or ready.vote):
+            return
+        early: list[Message] = []
+        if self.syncing is not None and ready.vote is None:
+            early = [message for message in ready.messages if isinstance(message, Append | Forward)]
+            ready.messages[:] = [message for message in ready.messages if not isinstance(message, Append | Forward)]
+        with nullcontext() if self.syncing is None else self.syncing(early):
+            super()._save(ready)

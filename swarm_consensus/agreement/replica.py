@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol
 
 import msgspec
@@ -82,8 +82,10 @@ class Replica:
         self._sessions = sessions
         self._snapshot_interval = settings.snapshot_entries
 
-    def pump(self) -> ReplicaNews:
+    def pump(self, save: Callable[[Ready], None] | None = None) -> ReplicaNews:
         """Persist and apply all pending work; return the messages to send, the outcomes and the confirmed reads.
+
+        `save` replaces the storage's method of that name, for a caller that works while the disk syncs.
 
         Raises
         ------
@@ -98,7 +100,7 @@ class Replica:
             try:
                 if ready.restore and ready.snapshot:  # restore first, so that an unreadable one is never stored
                     self._sessions.restore(ready.snapshot.state)
-                self._storage.save(ready)
+                (save or self._storage.save)(ready)
             except StorageError as error:
                 self.stopped = error
                 raise

@@ -14,7 +14,7 @@ from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import UNREADABLE
 
-Verdict: TypeAlias = Literal["opened", "done", "superseded", "expired", "unreadable"]
+Verdict: TypeAlias = Literal["opened", "done", "superseded", "early", "expired", "unreadable"]
 
 
 class Machine(Protocol):
@@ -48,6 +48,7 @@ class Outcome(msgspec.Struct, frozen=True):
     """The result of applying one entry, identical on all members.
 
     `superseded`: a later command of the session has been applied, so this command's result is no longer stored.
+    `early`: a batch overtook an earlier one of its session and was not applied (see `pipeline`).
     `expired`: the session was evicted by more recently used ones, so it is unknown whether the command was applied.
     """
 

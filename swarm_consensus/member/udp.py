@@ -11,7 +11,7 @@ LARGEST = 2000  # bytes; receive buffer, larger than any message
 
 
 class Udp:
-    """One member's UDP socket. Messages are neither encrypted nor authenticated, so use a trusted network.
+    """One member's UDP socket. It does not encrypt; give `Member` keys to authenticate the messages.
 
     Parameters
     ----------
@@ -53,6 +53,10 @@ class Udp:
                 yield self._socket.recv(LARGEST)
             except OSError:  # nothing pending, or an earlier datagram went to a closed port
                 return
+
+    def fileno(self) -> int:
+        """Return the socket's descriptor, which is readable while a datagram is pending."""
+        return self._socket.fileno()
 
     def close(self) -> None:
         """Close the socket."""

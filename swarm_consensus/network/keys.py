@@ -11,6 +11,7 @@ from hashlib import blake2b
 from typing import NoReturn
 
 from nacl.exceptions import CryptoError
+from nacl.public import Box
 from nacl.signing import SigningKey, VerifyKey
 
 from swarm_consensus.errors import SwarmError
@@ -83,6 +84,16 @@ class PrivateKey:
     def sign(self, purpose: bytes, data: bytes) -> bytes:
         """Return the deterministic 64-byte signature of the data for a purpose."""
         return self._key.sign(_for_purpose(purpose, data)).signature
+
+    def shared_secret(self, peer: PublicKey) -> bytes:
+        """Return 32 bytes that only the owners of the two keys can compute (X25519, as in libsodium's `crypto_box`).
+
+        Derive a key for each purpose from it. Raises `KeyFault` if the peer's key is not a valid point.
+        """
+        try:
+            return Box(self._key.to_curve25519_private_key(), peer._key.to_curve25519_public_key()).shared_key()
+        except CryptoError:
+            raise KeyFault(f"the public key {peer.fingerprint} is not an Ed25519 key; make a new one") from None
 
     def __repr__(self) -> str:
         return f"PrivateKey(of {self.public.fingerprint})"

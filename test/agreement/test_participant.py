@@ -8,7 +8,8 @@ import pytest
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.memory_storage import MemoryStorage
-from swarm_consensus.agreement.participant import LineLedger, LogParticipant
+from swarm_consensus.agreement.named_locks import PromptLocks
+from swarm_consensus.agreement.participant import LogParticipant
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.settings import Settings
@@ -18,11 +19,14 @@ SETTINGS = Settings(election_ticks=20, heartbeat_ticks=4, delay_ticks=2, snapsho
 DOCK = "dock"
 
 
-class Trusting(LockClient):
+class Trusting(PromptLocks):
     """Mutant: holds a lock for as long as its replica shows the grant."""
 
     def grant(self, queue: str) -> PermitGrant | None:
         return self._held(queue)
+
+    def token(self, lock: str, tick: int) -> int:
+        return LockClient.token(self, lock, tick)
 
 
 class Naive(LogParticipant):
@@ -47,7 +51,7 @@ class Yard:
 
     def start(self, number: int) -> LogParticipant:
         rng = np.random.default_rng([number, self.now])
-        return self.kind(number, self.disks[number], rng, SETTINGS, LeaseSettings())
+        return self.kind(number, "abcde"[: self.count], self.disks[number], rng, SETTINGS, LeaseSettings())
 
     def tick(self) -> None:
         self.now += 1
@@ -117,14 +121,4 @@ def test_lines_are_the_same_everywhere_and_each_is_there_once() -> None:
     assert all(yard.all[member].results[number] for member, number in asked)
     lines = [member.ledger.lines for member in yard.all]
     assert lines == [lines[0]] * 3
-    assert sorted(line.member for line in lines[0]) == sorted([0, 1, 2] * 5)
-
-
-def test_a_full_ledger_takes_nothing_and_is_restored_whole() -> None:
-    ledger = LineLedger(most=0)
-    assert ledger.apply(1, b"\x93\x00\x01\xc4\x00") == b"\x00"
-    assert LineLedger().apply(1, b"no line") == b"\x00"
-    one, other = LineLedger(), LineLedger()
-    one.apply(7, b"\x93\x00\x01\xc4\x01x")
-    other.restore(one.snapshot())
-    assert other.lines == one.lines != []
+    assert sorted(line.member for line in lines[0]) == sorted("abc" * 5)

@@ -151,7 +151,8 @@ class Node:
             return
         term = log.term_at(log.applied)
         snapshot = Snapshot(log.applied, term, self.state.members.at(log.applied), state)
-        log.compact(snapshot, kept=self.lead.needed() if self.lead else self.state.settings.window)
+        settings = self.state.settings
+        log.compact(snapshot, kept=max(self.lead.needed() if self.lead else settings.window, settings.retained_entries))
         self.state.members.compact(snapshot.index)
         self.state.snapshot_due = snapshot
         self._dirty = True

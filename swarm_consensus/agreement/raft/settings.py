@@ -36,6 +36,9 @@ class Settings:
     window: int = 64
     # Entries between two snapshots.
     snapshot_entries: int = 256
+    # Entries retained behind a snapshot if that is more than `window`. On a fast network, a follower that pauses
+    # briefly falls many windows behind, and would otherwise need the whole snapshot.
+    retained_entries: int = 0
 
     @property
     def lease_ticks(self) -> int:
