@@ -15,10 +15,14 @@ from simulator.host import Components, Host
 from simulator.network import TICK
 
 from swarm_consensus.agreement.errors import SettingsError
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.agreement.schedule import Every, Schedule
 from swarm_consensus.agreement.sessions import Machine, Outcome, Sessions
 from swarm_consensus.agreement.trigger import (
+    ERA,
+    NOBODY,
     REMEMBERED,
+    SPANS,
     Attempt,
     Begin,
     End,
@@ -28,10 +32,13 @@ from swarm_consensus.agreement.trigger import (
     MissedRule,
     Move,
     Notice,
+    RenewJob,
     Request,
     Start,
     Triggers,
     pack,
+    read,
+    second_of,
 )
 
 
@@ -111,6 +118,85 @@ def test_done_occurrence_never_restarts_and_at_most_one_attempt_is_open(requests
         if isinstance(request, Begin) and answer:
             assert request.number > job.done
             assert answer == index
+
+
+@pytest.mark.parametrize(
+    ("commands", "snapshot"),
+    [
+        (
+            (
+                "9402a16100a66661696c6564 9403a1610100 9300a16102 9300a16103 9300a16103 9401a1610301 9403a1610301 "
+                "9402a16106a66661696c6564 9402a16106a66661696c6564"
+            ),
+            "81a1619301039194060301a66661696c6564",
+        ),
+        (
+            (
+                "9401a1610200 9402a16101a66661696c6564 9404a1610101 9300a16103 9402a16102a4646f6e65 9401a1610100 "
+                "9404a1610301 9300a16104 9403a1610503"
+            ),
+            "81a1619305049194010200a66661696c6564",
+        ),
+    ],
+    ids=["0.1.0", "0.2.0"],
+)
+def test_commands_of_released_versions_replay_to_the_snapshot_that_those_wrote(commands: str, snapshot: str) -> None:
+    replayed, restored = Triggers(["a"]), Triggers(["a"])
+    for index, command in enumerate(map(bytes.fromhex, commands.split()), 1):
+        replayed.apply(index, command)
+        assert pack(read(command) or Notice("", 0)) == command
+    restored.restore(bytes.fromhex(snapshot))
+    assert replayed.snapshot().hex() == snapshot
+    assert restored.jobs == replayed.jobs
+
+
+@pytest.mark.parametrize("late", [Begin("a", 60, 1, seen=4), GiveUp("a", 60, 4, seen=4)])
+def test_a_renewal_that_is_committed_first_defeats_a_takeover(late: Begin | GiveUp) -> None:
+    triggers = Triggers(["a"])
+    assert told(triggers, 4, Begin("a", 60, 0, seen=0)) == 4
+    assert told(triggers, 5, RenewJob("a", 4)) == 4
+    assert told(triggers, 6, late) == 0
+    assert told(triggers, 7, msgspec.structs.replace(late, seen=5))
+    assert told(triggers, 8, RenewJob("a", 4)) == 0
+
+
+@given(st.lists(st.tuples(st.integers(1, 400), st.integers(0, 5)), max_size=60))
+def test_no_second_is_passed_twice_however_the_schedule_moves(moves: list[tuple[int, int]]) -> None:
+    triggers, foreman = Triggers(["a"]), Foreman(0, {"a": Every(1)}, since=0, patience=0)
+    job, passed, index = triggers.jobs["a"], set(), 0
+    for second, count in moves:
+        told(triggers, index := index + 1, Move("a", second, job.done))
+        assert job.span[0] <= second <= job.span[1]
+        for _ in range(count):
+            (request,) = foreman.due(triggers.jobs, second_of(job.done) + 1, index, leads=True)
+            told(triggers, index := index + 1, request)
+            if isinstance(request, Begin):
+                assert second_of(request.number) not in passed
+                passed.add(second_of(request.number))
+                told(triggers, index + 1, End("a", index, "done"))
+        assert len(job.spans) <= SPANS
+    restored = Triggers(["a"])
+    restored.restore(triggers.snapshot())
+    assert restored.jobs == triggers.jobs
+
+
+def test_a_released_log_whose_schedule_is_years_ahead_recovers() -> None:
+    now, triggers = 1_800_000_030, Triggers(["a"])
+    foreman = Foreman(0, {"a": Every(60)}, since=now, patience=20)
+    told(triggers, 1, Start("a", now + 10**8))
+    told(triggers, 2, *foreman.due(triggers.jobs, now, 1, leads=True))
+    assert foreman.due(triggers.jobs, now + 30, 2, leads=True) == [Begin("a", ERA + now + 30, 0)]
+
+
+def test_attempts_follow_their_robots_through_a_change_of_roster() -> None:
+    triggers = Triggers(["a"])
+    empty = triggers.snapshot()
+    told(triggers, 1, Begin("a", 60, 0))
+    told(triggers, 2, Begin("a", 60, 1))
+    triggers.renumber(Renumbering(["bea", "cid"], ["ada", "eve", "bea"]))
+    assert [each.robot for each in triggers.jobs["a"].attempts] == [2, NOBODY]
+    triggers.restore(empty)
+    assert triggers.jobs["a"].is_new
 
 
 def test_executor_rejects_stale_tokens_and_done_occurrences() -> None:
