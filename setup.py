@@ -82,6 +82,7 @@ COMPILED = (
     "robot/safety.py",
     "robot/sortie.py",
     "robot/tracking_monitor.py",
+    "robot/transceiver.py",
     "robot/supervisor.py",
     "robot/tick_context.py",
     "robot/tick_decision.py",

@@ -52,6 +52,11 @@ class Inbox:
         self._last: vec[i64] = vec[i64]([-1] * roster_size + [_ALWAYS] * (ROBOTS - roster_size))  # by sender
         self._last[own] = _ALWAYS
 
+    def grow(self) -> None:
+        """Accept the frames of the next robot index."""
+        self._last[self._size] = -1
+        self._size += 1
+
     def take(self, data: bytes, tick: int, sender: int | None = None) -> DecodedFrame | None:
         """Decode untrusted bytes at the current tick; return None if the frame is dropped.
 

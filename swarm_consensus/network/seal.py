@@ -129,6 +129,10 @@ class Opener:
         self._kind: Kind = kind
         self.counts: dict[str, int] = dict.fromkeys(REASONS, 0)
 
+    def add(self, sender: int, identity: Identity) -> None:
+        """Accept the packets of one more sender."""
+        self._roster = {**self._roster, sender: identity}
+
     def open(self, data: bytes, now: int) -> Opened:
         """Verify a received packet and return its content, or count and raise a `SealError` with one of `REASONS`.
 

@@ -8,11 +8,11 @@ guarantees therefore need no other model of the vehicle, and odometry noise neve
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, Final, TypeVar
 
 import numpy as np
-from msgspec import Raw
 from mypy_extensions import mypyc_attr
 
 from swarm_consensus.arrays import Array, Point, Vector, norm, spatial
@@ -23,7 +23,6 @@ from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.motion.safety.span import RobotPlace
 from swarm_consensus.motion.sensing.outline import UNSEEN
 from swarm_consensus.network.decoded_frame import DecodedFrame
-from swarm_consensus.network.inbox import Inbox
 from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.airspace import Airspace
@@ -34,32 +33,31 @@ from swarm_consensus.robot.components import Components
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.deadlock import DeadlockResolver
 from swarm_consensus.robot.disk import Disk, MemoryDisk
-from swarm_consensus.robot.error_bounds import TOPIC as BOUNDS
 from swarm_consensus.robot.following import VehiclePose, lead
-from swarm_consensus.robot.frame_builder import StateRelay, build, note
+from swarm_consensus.robot.frame_builder import note
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.identity import Secrets
 from swarm_consensus.robot.ledger import Ledger, Seat
-from swarm_consensus.robot.link_security import LinkSecurity, refusals
+from swarm_consensus.robot.link_security import LinkSecurity
 from swarm_consensus.robot.local_orders import LocalOrder
+from swarm_consensus.robot.membership import LEAVING, RETIRED, Membership
 from swarm_consensus.robot.navigation import PathPlanner
 from swarm_consensus.robot.neighbours import FIRST_STEPS, Neighbours
-from swarm_consensus.robot.odometry_checks import UNUSED, astray, twist_fault, usable
+from swarm_consensus.robot.odometry_checks import UNUSED, astray, start_tolerance, twist_fault, usable
 from swarm_consensus.robot.pass_through import PassThrough
 from swarm_consensus.robot.perception import Perception
 from swarm_consensus.robot.progress_monitor import ProgressMonitor, blocker
 from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
 from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
-from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone
+from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone, out_of_contact
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tick_decision import TickDecision
-from swarm_consensus.robot.yield_requests import TOPIC as COME
+from swarm_consensus.robot.transceiver import Transceiver
 
 _STILL: Final = np.zeros(3)
 _NOWHERE: Final = np.full(3, np.nan)
@@ -93,7 +91,9 @@ class Agent:
         secrets: Secrets | None = None,
         disk: Disk | None = None,
     ) -> None:
-        self.config = config
+        disk = disk or MemoryDisk()
+        config = self.config = replace(config) if config.anywhere else config  # its roster grows in place
+        self._membership = Membership(config, disk, self._grow) if config.anywhere else None
         self._link_security = LinkSecurity(config.index, config.trust, secrets)
         self.names = tuple(peer.name for peer in config.roster)
         me = config.roster[config.index]
@@ -101,8 +101,6 @@ class Agent:
         self._dims = config.vehicle.dims
         self._speed: float = me.speed
         self._period: float = config.period
-        self._rate: int = config.rate
-        self._room: int = config.room
         self._safety = Safety(config)
         self._components, self._active_orders = Components(), ActiveOrders(config.task)
         self._roll_call = RollCall(config)
@@ -113,9 +111,7 @@ class Agent:
         self._arbiter = BehaviourArbiter(
             config, self._active_orders, self._geofence, planner, self._components, requests
         )
-        disk = disk or MemoryDisk()
         self._sortie = SortieControl(config, self._active_orders, self._geofence, planner, disk)
-        self._relay = StateRelay()
         self._airspace = Airspace(config)
         self._stall, self._progress = StallMonitor(config), ProgressMonitor(config)
         robot = RobotContext(
@@ -130,15 +126,15 @@ class Agent:
             secrets=secrets,
             components=self._components,
             progress=self._progress,
-            fleet=Ledger([Seat()] * len(config.roster)),
+            fleet=Ledger([Seat()] * len(config.roster)) if self._membership is None else self._membership.ledger,
         )
         self._components.make(config.systems, robot)
-        self._inbox = Inbox(
-            own=config.index,
-            roster_size=len(config.roster),
-            future_ticks=2,  # the end of the sender's period, and one tick of clock error
-            oldest_ticks=config.lost_after,
+        self._radio = Transceiver(
+            config, self._link_security, self._components, requests, self._roll_call, self._membership
         )
+        self._leaves: Hold | None = None  # set once it shuts down
+        self._announced: Vector | None = None  # m, its position when it last announced its start
+        self._handed_over = False  # the components are ready for a shutdown
         self._now = -1  # tick
         self._misplaced: Hold | None = None  # set while its odometry contradicts its start pose
         self._started = False  # that check has passed
@@ -152,11 +148,6 @@ class Agent:
         self._charge: float | None = None
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
-        self._sequence = 0
-        self._refusals: tuple[int, tuple[tuple[str, int], ...]] = (
-            0,
-            (),
-        )  # cache for `refused`: total, and counts by cause
         self._reference: Point | None = None
         self._began: Point | None = None  # its first setpoint, where the others assume it until they receive it
         self._velocity: Vector = (0.0, 0.0, 0.0)  # m/s, of the setpoint in this tick
@@ -179,6 +170,22 @@ class Agent:
         """Apply an unsigned local order. In a world with operators, the caller passes on only `halt`."""
         self._sortie.orders.give(order, self._now)
 
+    def leave(self) -> None:
+        """Stop, and prepare a clean shutdown. Go on calling `tick` until `has_left`, for at most `LEAVE_S`."""
+        if self._membership is not None:
+            self._membership.leave()
+
+    @property
+    def has_left(self) -> bool:
+        """Whether the other robots can do without this one after `leave`, or after it was retired."""
+        membership = self._membership
+        return membership is None or self._context is None or (self._handed_over and membership.has_left(self._now))
+
+    @property
+    def is_retired(self) -> bool:
+        """Whether an operator has retired this robot. It lands and leaves by itself."""
+        return self._membership is not None and self._membership.is_retired
+
     @property
     def stage(self) -> tuple[LifeState, Motors]:
         """The state of the life cycle, and the order to the vehicle's driver."""
@@ -186,7 +193,7 @@ class Agent:
 
     def share_reading(self) -> None:
         """Decode each frame once for all robots of this process. This does not pay for a single robot."""
-        self._inbox.shares = True
+        self._radio.inbox.shares = True
 
     def part(self, kind: type[_Kind]) -> _Kind | None:
         """Return the component of a shipped system by its type, or None if the world has no such system."""
@@ -245,7 +252,7 @@ class Agent:
         pose = self._pose = self._usable(tick_input)
         odometry = self.sensed = None if pose is None else pose.odometry
         neighbours = self._wake(tick, pose)
-        notes = self._receive(neighbours, tick_input.frames, tick)
+        notes = self._radio.receive(neighbours, tick_input.frames, tick, self._arbiter.topic)
         self._components.act(self._reference.array if self._started and self._reference is not None else None)
         if self._active_orders.take_change():
             self._geofence.order(self._active_orders.area)
@@ -274,11 +281,32 @@ class Agent:
         )
         if self._perception is not None:
             self._scan(self._perception, context, tick_input)
-        self._roll_call.observe(neighbours, tick)
+        if self._membership is None:
+            self._roll_call.observe(neighbours, tick)
+        else:
+            self._take_part(self._membership, neighbours)
         if self._started:
             self._arbiter.observe(context)
             self._components.observe(context)
         self._update_life_cycle(context)
+
+    def _take_part(self, membership: Membership, neighbours: Neighbours) -> None:
+        """Advance the membership protocol. A retired drone leaves once it has landed."""
+        if membership.is_retired and (self._sortie.vehicle.state is None or not self._sortie.life.active):
+            membership.leave()
+        membership.observe(neighbours, self._now, self._started)
+        if membership.is_leaving:
+            self._handed_over, self._leaves = self._components.leave(), RETIRED if membership.is_retired else LEAVING
+
+    def _grow(self) -> None:
+        """Extend all parts by the robot that was appended to the roster."""
+        self.names = self.config.names
+        assert self.neighbours is not None
+        self.neighbours.grow()
+        self._link_security.grow(self.config.trust)
+        self._radio.inbox.grow()
+        self._safety.grow()
+        self._components.grow()
 
     def _scan(self, perception: Perception, context: TickContext, tick_input: TickInput) -> None:
         """Update the free space about the segment, or about a vehicle that has left its segment."""
@@ -318,7 +346,7 @@ class Agent:
             decision = self._regain(held, neighbours)
         else:
             decision = held
-        if not self._roll_call.out:
+        if self._began is not None and not self._roll_call.out:
             decision = self._stay_near(decision)
         command = self._move(pose, decision)
         if self._perception is not None:
@@ -335,52 +363,34 @@ class Agent:
         frame = self._beacon(tick, neighbours, decision)
         return TickOutput(command, frame, self._status(neighbours, decision) if report else None)
 
-    def _receive(self, neighbours: Neighbours, frames: Sequence[bytes], tick: int) -> tuple[tuple[int, Raw], ...]:
-        """Read the received packets; return the messages for this robot's behaviour, each with its sender."""
-        notes, parts, calls, topic = [], self._components, self._deadlock.requests, self._arbiter.topic
-        opened, senders = self._link_security.open(parts.begin(tick, frames), tick // self._rate)
-        for number, data in enumerate(opened):
-            decoded = self._inbox.take(data, tick, None if senders is None else senders[number])
-            if decoded is None:
-                continue
-            neighbours.update(decoded)
-            sender = decoded.sender
-            parts.meet(sender)
-            if not self._roll_call.out:
-                self._roll_call.meet(decoded, tick)
-            if decoded.claims:
-                neighbours.learn(decoded.tick, decoded.claims)
-            bounds: tuple[Raw, ...] = ()
-            for received in decoded.remarks:
-                words = received.words
-                if words is None:
-                    parts.hear(sender, decoded.tick, received.message())
-                elif received.topic == topic:
-                    notes.append((sender, words))
-                elif received.topic == HERE:
-                    self._roll_call.hear(received, tick)
-                elif received.topic == COME:
-                    calls.note_request(sender, words, tick)
-                elif received.topic == BOUNDS:
-                    bounds = (*bounds, words)
-                else:
-                    parts.hear(sender, decoded.tick, received.message())
-            if bounds or neighbours.bounds.reports:
-                neighbours.hear_bounds(sender, decoded.tick, bounds)
-        return tuple(notes)
-
     def _wake(self, tick: int, pose: VehiclePose | None) -> Neighbours:
         """Initialise what depends on when and where the robot was switched on, and check the start pose."""
         if self.neighbours is None:
-            self.neighbours = Neighbours(self.config, boot=tick, site=self._planner.map)
-            self._sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
-        if not self._started and pose is not None:
+            ledger = None if self._membership is None else self._membership.ledger
+            self.neighbours = Neighbours(self.config, boot=tick, site=self._planner.map, ledger=ledger)
+            self._radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
+        if self._membership is not None:
+            if pose is not None and not self._membership.out and self._leaves is None:
+                self._place(self._membership, pose)
+        elif not self._started and pose is not None:
             fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
             if not fault and self._misplaced is not None:
                 self.neighbours.liveness.wait_to_be_heard(tick)
             self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
             self._began = None if self.config.start is None else self._reference
         return self.neighbours
+
+    def _place(self, membership: Membership, pose: VehiclePose) -> None:
+        """Take the start from the odometry, which may still be corrected, until the others have acknowledged it."""
+        fault, known, vehicle = astray(pose.odometry, self.config), self._announced, self.config.vehicle
+        tolerance = start_tolerance(vehicle.reach, vehicle.localisation[0])
+        if known is not None and self._started and not fault and math.dist(known, pose.position) <= tolerance:
+            return
+        self._reference, self._announced = self._body.begin(pose), pose.position
+        if known is not None and (self._started or not fault):
+            membership.announce(self._now)
+            self._sortie.forget_start()
+        self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
 
     def _check_vehicle(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
         """Check that the vehicle is under control and within its tracking error bound: the others rely on both."""
@@ -412,9 +422,15 @@ class Agent:
         """Advance the life cycle, and check whether a drone needs the space that this robot is in."""
         assert self._reference is not None
         sortie, neighbours, band = self._sortie, context.neighbours, self._geofence.band
-        self._cut_off = cut_off(neighbours, self.names, context.tick)
         unfit = self._misplaced or (Hold(Reason.PREFLIGHT, self.unready) if self.unready else None)
-        sortie.observe(context, unfit, self._cut_off, self._no_scan if self._roll_call.out else self._unacknowledged())
+        membership, unheard = self._membership, self._no_scan
+        if membership is None:
+            self._cut_off = cut_off(neighbours, self.names, context.tick)
+            unheard = unheard if self._roll_call.out else self._unacknowledged()
+        else:
+            self._cut_off = membership.hold or out_of_contact(neighbours, self.names, context.tick)
+            unfit = RETIRED if membership.is_retired else unfit
+        sortie.observe(context, unfit, self._cut_off, unheard)
         if self._reserves and not sortie.reserves and not self._body.away:
             self._reference = self._body.retract(self._reference)
             neighbours.view_from(self._reference.numbers, context.tick, self._body.tail)
@@ -433,8 +449,8 @@ class Agent:
     def _hold(self, odometry: Odometry | None, neighbours: Neighbours, tick: int) -> TickDecision | None:
         """Return the decision to stop, or None if the robot may move."""
         sortie, vehicle = self._sortie, self._sortie.vehicle.hold
-        if sortie.stops or odometry is None:
-            return _holding(sortie.halted if sortie.stops and sortie.halted else self._unlocated())
+        if sortie.stops or odometry is None or self._leaves is not None:
+            return _holding(self._leaves or (sortie.halted if sortie.stops else None) or self._unlocated())
         if vehicle is not None:
             return _holding(sortie.life.hold or vehicle)
         if self._misplaced is not None or self.unready:
@@ -640,6 +656,7 @@ class Agent:
             or self._active_orders.uncertain
             or self._sortie.unpowered
             or not self._started
+            or self._leaves is not None
         ):
             return STOP
         body, regains = self._body, decision.regains
@@ -693,11 +710,7 @@ class Agent:
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""
-        orders = self._components.refused()
-        total = self._inbox.dropped + self._link_security.refused + sum(orders.values())
-        if total != self._refusals[0]:
-            self._refusals = total, refusals(self._inbox.counts, self._link_security.counts, orders)
-        return self._refusals[1]
+        return self._radio.refused()
 
     def _status(self, neighbours: Neighbours, decision: TickDecision) -> Status:
         refused = self.refused()
@@ -716,6 +729,8 @@ class Agent:
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
         for name, reported in self._components.status().items():
             setattr(status, name, reported)
+        if self._membership is not None:
+            status.members = self._membership.status()
         life, cause = self._sortie.life, decision.cause
         status.state, status.armed = life.state, life.motors
         if cause is not None:
@@ -733,21 +748,12 @@ class Agent:
     def _beacon(self, tick: int, neighbours: Neighbours, decision: TickDecision) -> bytes:
         """Build this tick's frame."""
         assert self._reference is not None
-        # Steps of one, because messages alternate by sequence number; but the clock may have been set since the start.
-        self._sequence = (tick if tick - self._sequence > self._rate else self._sequence) + 1
         beacon = DecodedFrame()
-        beacon.sender, beacon.sequence, beacon.tick = self._own, self._sequence, tick + 1
+        beacon.sender, beacon.tick, beacon.pushing = self._own, tick + 1, decision.pushing
         beacon.position, beacon.velocity = self._reference.numbers, self._velocity
-        beacon.held, beacon.anchor, beacon.pushing = neighbours.links.bitmap, neighbours.links.anchor, decision.pushing
         beacon.stays = self._deadlock.announcement(tick, self._velocity)
-        here, come = note(HERE, self._roll_call.words(tick)), note(COME, self._deadlock.requests.words)
-        own = (*self._body.annotate(beacon), *here, *come)
-        if neighbours.bounds.reports:
-            own = (*own, *neighbours.bounds.note((self._own,)))
         behaviour = note(self._arbiter.topic, decision.note)
-        return self._link_security.seal(
-            build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room)
-        )
+        return self._radio.send(beacon, self._body.annotate(beacon), behaviour, neighbours, tick)
 
 
 def _glance(perception: Perception, neighbours: Neighbours, pose: VehiclePose) -> None:

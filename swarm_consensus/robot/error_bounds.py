@@ -45,6 +45,9 @@ class ErrorBounds:
         self._own, self._count = own, count
         self.reports: dict[int, ErrorBound] = {}
 
+    def grow(self) -> None:
+        self._count += 1
+
     def put(self, report: ErrorBound) -> bool:
         """Store a report unless a newer one is known; return whether the robot's bounds changed."""
         known = self.reports.get(report.robot)

@@ -19,12 +19,12 @@ from collections.abc import Sequence
 from typing import Final
 
 import numpy as np
-from librt.vecs import vec
+from librt.vecs import append, vec
 from mypy_extensions import i64
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.safety.span import RobotPlace, Span
-from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.config import AgentConfig, Peer
 
 NEVER: Final = -1  # tick of the newest state, if there is none
 FOR_EVER: Final = 2**60  # ticks
@@ -55,13 +55,33 @@ class KnownPlaces:
         self.rho: vec[float] = vec[float]([0.0] * count)  # m, position uncertainty during this tick
         self.distance: vec[float] = vec[float]([0.0] * count)  # m, between the setpoints
         self.gap = self.far = self.distance  # m, smallest and largest distance between the two segments
-        if self.trailing:
-            self.u = vec[float]([_FAR] * count)
-            self.v = vec[float]([_FAR] * count)
-            self.w = vec[float]([_FAR] * count)
-            self.gap = vec[float]([0.0] * count)
-            self.far = vec[float]([0.0] * count)
+        self._share_or_trail([_FAR] * count, [_FAR] * count, [_FAR] * count)
         self._span = Span(self.here, RobotPlace(_FAR, _FAR, _FAR))
+
+    def grow(self, peer: Peer, period: float) -> None:
+        """Append a robot without a state."""
+        self._count += 1
+        self.trails, self._steps = append(self.trails, peer.trails), append(self._steps, peer.speed * period)
+        self.ticks, self.stays, self.walks = append(self.ticks, NEVER), append(self.stays, 0), append(self.walks, 0)
+        u, v, w = [*self.u, _FAR], [*self.v, _FAR], [*self.w, _FAR]
+        self.x, self.y, self.z = append(self.x, _FAR), append(self.y, _FAR), append(self.z, _FAR)
+        self.rho, self.distance = append(self.rho, 0.0), append(self.distance, _FAR)
+        self.trailing = self.trailing or peer.trails
+        self._share_or_trail(u, v, w)
+
+    def _share_or_trail(self, u: list[float], v: list[float], w: list[float]) -> None:
+        """Set the tails. Without inertia in the swarm, tails and gaps are the arrays of setpoints and distances."""
+        if self.trailing:
+            self.u, self.v, self.w = vec[float](u), vec[float](v), vec[float](w)
+            self.gap, self.far = vec[float]([_FAR] * len(u)), vec[float]([_FAR] * len(u))
+        else:
+            self.u, self.v, self.w, self.gap, self.far = self.x, self.y, self.z, self.distance, self.distance
+
+    def forget(self, robot: i64) -> None:
+        """Remove a robot's state."""
+        self.ticks[robot], self.stays[robot] = NEVER, 0
+        self.put(robot, _FAR, _FAR, _FAR)
+        self.trail(robot, _FAR, _FAR, _FAR)
 
     def put(self, robot: i64, x: float, y: float, z: float) -> None:
         """Set a robot's setpoint, and its tail too if it has no inertia."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 import numpy as np
-from librt.vecs import vec
+from librt.vecs import append, vec
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.topology.link_obstruction import Anchor, LinkObstruction
@@ -38,6 +38,11 @@ class LinkMaintenance:
     def anchor(self) -> Anchor:
         """The setpoint at the start of the epoch, mm."""
         return self.topology.anchor
+
+    def grow(self, name: str, longest: float) -> None:
+        """Append a robot, with the maximum length of a link to it, m."""
+        self._names, self.holds = (*self._names, name), append(self.holds, False)
+        self.topology.grow(longest if self.enabled else 0.0)
 
     def drop(self, robots: Iterable[int]) -> None:
         self.topology.drop(robots)

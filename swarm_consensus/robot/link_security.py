@@ -46,6 +46,11 @@ class LinkSecurity:
         """Packets refused since the start."""
         return 0 if self._opener is None else sum(self._opener.counts.values())
 
+    def grow(self, trust: Trust | None) -> None:
+        """Accept the frames of the robot that was appended to the roster of `trust`."""
+        if self._opener is not None and trust is not None:
+            self._opener.add(len(trust.roster) - 1, trust.roster[-1])
+
     def seal(self, frame: bytes) -> bytes:
         """Return the radio packet for a frame."""
         return frame if self._sealer is None else self._sealer.seal(frame)

@@ -24,7 +24,7 @@ from functools import lru_cache
 from typing import Final
 
 import numpy as np
-from librt.vecs import vec
+from librt.vecs import append, vec
 from msgspec import Raw
 from mypy_extensions import i64
 
@@ -110,9 +110,8 @@ class LinkState:
         self._due = 0  # tick of the next estimate
         self._width = ((2 * count if marked else count) + 7) // 8  # bytes of a bitmap
         self._anchored = anchored
-        room, each = (ANCHORED, _FRAMING + _ANCHOR) if anchored else (ROOM, _FRAMING)
-        self._most = max(min(PER_FRAME, room // (self._width + each)), 1)
-        self.longest = room + AROUND  # bytes of a message of advertisements
+        self._most = _per_frame(self._width, anchored)
+        self.longest = (ANCHORED if anchored else ROOM) + AROUND  # bytes of a message of advertisements
         # Epoch of each robot's newest advertisement; contiguous, since a tick reads it hundreds of times.
         self.epochs: vec[i64] = vec[i64]([_UNHEARD] * count + [_NEVER] * (ROBOTS - count))
         self.epochs[own] = _NEVER
@@ -125,6 +124,17 @@ class LinkState:
         self._again = _Queue(2 * count)  # advertisements to repeat: see `_mark`
         self._learnt: vec[i64] = vec[i64]([0] * count)  # advertisements received of each robot
         self.network: Network | None = None  # the known graph, if advertisements carry anchors
+
+    def grow(self) -> None:
+        """Append a robot. Advertisements that wait for a repetition are dropped; the next epoch replaces them."""
+        robot = int(self._count)
+        self._count, self._lacks, self._width = robot + 1, self._lacks + 1, max(self._width, robot // 8 + 1)
+        self.epochs[robot], self._most = _UNHEARD, _per_frame(self._width, self._anchored)
+        self._claims.append(LinkAdvertisement(robot, 0, b"", None))
+        self._relayed, self._learnt = append(self._relayed, 0), append(self._learnt, 0)
+        self._fresh, self._again = _Queue(robot + 1), _Queue(2 * robot + 2)
+        self._waits = vec[bool]([False] * (robot + 1))
+        self.network = None
 
     def note_frame(self, frame: DecodedFrame) -> None:
         """Record the links of an accepted frame's sender."""
@@ -244,6 +254,12 @@ class LinkState:
             numbers.add(unit * float(claim.at_y))
             numbers.add(unit * float(claim.at_z))
         return numbers.array().reshape(self._count, 3)
+
+
+def _per_frame(width: int, anchored: bool) -> int:
+    """Return how many advertisements with bitmaps of `width` bytes a frame relays."""
+    room, each = (ANCHORED, _FRAMING + _ANCHOR) if anchored else (ROOM, _FRAMING)
+    return max(min(PER_FRAME, room // (width + each)), 1)
 
 
 @lru_cache(maxsize=256)  # links seldom change, and robots of one process mostly know the same graph

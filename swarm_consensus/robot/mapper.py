@@ -46,7 +46,7 @@ class Mapper:
         config, site, now = self._config, self.site, context.tick / self._config.rate
         for scan in context.scans:
             # a teammate whose position is unknown would be mapped as a wall
-            if site.own.is_due(scan) and not context.neighbours.unknown:
+            if site.own.is_due(scan) and not context.neighbours.awaits_states:
                 robots = _teammates(config, context, now - scan.time)
                 site.own.add(scan, config.vehicle.scanners[scan.scanner], robots)
         x, y, _ = context.here.numbers

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
-from librt.vecs import vec
+from librt.vecs import append, vec
 from msgspec import Raw
 from mypy_extensions import i64
 from numpy.typing import NDArray
@@ -25,6 +25,7 @@ from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.error_bounds import ErrorBound, ErrorBounds
 from swarm_consensus.robot.known_places import FOR_EVER, NEVER, KnownPlaces, View
+from swarm_consensus.robot.ledger import Ledger
 from swarm_consensus.robot.link_maintenance import LinkMaintenance
 from swarm_consensus.robot.link_state import LinkState
 from swarm_consensus.robot.liveness import Liveness
@@ -44,15 +45,15 @@ _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed,
 
 
 class Neighbours:
-    """`boot` is the tick at which the robot was switched on, and `site` its map if it has one."""
+    """`boot` is the tick at which the robot was switched on, `site` its map and `ledger` its membership, if any."""
 
-    def __init__(self, config: AgentConfig, boot: int, site: Any = None) -> None:
+    def __init__(self, config: AgentConfig, boot: int, site: Any = None, ledger: Ledger | None = None) -> None:
         count = len(config.roster)
         self._config = config
         self._own: int = config.index
         self._max_age: i64 = config.max_age
         self._lost_after: i64 = config.lost_after
-        self.liveness = Liveness(config, boot)
+        self.liveness = Liveness(config, boot, ledger)
         self.places = KnownPlaces(config)
         self.here = self.places.here
         self.view = View(self.places)
@@ -60,6 +61,9 @@ class Neighbours:
         self._frames = [DecodedFrame()] * count  # last frame of each
         self._link_frames = [DecodedFrame()] * count  # last frame in which its links changed
         self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that frame
+        self._floors: vec[i64] = vec[i64]([0] * count)  # older states are obsolete: the robot was taken elsewhere
+        self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
+        self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * count  # m, extra tracking error that each robot reports
         self.apart: vec[float] = vec[float]([0.0] * count)  # m, minimum separation at equal altitude: contact + wide
         self.contact: vec[float] = vec[float]([0.0] * count)  # m, minimum separation without position errors
@@ -96,6 +100,47 @@ class Neighbours:
         self._living: NDArray[np.intp] | None = None
         self._note_known()
 
+    def grow(self) -> None:
+        """Append the last robot of the roster."""
+        peer = self._config.roster[-1]
+        self._frames.append(DecodedFrame())
+        self._link_frames.append(DecodedFrame())
+        self.extra_errors.append(0.0)
+        self._epochs, self._floors = append(self._epochs, NEVER), append(self._floors, 0)
+        self.apart, self.contact = append(self.apart, 0.0), append(self.contact, 0.0)
+        self.wide, self.high, self.reach = append(self.wide, 0.0), append(self.high, 0.0), append(self.reach, 0.0)
+        self.is_uncertain = append(self.is_uncertain, False)
+        self.places.grow(peer, self._config.period)
+        self.liveness.grow()
+        self.bounds.grow()
+        self.link_state.grow()
+        self._measure()
+        self.links.grow(peer.name, self.reach[len(self.reach) - 1] + self.extra_errors[self._own])
+
+    def note_departure(self, robot: int, stopped: int, place: Vector | None) -> None:
+        """Treat a robot that has stood since a tick as lost. `place` is avoided if no state of it is known, m."""
+        self._departed[robot] = stopped
+        if place is not None and self.newest(robot) < 0:
+            self.absent[robot] = place
+            self._put(robot, place)
+        self.links.drop((robot,))
+        self._is_noted = False
+
+    def forget(self, robot: int, tick: int) -> None:
+        """Drop what is known of a robot until this tick, also if others still relay it."""
+        self._floors[robot] = tick + 2  # a frame carries the state of the next tick
+        self.places.forget(robot)
+        self.absent.pop(robot, None)
+        self.heard_bits &= ~(1 << robot)
+        self.adrift, self.extra_errors[robot] = tuple([each for each in self.adrift if each != robot]), 0.0
+        self._measure()
+
+    def note_return(self, robot: int, started: int) -> None:
+        """Note that a robot has been running again since a tick."""
+        self._departed.pop(robot, None)
+        self._floors[robot] = min(self._floors[robot], started)
+        self._is_noted = False
+
     def update(self, frame: DecodedFrame) -> None:
         """Read an accepted frame: the sender's own state, and the states that it relays."""
         sender, tick = frame.sender, frame.tick
@@ -110,13 +155,15 @@ class Neighbours:
         ticks, stays = places.ticks, tick + frame.stays
         if places.trails[sender]:  # its position comes in a message, together with its tail
             places.stays[sender] = max(places.stays[sender], stays)
-        elif tick > ticks[sender]:
+        elif tick > ticks[sender] and tick >= self._floors[sender]:
             x, y, z = frame.position
             self._learn(sender, tick, x, y, z)
             places.stays[sender] = stays
         for seen in frame.sighted:
             robot = seen.robot
             if robot < len(ticks) and ticks[robot] < seen.tick <= tick and (places.trails[robot] or not seen.trails):
+                if seen.tick < self._floors[robot]:
+                    continue
                 if seen.trails:
                     self._follow(seen)
                 self._learn(robot, seen.tick, seen.x, seen.y, seen.z)
@@ -179,7 +226,8 @@ class Neighbours:
             sight.append(sight_margin(mine + error, theirs))
         self.sight = np.array(sight)  # m, clearance between each link and the walls
         reports = self.bounds.reports
-        self.misplaced = tuple([robot for robot in reports if reports[robot].misplaced and robot != self._own])
+        wrong = [robot for robot in reports if reports[robot].misplaced and reports[robot].tick >= self._floors[robot]]
+        self.misplaced = tuple([robot for robot in wrong if robot != self._own])
         self._is_noted = False
 
     def _errors(self, robot: int) -> tuple[float, float]:
@@ -340,7 +388,7 @@ class Neighbours:
         heard = 0  # including this robot
         for last in self.places.ticks:
             heard += last >= tick - self._max_age
-        if not self.links.enabled or heard < 2 or 2 * heard <= len(self._frames):
+        if not self.links.enabled or heard < 2 or not self._hears_quorum(heard, tick):
             return None
         walls = None if self.links.held else self.walls
         away = None if walls is None else escape_velocity(walls.wall_offsets(reference, self._widest), self._widest)
@@ -351,15 +399,20 @@ class Neighbours:
         towards: Array = (self.positions([nearest])[0] - reference)[:2] / max(distance, _NOISE)
         return towards
 
+    def _hears_quorum(self, heard: int, tick: int) -> bool:
+        if self._config.anywhere:
+            return self.liveness.has_majority(tick - self._max_age - 1)
+        return 2 * heard > len(self._frames)
+
     def _mark_lost(self, tick: i64) -> None:
         """Mark robots that were silent for too long as lost; a new state brings one back.
 
         The link to a robot that never sent a frame is kept until this robot starts without it.
         """
         oldest = tick - self._lost_after
-        silent, absent = [], self.absent
+        silent, absent, departed = [], self.absent, self._departed
         for robot, last in enumerate(self.liveness.alive_at):
-            if last < oldest or (absent and robot in absent):
+            if last < oldest or (absent and robot in absent) or (departed and robot in departed):
                 silent.append(robot)
         if not silent and not self.lost:
             return
@@ -372,7 +425,7 @@ class Neighbours:
     def _note_known(self) -> None:
         """Update what changes only when a robot first appears, is lost or returns."""
         self._is_noted = True
-        self.lost_names = self._names_of(self.lost)
+        self.lost_names = self._names_of([robot for robot in self.lost if robot not in self._departed])
         places = self.places
         for robot in range(len(self._frames)):
             places.walks[robot] = FOR_EVER
@@ -393,6 +446,8 @@ class Neighbours:
                 unheard.append(robot)
         self.unknown = tuple(unheard)  # they may be anywhere, failed or not
         self.placed: tuple[int, ...] = (*self._placed, *self.absent)  # all others whose position is known or assumed
+        for robot in unheard:
+            self.is_uncertain[robot] = False
         for robot in self.placed:
             self.is_uncertain[robot] = self.wide[robot] + self.high[robot] > 0.0 or self.descends(robot)
         self.uncertain = tuple([robot for robot in self.placed if self.is_uncertain[robot]])
@@ -409,16 +464,21 @@ class Neighbours:
             off = peer.reach + start_tolerance(peer.reach, peer.localisation[0])
             return math.ceil(FIRST_STEPS * config.rate + off / (peer.speed * config.period))
         places = self.places
+        if places.ticks[robot] < 0:
+            return 0  # there is no state that it could have moved from
         if peer.flies and places.z[robot] <= peer.height + _NOISE and places.w[robot] >= peer.height + LIFT - _NOISE:
             return 0  # on the ground or landing: it leaves its column only with a majority
         soon, last = 2 * self._max_age + 2, self.liveness.alive_at[robot]  # it was alive until then
+        if last == self.liveness.boot:  # it fell silent before this robot was switched on
+            last = min(last, places.ticks[robot])
         # Use its last known links: a link that it had dropped before does not stop it.
         held = [other for other in self.link_state.held_by(robot, last - 1) if other < len(self._frames)]
         stops = any(
             self.liveness.alive_at[other] > last + soon for other in held
         )  # the other end was not cut off with it
         silent = math.ceil(peer.silence * config.rate)  # ticks of its command timeout
-        return last - self.places.ticks[robot] + (soon if stops else self._lost_after + 2) + silent
+        stopped = min(last + (soon if stops else self._lost_after + 2) + silent, self._departed.get(robot, FOR_EVER))
+        return max(stopped - places.ticks[robot], 0)
 
     def _names_of(self, robots: Iterable[int]) -> tuple[str, ...]:
         return tuple([self._config.roster[robot].name for robot in robots])
@@ -427,6 +487,11 @@ class Neighbours:
     def heard(self) -> Sequence[int]:
         """The other robots with a known state, lost or not."""
         return self._placed
+
+    @property
+    def awaits_states(self) -> bool:
+        """Whether a robot without a known position may be running, or keeps this one from starting."""
+        return any(not self._config.anywhere or robot not in self.lost for robot in self.unknown)
 
     @property
     def separation(self) -> Array:

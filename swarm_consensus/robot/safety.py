@@ -95,6 +95,13 @@ def wall_clearance(config: AgentConfig) -> float:
     return min(max(creeping, sight), full)
 
 
+def parking_clearance(config: AgentConfig) -> float:
+    """Return the distance from the setpoint to a closed parking area, which contains only the centres of robots, m."""
+    me, largest = config.roster[config.index], max([peer.radius for peer in config.roster])
+    clearance: float = me.radius + me.reach + config.vehicle.uncertainty + largest + CLEARANCE
+    return clearance
+
+
 @mypyc_attr(allow_interpreted_subclasses=True)
 class Safety:
     def __init__(self, config: AgentConfig) -> None:
@@ -107,6 +114,8 @@ class Safety:
         self._walls: list[WallPiece] = []  # those near a robot that has a `margin`
         self._space = FreeSpace(config.obstacles, config.fence)
         self._ordered: FreeSpace | None = None
+        self._parking = FreeSpace(config.parking, np.zeros((0, 2)), "parking area") if config.parking else None
+        self._parking_clearance = parking_clearance(config)
         self._altitude: tuple[float, float] = config.altitude
         self._headroom: float = vehicle.headroom
         silence = vehicle.silence  # s, for which the vehicle keeps its last command if the node dies
@@ -123,6 +132,14 @@ class Safety:
         self._near = [Limit("near", robot) for robot in robots]
         self._link = [Limit("link", robot) for robot in robots]
         self._seen = [Limit("sight", robot) for robot in robots]
+
+    def grow(self) -> None:
+        """Append the last robot of the roster."""
+        robot = len(self._near)
+        self._near.append(Limit("near", robot))
+        self._link.append(Limit("link", robot))
+        self._seen.append(Limit("sight", robot))
+        self._parking_clearance = parking_clearance(self._config)
 
     def keep(self, wall: FreeSpace | None, altitude: tuple[float, float]) -> None:
         """Set an additional fence, or none, and the altitude band, m. The world's fence always applies."""
@@ -187,11 +204,19 @@ class Safety:
             self._keep_band(into, own.z)
         for disc in closed:
             self._keep_out(into, own, disc)
+        self._avoid_unlocated(into, neighbours)
+        return into
+
+    def _avoid_unlocated(self, into: Constraints, neighbours: Neighbours) -> None:
+        """Keep out of the places where robots may be whose positions are unknown or implausible."""
+        own = neighbours.here
+        if self._parking is not None and neighbours.parking_closed:
+            clearance = self._parking_clearance + self._room + self._error
+            self._parking.keep_clear(into, own, clearance, self._horizon, self._gain)
         for robot in neighbours.misplaced:  # it is at its start if its odometry is what is wrong
             home = self._config.roster[robot].home
             if home is not None:
                 self._keep_out(into, own, Closed(self._near[robot], np.array(home[:2]), neighbours.least(robot)))
-        return into
 
     def _keep_margin(self, into: Constraints, own: RobotPlace, margin: WallMargin) -> None:
         """Keep clear of walls, fences and unseen space by the margin that the distance to the nearest one affords."""

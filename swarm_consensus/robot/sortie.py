@@ -108,6 +108,10 @@ class SortieControl:
         """Whether a vehicle without a driver is disarmed. It does not hold its position, so a person may carry it."""
         return self.vehicle.state is None and self.life.motors == "disarmed"
 
+    def forget_start(self) -> None:
+        """Take the next position as the point that ``home`` returns to."""
+        self._pad = None
+
     def boot(self, tick: int) -> None:
         """Advance the life cycle before the robot has its first position."""
         self._facts.vehicle = self.vehicle.state
@@ -213,8 +217,8 @@ class SortieControl:
             self._endurance.update(tick * config.period, charge, way, context.neighbours.here.z)
         facts.forced = Descent.HOME if self._endurance.must_return else Descent.NONE
         drained = charge is not None and config.battery_reserve is not None and charge <= config.battery_reserve
-        misplaced = facts.unfit is not None and facts.unfit.reason is Reason.MISPLACED
-        if self._cut_off >= config.land_after or misplaced or (drained and self.halted is not None):
+        must_land = facts.unfit is not None and facts.unfit.reason in (Reason.MISPLACED, Reason.LEFT)
+        if self._cut_off >= config.land_after or must_land or (drained and self.halted is not None):
             facts.forced = Descent.HERE
 
     def _land(self, context: TickContext, cut_off: bool) -> None:

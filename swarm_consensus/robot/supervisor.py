@@ -9,6 +9,7 @@ from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.states import Hold, Reason
 
 ALONE: Final = Hold(Reason.ALONE, "alone")
+_REJOINING: Final = Hold(Reason.NO_QUORUM, "joining: waits until the others have learnt its position")
 
 
 def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | None:
@@ -18,12 +19,19 @@ def cut_off(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | N
     if neighbours.unknown:
         name = names[neighbours.unknown[0]]
         return Hold(Reason.WAITING_FOR_ROBOT, f"waiting for {name}", name)
+    return out_of_contact(neighbours, names, tick)
+
+
+def out_of_contact(neighbours: Neighbours, names: Sequence[str], tick: int) -> Hold | None:
+    """Return why the states of the known robots are too old or too few to move on, or None."""
     stale = neighbours.links.stale(neighbours.places, tick)
     if stale is not None:
         return Hold(Reason.STALE_NEIGHBOUR, f"{names[stale]} not heard", names[stale])
-    if not neighbours.liveness.quorate(tick):
-        return Hold(Reason.NO_QUORUM, f"cut off with {neighbours.liveness.count} of {len(names)}")
-    return None
+    if neighbours.liveness.quorate(tick):
+        return None
+    if neighbours.liveness.has_quorum:
+        return _REJOINING
+    return Hold(Reason.NO_QUORUM, f"cut off with {neighbours.liveness.count} of {len(names)}")
 
 
 def is_alone(neighbours: Neighbours, count: int) -> bool:

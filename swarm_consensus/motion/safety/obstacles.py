@@ -70,7 +70,8 @@ def _decomposed(outlines: tuple[bytes, ...]) -> Decomposition:
 class FreeSpace:
     """The space inside the geofence and outside the obstacles. `fence` has shape (m, 2), m, and may be empty."""
 
-    def __init__(self, obstacles: Sequence[Prism], fence: Array) -> None:
+    def __init__(self, obstacles: Sequence[Prism], fence: Array, name: str = "obstacle") -> None:
+        self._name = name  # of the obstacles in the labels of constraints
         self._map = decomposed(obstacles, fence)
         self._heights: list[float] = [float(prism.height) for prism in obstacles]
         self._pieces: dict[int, WallPiece] = {}  # created on first use; each robot has its own, since they hold state
@@ -114,7 +115,7 @@ class FreeSpace:
         if piece is None:
             source, corners = self._map.sources[index], _corners(self._map.pieces[index])
             if source < len(self._heights):
-                piece = WallPiece(corners, self._heights[source], Limit("obstacle", name=f"obstacle {source + 1}"))
+                piece = WallPiece(corners, self._heights[source], Limit("obstacle", name=f"{self._name} {source + 1}"))
             else:
                 piece = WallPiece(corners, np.inf, Limit("fence"))
             self._pieces[index] = piece

@@ -89,6 +89,13 @@ class TopologyControl:
         """The robots to which this one maintains a link."""
         return self._since.keys()
 
+    def grow(self, reach: float) -> None:
+        """Append a robot; `reach` is the maximum length of a link to it, m."""
+        self._reach.append(reach)
+        self._label.append(-1)
+        self._claims.append(frozenset())
+        self._anchors.append((0, 0, 0))
+
     def note_links(self, sender: int, tick: int, claims: frozenset[int], anchor: Anchor | None) -> None:
         """Store a direct or relayed link advertisement. `tick` is any tick of its epoch."""
         epoch = tick // self._length
