@@ -172,14 +172,16 @@ class Agent:
 
     def leave(self) -> None:
         """Stop, and prepare a clean shutdown. Go on calling `tick` until `has_left`, for at most `LEAVE_S`."""
+        self._leaves = self._leaves or LEAVING
         if self._membership is not None:
             self._membership.leave()
 
     @property
     def has_left(self) -> bool:
         """Whether the other robots can do without this one after `leave`, or after it was retired."""
-        membership = self._membership
-        return membership is None or self._context is None or (self._handed_over and membership.has_left(self._now))
+        if self._membership is None or self._context is None:
+            return self._leaves is not None
+        return self._handed_over and self._membership.has_left(self._now)
 
     @property
     def is_retired(self) -> bool:

@@ -66,7 +66,10 @@ class Body:
         """Put the tail at the body, and return the body's stopping point as the first setpoint."""
         config, vehicle = self._config, self._config.vehicle
         if not vehicle.trails:
-            return _point(first_reference(pose.odometry.position, config))
+            position = pose.odometry.position
+            if config.anywhere:  # a rover would otherwise reverse by its look-ahead before the others know of it
+                position = followed_point(vehicle, position, pose.heading)
+            return _point(first_reference(position, config))
         self.tail = first_reference(followed_point(vehicle, pose.odometry.position, pose.heading), config)
         return _point(first_reference(np.array(rests_at(self.traits, pose)), config))
 

@@ -23,7 +23,7 @@ from swarm_consensus.robot.ledger_store import extend_roster, load_ledger, save_
 from swarm_consensus.robot.neighbours import Neighbours, bits_of
 from swarm_consensus.robot.notices import REPLIES, VALID_S, NoticeOutcome, Word, notice_id, read_notice
 from swarm_consensus.robot.states import Hold, Reason
-from swarm_consensus.robot.unheard import UnheardRobots, is_scanned, waiting_for
+from swarm_consensus.robot.unheard import UnheardRobots, is_scanned, too_close, waiting_for
 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
 RETIRED: Final = Hold(Reason.LEFT, "retired: it does not move again")
@@ -187,15 +187,16 @@ class Membership:
             gossip.shared |= 1 << own
         silent = neighbours.lost_bits & ~bits_of(self._awaited)
         self._lacking = (ledger.members | ledger.joiners) & ~silent & ~gossip.shared
+        crowded = None if self.out else too_close(self._config, neighbours)
         if not self._lacking and not self.is_leaving and ledger.may_admit(gossip.shared):
             ledger.admit(gossip.shared)
             gossip.refresh(tick)
-            if is_placed and not self.out and ledger.stage(own) is Stage.MEMBER:
+            if is_placed and crowded is None and not self.out and ledger.stage(own) is Stage.MEMBER:
                 self.out = True
                 neighbours.liveness.note_admitted(tick)
         assert self._due is not None
         waits = self._unheard.hold(neighbours, tick >= self._due)
-        waits = self._unadmitted(neighbours) or waits
+        waits = crowded or self._unadmitted(neighbours) or waits
         lags = waits and self._differs(self._longer, "an added robot that this one does not accept", tick)
         self.hold = self._differs(gossip.conflict, "other added robots", tick) or lags or waits
 

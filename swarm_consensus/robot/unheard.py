@@ -1,4 +1,4 @@
-"""Decides whether a robot may move although the position of another one is unknown, with ``starts: anywhere``."""
+"""With ``starts: anywhere``: whether a robot may move although another one is very close, or may be anywhere."""
 
 from __future__ import annotations
 
@@ -14,6 +14,16 @@ from swarm_consensus.robot.states import Hold, Reason
 def is_scanned(config: AgentConfig, robot: int) -> bool:
     """Return whether this robot's scanner shows another one, which takes two rovers."""
     return bool(config.vehicle.scanners) and config.vehicle.dims == 2 and not config.roster[robot].flies
+
+
+def too_close(config: AgentConfig, neighbours: Neighbours) -> Hold | None:
+    """Return the hold of a starting rover that lacks more separation than its tracking error explains, or None."""
+    for robot in neighbours.heard if config.vehicle.dims == 2 else ():
+        if neighbours.places.gap[robot] < neighbours.contact[robot] - config.vehicle.tracking:
+            name = config.roster[robot].name
+            text = f"too close to {name} for a start: must be {neighbours.contact[robot]:.2f} m from it"
+            return Hold(Reason.NO_CLEARANCE, text, name)
+    return None
 
 
 class UnheardRobots:

@@ -186,8 +186,18 @@ def test_a_start_that_is_corrected_is_announced_again():
     fleet.offsets[0] = (0, 3, 0)
     fleet.switch_on(0, 1).run(1).offsets[0] = 0
     fleet.run(0.5)
-    assert np.allclose(fleet.agents[1].neighbours.positions([0])[0], fleet.positions[0])
+    assert np.allclose(fleet.agents[1].neighbours.positions([0])[0], fleet.robots[0].reference)
+    assert np.allclose(fleet.positions[0], fleet.robots[0].position)
     assert fleet.switch_on(2).run(2).movers() == {0, 1, 2}
+
+
+def test_rovers_that_are_put_down_too_close_wait_until_one_is_moved():
+    fleet = ChangingFleet(world(3))
+    fleet.positions[1] = fleet.positions[0] + (0, 2 * fleet.robots[0].model.radius + 0.02, 0)
+    assert fleet.switch_on(0, 1, 2).movers(4) == {2}
+    assert (fleet.status[0].reason, fleet.status[0].detail) == (Reason.NO_CLEARANCE, "r1")
+    fleet.positions[1, 1] += 1.0
+    assert fleet.run(2).movers() == {0, 1, 2}
 
 
 class FullDisk(MemoryDisk):
