@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarm_consensus.evaluation.faults import FaultJudge
+from swarm_consensus.evaluation.fleet import HandlingJudge, SidesJudge
 from swarm_consensus.evaluation.judge import Judge, Tell
 from swarm_consensus.evaluation.motors import MotorJudge
 from swarm_consensus.evaluation.sorties import SortieJudge
@@ -18,6 +19,10 @@ def judges_of(scenario: Scenario, robots: Sequence[PlacedRobot], tell: Tell) -> 
     """Return the evaluators of a validated scenario in verdict order; they report events to `tell`."""
     expect = scenario.expect
     judges: list[Judge] = [FaultJudge(robots)]
+    if scenario.faults or scenario.control.starts == "anywhere":
+        judges.append(HandlingJudge(robots, tell))
+    if expect.one_side_moves is not None:
+        judges.append(SidesJudge(scenario, robots))
     if expect.covered_within_m or expect.coverage_rms_m:
         from swarm_consensus.evaluation.coverage import CoverageJudge  # noqa: PLC0415 - scipy takes long to load
 

@@ -32,7 +32,7 @@ def page_file(name: str) -> str:
 
 
 def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, Any]:
-    """Return the geofence, walls, docks, goals and robots, in m, and the geodetic origin if the scenario has one."""
+    """Return the geofence, walls, parking areas, docks, goals and robots, in m, and the geodetic origin if any."""
     mission = scenario.mission
     goals = [*(goal_of(mission, robot) for robot in robots), *mission.points_m]
     return {
@@ -43,6 +43,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             | ({} if each.known else {"unmapped": [each.from_s, each.until_s]})
             for each in scenario.obstacles
         ],
+        "parking": scenario.parking_m,
         "docks": [
             {"name": each.name, "at": list(each.position_m[:2]), "reach": each.reach_m} for each in scenario.docks
         ],

@@ -18,6 +18,7 @@ from swarm_consensus.arrays import Array, length
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.evaluation.appointed import judges_of
 from swarm_consensus.evaluation.extremes import Extreme, PairBound
+from swarm_consensus.evaluation.fleet import LinkedGroups
 from swarm_consensus.evaluation.formation import FormationJudge
 from swarm_consensus.evaluation.frame_network import FrameNetwork
 from swarm_consensus.evaluation.maintained_links import MaintainedLinks
@@ -113,6 +114,8 @@ class Monitor:
         self._take_off = TakeOff(count, scenario.altitude_m[0])
         self._may_land: frozenset[int] = frozenset()
         self._links = MaintainedLinks(count)
+        self._groups = LinkedGroups(scenario, self.names) if control.starts == "anywhere" else None
+        self._leaving: frozenset[int] = frozenset()
         self._late = {index for index, robot in enumerate(robots) if robot.joins}  # late joiners that are still off
         self._lost_by: list[tuple[str, ...]] = [()] * count  # the robots that each robot has marked as lost
         self._queued: list[TickRecord | Array] = []  # unprocessed ticks, each followed by its path
@@ -120,7 +123,10 @@ class Monitor:
         self._worst = (np.inf, 0.0)  # m, separation and link since the last tick
 
     def record(self, record: TickRecord) -> None:
-        """Queue one tick. A change in which robots are alive or may land ends the batch."""
+        """Queue one tick. A change in which robots are alive, leave or may land ends the batch, as does carrying."""
+        if record.carried or record.leaving != self._leaving:
+            self.settle()
+            self._leaving, self.last = record.leaving, record.truth.position
         if record.may_land != self._may_land:
             self.settle()
             for robot in self._may_land - record.may_land:
@@ -202,6 +208,9 @@ class Monitor:
         position = np.array([record.truth.position for record in records])
         seen = moments(position)
         lambda2, parts = self._graph.update(seen, near_pairs(self._pairs, seen, self.scenario.radio.range_m))
+        if self._groups is not None:
+            for record, (ends, _, _), count in zip(records, held, parts.tolist(), strict=True):
+                self.split = self.split or self._groups.split(record, ends, count)
         times = [record.time for record in records]
         series.time += times
         series.lambda2 += lambda2.tolist()
@@ -230,7 +239,7 @@ class Monitor:
         self._check_sight(moves, period, held)
         whole, split = self._graph.watch(moves, near)
         self.connected_steps += whole
-        if self.split is None and split is not None:
+        if self.split is None and split is not None and self._groups is None:
             step, parts, cut_off = split
             self.split = Extreme(float(parts), self._at(step), tuple(self.names[i] for i in cut_off))
         self._check_fence(moves.path.reshape(-1, *self.last.shape))
@@ -250,7 +259,7 @@ class Monitor:
         return self._links.changes
 
     def goal_distance(self, position: Array) -> Array:
-        """Return each robot's horizontal distance to its goal, shape (n,), m; NaN for failed robots.
+        """Return each robot's horizontal distance to its goal, shape (n,), m; NaN for robots that fail or leave.
 
         A robot without a goal is measured to the base, or else to the centroid of the live robots. The base is measured
         to its start. An operator's order replaces the goal, and a robot ordered to halt has arrived.
@@ -266,7 +275,7 @@ class Monitor:
             for robot, place in orders.items():
                 goals[moment, robot] = position[moment, robot, :2] if place is None else place
         distance = length(position[..., :2] - goals)
-        distance[:, ~self.alive] = np.nan
+        distance[:, ~self.alive] = distance[:, sorted(self._leaving)] = np.nan
         return distance
 
     def _middle(self, position: Array) -> Array:
@@ -325,7 +334,7 @@ class Monitor:
 
     def _note_power(self, record: TickRecord) -> None:
         for index in np.flatnonzero(self.alive != record.alive).tolist():
-            what = "restarts" if record.alive[index] else "has failed"
+            what = "restarts" if record.alive[index] else "has left" if index in record.leaving else "has failed"
             if index in self._late:  # off at the start, then on
                 what = "joins" if record.alive[index] else "has not joined yet"
                 if record.alive[index]:

@@ -9,6 +9,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.drawing import bars, label_points, time_axes, tooltip
+from swarm_consensus.evaluation.fleet import site_paths
 from swarm_consensus.motion.safety.obstacles import fence_corners
 from swarm_consensus.network.walls import cut_by_walls
 from swarm_consensus.scenario import Scenario
@@ -42,6 +43,8 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     if scenario.pedestrians:
         walks = [point for each in scenario.pedestrians for point in (*each.path_m, (np.nan, np.nan))]
         axes.plot(*np.array(walks).T, color=PALETTE[4], linestyle=":", label="pedestrian")
+    for index, corners in enumerate(scenario.parking_m):
+        axes.fill(*np.array(corners).T, fc=f"{BLUE}18", ec=BLUE, linestyle=":", label=None if index else "parking")
     angle = np.linspace(0.0, 2.0 * np.pi, 48)
     for dock in scenario.docks:
         x, y = dock.position_m[0] + dock.reach_m * np.cos(angle), dock.position_m[1] + dock.reach_m * np.sin(angle)
@@ -60,7 +63,9 @@ def ground_plan(axes: Axes, scenario: Scenario, series: Series) -> None:
     axes.locator_params(nbins=10)
     axes.set(xlabel="x, m", ylabel="y, m", aspect="equal")
     if len(series["names"]) <= MOST_ON_MAP:
-        label_points(axes, series["names"].tolist(), series["path"][-1, :, :2])
+        ends = site_paths(series)[-1, :, :2]
+        on_site = ~np.isnan(ends[:, 0])
+        label_points(axes, series["names"][on_site].tolist(), ends[on_site])
 
 
 def _failed(series: Series) -> Any:
@@ -93,19 +98,22 @@ def _paths(axes: Axes, scenario: Scenario, series: Series) -> None:
     """Draw each path from a hollow marker to a filled one, or to a cross if the robot failed."""
     vehicle_of = {robot.name: robot.vehicle for robot in scenario.robots}
     names, failed = series["names"].tolist(), _failed(series)
-    x, y = series["path"][..., 0], series["path"][..., 1]
+    x, y, _ = np.moveaxis(site_paths(series), -1, 0)
+    first = np.isfinite(x).argmax(axis=0)  # on the site
     for vehicle, (colour, marker) in looks_of(scenario).items():
         own = np.array([vehicle_of[name] == vehicle for name in names])
         for index in np.flatnonzero(own):
             axes.plot(x[:, index], y[:, index], color=colour, alpha=0.65, gid=tooltip(names[index]))
-        axes.plot(x[0, own], y[0, own], marker, color=colour, markerfacecolor="white", markersize=5, zorder=3)
+        starts = first[own], np.flatnonzero(own)
+        axes.plot(x[starts], y[starts], marker, color=colour, markerfacecolor="white", markersize=5, zorder=3)
         alive = own & ~failed
         axes.plot(
             x[-1, alive], y[-1, alive], marker, color=colour, markeredgecolor="white", ms=7, zorder=3, label=vehicle
         )
     axes.plot([], [], "o", color=GREY, markerfacecolor="white", label="start")
-    if failed.any():
-        axes.plot(x[-1, failed], y[-1, failed], "X", color=BLACK, markersize=7, zorder=3, label="failed")
+    if (failed & np.isfinite(x[-1])).any():
+        label = "switched off" if scenario.control.starts == "anywhere" else "failed"
+        axes.plot(x[-1, failed], y[-1, failed], "X", color=BLACK, markersize=7, zorder=3, label=label)
 
 
 def _style(index: int) -> dict[str, Any]:
@@ -152,7 +160,7 @@ def goal_distance(axes: Axes, series: Series) -> None:
 
 def altitudes(axes: Axes, series: Series, floor: float) -> None:
     """Draw each robot's true altitude and the lower end of the altitude band, m."""
-    per_robot(axes, series, series["path"][..., 2])
+    per_robot(axes, series, site_paths(series)[..., 2])
     threshold(axes, floor, f"lowest flight altitude, {floor:g} m")
     time_axes(axes, "altitude, m")
 

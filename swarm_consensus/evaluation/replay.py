@@ -34,9 +34,9 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
     -------
     dict
         ``map``; ``end`` and ``step``, s; ``x`` and ``y``: each robot's first position and then its increments, cm;
-        ``off``: robot, begin and end of each period without power; ``links``, ``parts``, ``sent`` and ``events``: a
-        time and what changes or happens then; ``verdict``: each expectation's name, measured value, result, detail,
-        and the first time in that detail. Times are in s.
+        ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``,
+        ``sent`` and ``events``: a time and what changes or happens then; ``verdict``: each expectation's name,
+        measured value, result, detail, and the first time in that detail. Times are in s.
     """
     time, path = series["time"], series["path"][..., :2]
     tick = 1.0 / scenario.control.rate_hz
@@ -52,6 +52,7 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
         "x": steps[..., 0].T.tolist(),
         "y": steps[..., 1].T.tolist(),
         "off": list(_off(time, np.isnan(series["goal"]))),
+        "carried": [[at * tick, *rest] for at, *rest in series.get("carried", np.zeros((0, 3), int)).tolist()],
         "links": [[round(at * tick, 2), *ends] for at, *ends in series.get("held", np.zeros((0, 3), int)).tolist()],
         "parts": [
             [round(at * tick, 2), each] for at, *each in series.get("heard_part", np.zeros((0, 1), int)).tolist()

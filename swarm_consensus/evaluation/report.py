@@ -18,10 +18,11 @@ from swarm_consensus.evaluation.panels import connectivity, links, order
 from swarm_consensus.evaluation.replay import linked, one_script, packed_run, replay
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import Verdict, from_json
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Fault, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.systems import systems_of
+from swarm_consensus.scenario.world import stop_of
 
 _MOST_EVENTS = 40  # shown; verdict.json has them all
 _MOST_FAULTS = 3  # named in the summary
@@ -88,12 +89,17 @@ def summary(scenario: Scenario) -> str:
         f"mission {scenario.mission.behaviour}",
         *(phrase for system in systems_of(scenario) for phrase in system.summary(scenario)),
         f"{scenario.duration_s:g} s",
-        *(f"{fault.robot} crashes at {fault.crash_s:g} s" for fault in scenario.faults[:_MOST_FAULTS]),
+        *map(_fault, scenario.faults[:_MOST_FAULTS]),
     ]
     more = len(scenario.faults) - _MOST_FAULTS
     if more > 0:
-        parts.append(f"{more} more crash{'es' if more > 1 else ''}")
+        word, plural = ("stop", "s") if any(each.crash_s is None for each in scenario.faults) else ("crash", "es")
+        parts.append(f"{more} more {word}{plural if more > 1 else ''}")
     return "; ".join(parts) + "."
+
+
+def _fault(fault: Fault) -> str:
+    return f"{fault.robot} {'crashes' if fault.shutdown_s is None else 'shuts down'} at {stop_of(fault):g} s"
 
 
 def _verdict_table(verdict: Verdict) -> str:

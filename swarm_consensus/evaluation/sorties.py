@@ -39,11 +39,18 @@ class SortieJudge(Judge):
             if robot.model.dims == 3
         }
         self._relevant = scenario.sortie is not None  # or a drone has begun to land
-        self._first: TickRecord | None = None
+        self._homes: dict[int, list[float]] = {}  # [x, y], m, of each drone's start
         self._last: TickRecord | None = None
 
     def look(self, record: TickRecord) -> None:
-        self._first, self._last = self._first or record, record
+        before, self._last = self._last, record
+        starts = frozenset(self._logs) if before is None else record.carried
+        if before is not None and self._scenario.control.starts == "anywhere":
+            starts |= before.leaving - record.leaving
+        for row in starts & self._logs.keys():
+            self._homes[row] = record.truth.position[row, :2].tolist()
+            if row in record.carried:
+                self._logs[row].aloft = False
         for row, log in self._logs.items():
             status = record.status[row]
             if status is not None and status.state is not log.state:
@@ -103,10 +110,10 @@ class SortieJudge(Judge):
         return [log.name for row, log in self._logs.items() if row in running or altitudes[row] > log.ground]
 
     def _from_home(self) -> dict[str, float]:
-        if self._first is None or self._last is None:
+        if self._last is None:
             return {log.name: 0.0 for log in self._logs.values()}
-        start, end = self._first.truth.position, self._last.truth.position
-        return {log.name: math.dist(start[row, :2], end[row, :2]) for row, log in self._logs.items()}
+        end = self._last.truth.position
+        return {log.name: math.dist(self._homes[row], end[row, :2]) for row, log in self._logs.items()}
 
 
 def _cause(status: Status) -> str:

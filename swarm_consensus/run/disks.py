@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections import Counter
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -10,13 +11,23 @@ from typing import Any
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.raft.messages import Ready
 from swarm_consensus.agreement.storage import NUMBERED
+from swarm_consensus.network.key_files import EPOCH
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.folder_disk import FolderDisk, open_disk
 from swarm_consensus.robot.identity import Secrets, Trust
+from swarm_consensus.scenario.checks.robots import MOST_ROBOTS
 from swarm_consensus.scenario.identities import simulated_secrets
+
+
+def wipe_folder(folder: Path, name: str) -> None:
+    """Delete a robot's log, files and replay marks from a storage folder. Its epoch stays."""
+    shutil.rmtree(folder / name, ignore_errors=True)
+    for path in folder.glob(f"{name}.*"):
+        if path.suffix != EPOCH:
+            path.unlink()
 
 
 class Disks:
@@ -27,6 +38,7 @@ class Disks:
         self.files: dict[int, MemoryDisk] = {}  # each robot's files other than the log
         self._shelves: dict[int, MemoryMarks] = {}
         self._epochs: Counter[int] = Counter()
+        self._wiped: Counter[int] = Counter()
 
     def making(self, make_agent: Callable[..., Agent]) -> Callable[[AgentConfig], Agent]:
         """Return an agent factory that gives each robot its own disk, and the same one after a crash."""
@@ -34,17 +46,26 @@ class Disks:
         def make(config: AgentConfig) -> Agent:
             robot = config.index
             parts: dict[str, Any] = {}
-            if make_agent is Agent or any(system.keeps_files for system in config.systems):
+            if make_agent is Agent or config.anywhere or any(system.keeps_files for system in config.systems):
                 parts["disk"] = self.files.setdefault(robot, MemoryDisk())
             if config.founders is not None:
                 if robot not in self._disks:
-                    self._disks[robot] = MemoryStorage(config.founders, NUMBERED + robot)
+                    self._disks[robot] = MemoryStorage(config.founders, self._number(robot))
                 parts["storage"] = self._disks[robot]
             if config.trust is not None:
                 parts["secrets"] = self._secrets(config.trust, robot, config.roster[robot].name)
             return make_agent(config, **parts)
 
         return make
+
+    def wipe(self, robot: int) -> None:
+        """Give a robot a blank disk. Its key and its epoch stay."""
+        for kept in (self._disks, self.files, self._shelves):
+            kept.pop(robot, None)
+        self._wiped[robot] += 1
+
+    def _number(self, robot: int) -> int:
+        return NUMBERED + robot + MOST_ROBOTS * self._wiped[robot]
 
     def _secrets(self, trust: Trust, robot: int, name: str) -> Secrets:
         self._epochs[robot] += 1

@@ -47,7 +47,10 @@ class TickLoop:
         equipment: Sequence[Equipment] = (),
     ) -> None:
         self.engine = engine
-        self._make_agent, self._equipment = (disks or Disks()).making(make_agent), equipment
+        self._disks = disks or Disks()
+        self._make_agent, self._equipment = self._disks.making(make_agent), equipment
+        self._may_retire = engine.scenario.control.starts == "anywhere"
+        self._leaving: set[int] = set()  # robots whose agent was told to leave
         self._configs = agent_configs(engine.scenario, engine.robots)
         self.agents = [self._boot(config) for config in self._configs]
 
@@ -55,14 +58,24 @@ class TickLoop:
         """Start a tick: restart the robots that are switched on, and return each one's input; None without power."""
         inputs = self.engine.begin()
         for event in self.engine.events:
+            self._leaving.discard(event.robot)
+            if event.new_computer:
+                self._disks.wipe(event.robot)
             if event.on:
                 configs = self._configs if event.first else self._rejoin_configs
                 self.agents[event.robot] = self._boot(configs[event.robot])
+        for robot in self.engine.leaving:
+            if robot not in self._leaving:
+                self._leaving.add(robot)
+                self.agents[robot].leave()
         return inputs
 
     def finish(self, outputs: Sequence[TickOutput | None]) -> None:
         """End the tick with what the agents returned for the inputs of `begin`."""
         self.engine.finish(outputs)
+        for robot in range(len(outputs)) if self._may_retire else sorted(self._leaving):
+            if self.agents[robot].has_left:
+                self.engine.has_left(robot)
 
     def step(self, external: Mapping[int, ExternalInput] | None = None) -> list[TickOutput | None]:
         """Run a whole tick, with what the user's program sends by robot index, and return the robots' outputs."""

@@ -27,6 +27,7 @@ from swarm_consensus.scenario.world import (
     Control,
     Fault,
     Gust,
+    Notice,
     Obstacle,
     Partition,
     Pedestrian,
@@ -61,6 +62,7 @@ __all__ = [
     "Lie",
     "Mission",
     "NotNegative",
+    "Notice",
     "Number",
     "Obstacle",
     "Operator",
@@ -115,6 +117,7 @@ class Scenario(Strict, frozen=True):
     mission: Mission = Mission()
     external: External = External()
     faults: list[Fault] = []
+    notices: list[Notice] = []  # simulation only
     gusts: list[Gust] = []
     sortie: Sortie | None = None  # simulation only; None: multirotors start in the air, without an autopilot
     quantities: list[Quantity] = []

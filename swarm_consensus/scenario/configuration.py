@@ -16,7 +16,7 @@ from swarm_consensus.robot.notices import Addition, roster_digest
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
-from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links
+from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
 from swarm_consensus.scenario.systems import systems_of
 
@@ -30,8 +30,10 @@ def agent_configs(
     which suits callers that need only positions and sizes.
     """
     control, people = scenario.control, scenario.people
-    links = start_links(scenario, robots)
     anywhere = control.starts == "anywhere"
+    if anywhere:  # the starts are the simulation's ground truth, which no task or system may pass on
+        robots = [unlocated(robot) for robot in robots]
+    links = start_links(scenario, () if anywhere else robots)
     placed = not (rejoin or anywhere)
     roster = tuple(peer_of(robot, anywhere) for robot in robots)
     obstacles = tuple(prisms(scenario))

@@ -12,6 +12,7 @@ class Expect(Strict, frozen=True):
 
     connected: bool | None = None  # running robots form one radio network at every physics step
     links_kept: bool | None = None  # no link that both ends maintain exceeds radio range or is cut by a wall
+    one_side_moves: bool | None = None  # robots on at most one side of a partition move
     contacts: Annotated[int, Meta(ge=0, le=1_000_000)] | None = None  # maximum number of contacts
     pedestrian_contacts: Commits | None = None  # maximum number for which a robot is at fault; None: 0
     arrived_within_m: Positive | None = None  # maximum distance of each robot from its goal, or the centroid

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.roster import robot_names
+from swarm_consensus.scenario.world import stop_of
 
 
 def losses(scenario: Scenario) -> Iterator[str]:
@@ -13,16 +14,18 @@ def losses(scenario: Scenario) -> Iterator[str]:
     names, leader, deaths = robot_names(scenario), scenario.mission.leader, deaths_of(scenario)
     if leader is not None and names.index(leader) in deaths:
         yield f"{leader}, the only robot that knows the goal, fails permanently at {deaths[names.index(leader)]:g} s"
+    if scenario.control.starts == "anywhere":
+        return  # the quorum follows the robots that leave and join
     end = end_of_majority(deaths, range(len(names)), first_counts=len(names) > 2)  # the last of two is alone
     if end is not None:
         yield f"from {end:g} s on no majority of the {len(names)} robots is running: the survivors will stop"
 
 
 def deaths_of(scenario: Scenario) -> dict[int, float]:
-    """Return the time of each robot's final crash, s, by robot index."""
-    last = {fault.robot: fault for fault in sorted(scenario.faults, key=lambda fault: fault.crash_s)}
+    """Return the time of each robot's final crash or shutdown, s, by robot index."""
+    last = {fault.robot: fault for fault in sorted(scenario.faults, key=stop_of)}
     names = robot_names(scenario)
-    return {names.index(name): fault.crash_s for name, fault in last.items() if fault.restart_s is None}
+    return {names.index(name): stop_of(fault) for name, fault in last.items() if fault.restart_s is None}
 
 
 def end_of_majority(deaths: Mapping[int, float], members: Collection[int], first_counts: bool = False) -> float | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import msgspec
 import numpy as np
@@ -24,6 +24,7 @@ from swarm_consensus.scenario.world import is_temporary, top_of
 
 NOISE = 0.05  # m of extra clearance between a link and a wall, since first setpoints have the odometry's noise
 CLEARANCE = 0.02  # m, between a start and the boundary of the safe set
+CRUISE = 1.0  # m above the lowest usable altitude, of a multirotor whose start the file does not give
 _STARTS = 60  # attempts to draw a connected start
 _CROWDED = 5  # attempts that may find an area full
 
@@ -40,6 +41,8 @@ class PlacedRobot:
     speed: float  # m/s, its speed limit
     sensors: Sensors
     joins: float = 0.0  # s, when it is switched on
+    added: bool = False  # it is no founder, and is off the site until it joins
+    located: bool = True  # False: the file gives no start, and `position` has only the altitude
 
     @property
     def rests(self) -> Array:
@@ -57,18 +60,20 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
     """Return the roster of a validated scenario: every robot with its name and start, in the order of the file.
 
     Explicit positions are kept exactly. Groups are drawn from `rng`, uniformly in their areas, clear of each other, the
-    obstacles and the fence, until the start is connected.
+    obstacles and the fence, until the start is connected. Robots that start `anywhere` need not be connected, and are
+    not `located` if the file gives no start.
 
     Raises
     ------
     InputError
         If an area is too small, or no start was found that is connected and robust enough for the Byzantine robots.
     """
-    if all(entry.group is None for entry in scenario.robots):
-        return tuple(stand(scenario, entry) for entry in scenario.robots)
+    if all(entry.spawn is None for entry in scenario.robots):
+        return tuple(robot for entry in scenario.robots for robot in _undrawn(scenario, entry))
     ground = Ground(scenario)
     shortages: list[str] = []
     weak: list[str] = []  # why the last connected start is not robust enough
+    drawn: tuple[PlacedRobot, ...] = ()
     for _ in range(_STARTS):
         robots = _draw(scenario, ground, rng)
         if isinstance(robots, str):
@@ -76,11 +81,13 @@ def place(scenario: Scenario, rng: np.random.Generator) -> tuple[PlacedRobot, ..
             if len(shortages) == _CROWDED:
                 break
             continue
-        links = start_links(scenario, robots)
+        drawn, links = robots, start_links(scenario, [robot for robot in robots if is_at_start(robot)])
         if _is_whole(links, scenario.control.redundancy):
             weak = [*link_problems(scenario, links)]
             if not weak:
                 return robots
+    if drawn and scenario.control.starts == "anywhere":
+        return drawn
     if len(shortages) == _CROWDED or weak:
         raise InputError(shortages[:1] if len(shortages) == _CROWDED else weak)
     raise InputError(
@@ -98,6 +105,35 @@ def stand(scenario: Scenario, entry: Robot) -> PlacedRobot:
     """Place a robot that has an explicit position."""
     model = model_of(scenario, entry.vehicle)
     return _placed(entry, model, str(entry.name), _spatial(entry, model))
+
+
+def is_at_start(robot: PlacedRobot) -> bool:
+    """Return whether a robot is known to stand at its position when the run begins."""
+    return robot.located and not (robot.added and robot.joins)
+
+
+def cruise_altitude(scenario: Scenario, entry: Robot) -> float:
+    """Return the altitude of an entry's multirotors wherever the mission gives none, m."""
+    if entry.spawn is not None:
+        return entry.spawn.altitude_m
+    if entry.position_m is not None:
+        return [*entry.position_m, 0.0, 0.0, 0.0][2]
+    low, high = scenario.altitude_m
+    return min(low + model_of(scenario, entry.vehicle).headroom + CRUISE, 0.5 * (low + high))
+
+
+def unlocated(robot: PlacedRobot) -> PlacedRobot:
+    """Return a robot without its start, as the robots of a world with ``control.starts: anywhere`` know it."""
+    return replace(robot, position=robot.position * [0.0, 0.0, 1.0], heading=0.0, located=False)
+
+
+def _undrawn(scenario: Scenario, entry: Robot) -> list[PlacedRobot]:
+    """Return the robots of an entry without a spawn area."""
+    if entry.position_m is not None:
+        return [stand(scenario, entry)]
+    model = model_of(scenario, entry.vehicle)
+    position = np.array([0.0, 0.0, cruise_altitude(scenario, entry) if model.dims == 3 else model.height])
+    return [unlocated(_placed(entry, model, name, position)) for name in names_of(entry)]
 
 
 def crowding_problems(scenario: Scenario, entry: Robot, standing: Sequence[PlacedRobot]) -> Iterator[str]:
@@ -201,11 +237,12 @@ def as_placed(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Scenario:
             Robot(
                 vehicle=robot.vehicle,
                 name=robot.name,
-                position_m=[float(value) for value in robot.position[: robot.model.dims]],
+                position_m=[float(value) for value in robot.position[: robot.model.dims]] if robot.located else None,
                 heading_rad=robot.heading,
                 speed_m_s=robot.speed,
                 sensors=robot.sensors,
                 joins_s=robot.joins,
+                added=robot.added,
             )
             for robot in robots
         ],
@@ -219,12 +256,11 @@ def _off(model: VehicleModel) -> float:
 
 def _draw(scenario: Scenario, ground: Ground, rng: np.random.Generator) -> tuple[PlacedRobot, ...] | str:
     """Draw all groups once, in the order of the file. Return the problem instead if a group does not fit."""
-    singles = [stand(scenario, entry) for entry in scenario.robots if entry.group is None]
-    standing, waiting = list(singles), iter(singles)
+    standing = [stand(scenario, entry) for entry in scenario.robots if entry.position_m is not None]
     roster: list[PlacedRobot] = []
     for entry in scenario.robots:
-        if entry.group is None:
-            roster.append(next(waiting))
+        if entry.spawn is None:
+            roster += _undrawn(scenario, entry)
             continue
         mine = _spawn(entry, model_of(scenario, entry.vehicle), standing, ground, rng)
         if len(mine) < (entry.count or 0):
@@ -273,6 +309,7 @@ def _placed(entry: Robot, model: VehicleModel, name: str, position: Array) -> Pl
         speed=model.speed if entry.speed_m_s is None else entry.speed_m_s,
         sensors=entry.sensors,
         joins=entry.joins_s,
+        added=entry.added,
     )
 
 

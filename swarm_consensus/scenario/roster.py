@@ -14,6 +14,11 @@ def names_of(entry: Robot) -> list[str]:
     return [] if entry.name is None else [entry.name]
 
 
+def is_located(entry: Robot) -> bool:
+    """Return whether the file says where an entry's robots start. With `anywhere`, only a simulation needs that."""
+    return entry.position_m is not None or entry.spawn is not None
+
+
 def robot_names(scenario: Scenario) -> list[str]:
     """Return the names of all robots, in the order of the roster."""
     return [name for entry in scenario.robots for name in names_of(entry)]

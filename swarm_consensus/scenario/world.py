@@ -105,6 +105,8 @@ class Sensors(Strict, frozen=True):
     gap_s: NotNegative = 0.0  # length of a dropout
     gap_every_s: Positive = 20.0  # on average
     scan_outages: list[ScanOutage] = []
+    frame_offset_m: tuple[Number, Number] = (0.0, 0.0)  # a wrong frame: added to every position
+    frame_rotation_rad: Number = 0.0  # a wrong frame: every pose is first rotated about the origin
 
 
 class Spawn(Strict, frozen=True):
@@ -132,11 +134,33 @@ class Robot(Strict, frozen=True):
 
 
 class Fault(Strict, frozen=True):
-    """A robot loses power, and may come back."""
+    """A robot loses power or is shut down. It may be carried while it is off, and may come back."""
 
     robot: str
-    crash_s: NotNegative
+    crash_s: NotNegative | None = None  # when it loses power
     restart_s: Positive | None = None
+    shutdown_s: NotNegative | None = None  # instead of crash_s: when its clean shutdown begins
+    removed_s: NotNegative | None = None  # when it is carried off the site
+    placed_s: NotNegative | None = None  # when it is put down on the site; None: at restart_s
+    position_m: Point | None = None  # [x, y] where it is put down; None: at its start if it was removed
+    heading_rad: Number | None = None  # how it is put down; None: as at its start
+    new_computer: bool = False  # it restarts with a blank disk
+
+
+def stop_of(fault: Fault) -> float:
+    """Return the time of a fault's crash or shutdown, s."""
+    return (fault.shutdown_s or 0.0) if fault.crash_s is None else fault.crash_s
+
+
+class Notice(Strict, frozen=True):
+    """What an operator tells the fleet about one robot. It is repeated until it is answered."""
+
+    at_s: NotNegative
+    robot: str
+    word: Literal["away", "parked", "retire"]  # it is off the site, is in a parking area, or leaves for good
+    force: bool = False  # the operator also states that no robot is running out of range
+    heard_by: list[str] = []  # robots or groups in radio range of the operator; empty: all
+    until_s: Positive | None = None  # when the operator gives up; None: never
 
 
 class Gust(Strict, frozen=True):

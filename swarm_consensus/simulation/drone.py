@@ -17,6 +17,8 @@ from swarm_consensus.vehicles.mavlink.place import Seen
 RESTART_S = 2.0  # default downtime of a driver or autopilot restart
 LOW_CHARGE = 0.2
 GLITCH = (5.0, 0.0)  # m
+_OFF = 1e18  # s, boot time of an autopilot without power; infinity marks one that has booted
+_NO_DRIVER = ("waits for the driver", VehicleState(LifeState.BOOTING))
 
 
 class SimulatedDrone:
@@ -31,11 +33,22 @@ class SimulatedDrone:
         self._task = task
         self._endpoint = MavlinkEndpoint(firmware)
         self._driver_from = self._link_from = self._boot_at = power_on  # s
-        self._report = ("waits for the driver", VehicleState(LifeState.BOOTING))
+        self._report = _NO_DRIVER
         self._charge: float | None = None
         changes = [(fault.at_s, True, fault) for fault in faults]
         changes += [(fault.until_s, False, fault) for fault in faults if fault.until_s is not None]
         self._changes = sorted(changes, key=lambda change: change[:2], reverse=True)
+
+    def switch_off(self) -> None:
+        """Cut the power of the driver and the autopilot."""
+        self.firmware.disarm()
+        self.pilot, self._report = None, _NO_DRIVER
+        self._driver_from = self._link_from = self._boot_at = _OFF
+
+    def switch_on(self, now: float) -> None:
+        """Boot the driver and the autopilot, if they have no power."""
+        if self._boot_at == _OFF:
+            self._driver_from = self._link_from = self._boot_at = now
 
     def sense(self, now: float, state: Sequence[float], altitude: float, tick_input: TickInput) -> Seen | None:
         """Run the autopilot's sensors and the driver's receiver, and add the driver's report to the robot's input.

@@ -2,11 +2,13 @@
 
 `begin` returns each robot's input for the tick. The caller runs the robots, in memory or over DDS, and passes their
 outputs to `finish`. The engine never sees a robot's internal state, and a robot never sees the ground truth.
+
+Between two ticks the caller may do what people do on a site: `shut_down`, `switch_off`, `carry`, `switch_on`, `notify`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import repeat
 from typing import TYPE_CHECKING, Protocol
@@ -20,14 +22,18 @@ from swarm_consensus.network.channel import Channel
 from swarm_consensus.network.frame import FrameError, unpack_ids
 from swarm_consensus.network.frame_reader import decode_frame_cached
 from swarm_consensus.network.seal import inside
+from swarm_consensus.robot.membership import LEAVE_S
+from swarm_consensus.robot.notices import WordKind
 from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Notice, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.simulation.landings import Landings
+from swarm_consensus.simulation.notices import NoticeSender, SentNotice
 from swarm_consensus.simulation.physics.world import Airfield, Truth, World
 from swarm_consensus.simulation.radio import channel_model
 from swarm_consensus.simulation.record import TickRecord
+from swarm_consensus.simulation.script import Action, depot_of, script_of
 from swarm_consensus.simulation.sensors import OdometrySensor
 from swarm_consensus.simulation.surroundings import Surroundings, record_fields
 
@@ -44,7 +50,8 @@ class PowerEvent:
     robot: int  # robot index
     on: bool
     dry: bool = False  # the battery is empty, so the vehicle loses power too
-    first: bool = False  # first power-on of a robot that joins late
+    first: bool = False  # a fresh start, not a `rejoin`
+    new_computer: bool = False  # its disk is blank
 
 
 class Observer(Protocol):
@@ -84,6 +91,7 @@ class Engine:
         self.tick = 0
         self.last_tick = round(scenario.duration_s * scenario.control.rate_hz)
         self.alive = np.ones(len(robots), dtype=bool)
+        self.off_site: frozenset[int] = frozenset()
         self.events: tuple[PowerEvent, ...] = ()
         self.observers: list[Observer] = []
         self._run_dry: Callable[[int], None] = getattr(world, "run_dry", lambda _: None)
@@ -98,7 +106,15 @@ class Engine:
         self._others = len(self._surroundings.antennas)  # devices that share the robots' radio channel
         self._read: tuple[tuple[float, ...], ...] = ()
         self._asked: list[list[bytes]] = []  # packets received by each device antenna
-        self._plan = _power_plan(scenario, robots)
+        self._script = script_of(scenario, robots)
+        self._switched: list[PowerEvent] = []  # since the last `begin`
+        self._carried: frozenset[int] = frozenset()  # since the last record
+        self._deadlines: dict[int, int] = {}  # the tick at which each robot that is shutting down loses power
+        self._clean: frozenset[int] = frozenset()  # robots that are shutting down, or have done so
+        self._unused = set(range(len(robots)))  # robots that have never had a tick
+        self._notices = NoticeSender(scenario)
+        if scenario.control.starts == "anywhere":
+            self.devices = (*self.devices, self._notices)
         self._odometry: tuple[Odometry | None, ...] = ()
         self._airfield = world if isinstance(world, Airfield) else None
         self._drones = self._park(rng)
@@ -141,26 +157,88 @@ class Engine:
 
     @property
     def truth(self) -> Truth:
-        """The ground truth at the last `begin`."""
+        """The ground truth at the last `begin` or `carry`."""
         return self._truth
 
     def returns(self, robot: int) -> bool:
         """Return whether a robot is switched on at a later tick of the run."""
         if self.batteries is not None and self.batteries.empty[robot]:
             return False
-        later = (events for tick, events in self._plan.items() if self.tick < tick < self.last_tick)
-        return any(event.on and event.robot == robot for events in later for event in events)
+        later = (
+            each for tick, actions in self._script.items() if self.tick < tick < self.last_tick for each in actions
+        )
+        return any(each.robot == robot and each.what in ("join", "restart") for each in later)
+
+    @property
+    def leaving(self) -> Collection[int]:
+        """The robots that are shutting down. The runner calls their `Agent.leave`, and reports with `has_left`."""
+        return self._deadlines.keys()
+
+    def shut_down(self, robot: int) -> None:
+        """Shut a robot down cleanly: it loses power when it has left, or after `LEAVE_S`."""
+        if self.alive[robot] and robot not in self._deadlines:
+            self._deadlines[robot] = self.tick + round(LEAVE_S * self.scenario.control.rate_hz)
+            self._clean |= {robot}
+
+    def has_left(self, robot: int) -> None:
+        """Cut the power of a robot that has left the fleet, because it was shut down or retired."""
+        self.shut_down(robot)
+        self.switch_off(robot)
+
+    def switch_off(self, robot: int) -> None:
+        """Cut a robot's power without warning."""
+        if self.alive[robot]:
+            self._switch(PowerEvent(robot, on=False))
+
+    def switch_on(self, robot: int, *, new_computer: bool = False) -> None:
+        """Start a robot that is off and on the site, with a blank disk if it has a `new_computer`.
+
+        With ``control.starts: anywhere``, only a start after a loss of power is a `rejoin`.
+        """
+        if self.alive[robot] or robot in self.off_site:
+            why = "is running; switch it off" if self.alive[robot] else "is off the site; carry it back"
+            raise InputError([f"{self.robots[robot].name} {why} before switching it on"])
+        fresh = self.scenario.control.starts == "anywhere" and (robot in self._clean or robot in self._unused)
+        self._switch(PowerEvent(robot, on=True, first=fresh or new_computer, new_computer=new_computer))
+
+    def carry(self, robot: int, place: Sequence[float] | None, heading: float = 0.0) -> None:
+        """Put a robot that is switched off on the ground at [x, y], m, with a heading, rad; None: off the site."""
+        if self.alive[robot]:
+            raise InputError([f"{self.robots[robot].name} is running; switch it off before carrying it"])
+        east, north, *_ = depot_of(self.scenario, self.robots, robot) if place is None else place
+        self.world.carry(robot, float(east), float(north), float(heading))
+        if self._drones is not None and robot in self._drones:
+            self.world.set_power(robot, True)  # the autopilot switches the motors
+            self._drones.switch_off(robot)
+        self._sensor.forget(robot)
+        self.off_site = self.off_site | {robot} if place is None else self.off_site - {robot}
+        self._carried |= {robot}
+        self._truth = self.world.truth()
+
+    def notify(self, word: WordKind, robot: int, heard_by: Sequence[int] = (), *, force: bool = False) -> SentNotice:
+        """Repeat an operator's word about a robot until one of the robots `heard_by` (default: all) answers."""
+        if self._notices not in self.devices:
+            raise InputError([f"the word '{word}' needs a world with control.starts: anywhere"])
+        names = [self.robots[each].name for each in heard_by]
+        notice = Notice(at_s=self.time, robot=self.robots[robot].name, word=word, force=force, heard_by=names)
+        return self._notices.send(notice)
 
     def begin(self) -> tuple[TickInput | None, ...]:
         """Apply the scripted power faults, read the sensors and deliver radio frames.
 
         Returns one input per robot, None for a robot without power. ``events`` lists the robots switched at this tick.
         """
-        self.events = self._power_events()
-        for event in self.events:
-            self.set_power(event.robot, event.on)
-            if event.dry:
-                self._run_dry(event.robot)
+        for robot in [robot for robot, tick in self._deadlines.items() if tick <= self.tick]:
+            self.switch_off(robot)
+        for action in self._script.get(self.tick, ()):
+            self._act(action)
+        if self.batteries is not None:
+            for robot in np.flatnonzero(self.batteries.empty & self.alive).tolist():
+                self._switch(PowerEvent(robot, on=False, dry=True))
+                self._run_dry(robot)
+        self.events, self._switched = tuple(self._switched), []
+        if self._unused:
+            self._unused = {robot for robot in self._unused if not self.alive[robot]}
         self._truth = self.world.truth()
         self._odometry = self._sensor.measure(self._truth, self.tick)
         readings = self._read = self._surroundings.sense(self._truth.position)
@@ -178,21 +256,36 @@ class Engine:
             self.scanners.sense(self.tick, self._truth, self.alive, inputs)
         return tuple([each if alive else None for each, alive in zip(inputs, self.alive.tolist(), strict=True)])
 
-    def _power_events(self) -> tuple[PowerEvent, ...]:
-        """Return this tick's power events: scripted faults, and batteries that have run empty."""
-        planned = self._plan.get(self.tick, ())
-        if self.batteries is None:
-            return planned
-        empty = self.batteries.empty
-        dry = [PowerEvent(robot, on=False, dry=True) for robot in np.flatnonzero(empty & self.alive).tolist()]
-        return (*(event for event in planned if not empty[event.robot]), *dry)
+    def _act(self, action: Action) -> None:
+        robot = action.robot
+        if action.what == "shut_down":
+            self.shut_down(robot)
+            return
+        self.switch_off(robot)  # the script holds, whatever a caller has done meanwhile
+        if action.what == "carry":
+            self.carry(robot, action.place, action.heading)
+        elif action.what == "join" and robot not in self.off_site:
+            self._switch(PowerEvent(robot, on=True, first=True))
+        elif action.what == "restart" and robot not in self.off_site:
+            self.switch_on(robot, new_computer=action.new_computer)
+
+    def _switch(self, event: PowerEvent) -> None:
+        if event.on:
+            if self.batteries is not None and self.batteries.empty[event.robot]:
+                return
+            self._clean -= {event.robot}
+        self._switched.append(event)
+        self.set_power(event.robot, event.on)
 
     def set_power(self, robot: int, on: bool) -> None:
         """Switch a robot off or on, in the physics and on the radio. Also used when its process exits unexpectedly."""
         self.alive = self.alive.copy()  # earlier records refer to the old array
         self.alive[robot] = on
+        self._deadlines.pop(robot, None)
         if self._drones is None or robot not in self._drones:  # an autopilot and its driver outlive the node
             self.world.set_power(robot, on)
+        elif on:
+            self._drones.drones[robot].switch_on(self.time)
 
     def finish(self, responses: Sequence[TickOutput | None]) -> None:
         """Send the frames, record the tick and advance the physics by one period.
@@ -214,6 +307,7 @@ class Engine:
         flown = commands if self._drones is None else self._drones.steer(self.tick, responses, commands)
         self._permit_touchdowns(responses)
         self._record(responses, frames, commands)
+        self._carried = frozenset()
         if self.batteries is not None:
             given = sum([each.power for each in self.devices if each.power is not None], np.zeros(len(self.robots)))
             self.batteries.step(self._truth.velocity, self.alive, given)
@@ -256,6 +350,9 @@ class Engine:
             passed=self._channel.pairs,
             may_land=self._landings.permitted,
             autopilots=self.autopilots,
+            leaving=self._clean,
+            off_site=self.off_site,
+            carried=self._carried,
             **record_fields(self.devices),
         )
         for observer in self.observers:
@@ -278,22 +375,3 @@ def _held(frame: bytes | None) -> frozenset[int] | None:
         return unpack_ids(decode_frame_cached(inside(frame)).held)
     except FrameError:
         return None
-
-
-def _power_plan(scenario: Scenario, robots: Sequence[PlacedRobot]) -> dict[int, tuple[PowerEvent, ...]]:
-    """Return the power events by tick, for robots that join late and for the scripted faults."""
-    index = {robot.name: i for i, robot in enumerate(robots)}
-    rate = scenario.control.rate_hz
-    late = [(i, tick) for i, robot in enumerate(robots) if (tick := round(robot.joins * rate))]
-    plan: dict[int, tuple[PowerEvent, ...]] = {}
-    if late:
-        plan[0] = tuple(PowerEvent(i, on=False) for i, _ in late)
-    for i, tick in late:
-        plan[tick] = (*plan.get(tick, ()), PowerEvent(i, on=True, first=True))
-    # a restart precedes a crash in the same tick
-    for fault in sorted(scenario.faults, key=lambda fault: fault.crash_s):
-        switches = [(fault.crash_s, False)] + ([(fault.restart_s, True)] if fault.restart_s is not None else [])
-        for time, on in switches:
-            tick = round(time * rate)
-            plan[tick] = (*plan.get(tick, ()), PowerEvent(index[fault.robot], on))
-    return plan

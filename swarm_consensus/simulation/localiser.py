@@ -1,4 +1,4 @@
-r"""Localisation errors of real robots: drift, correction jumps, latency and dropouts.
+r"""Localisation errors of real robots: drift, correction jumps, latency, dropouts and a wrong frame.
 
 Drift is a Gauss-Markov process, the usual model of slowly varying GNSS error:
 
@@ -25,7 +25,8 @@ FARTHEST = LIKELY  # drift bound in standard deviations, which the vehicles' mar
 
 def errs(sensors: Sensors) -> bool:
     """Return whether the sensors have errors other than white noise."""
-    return any((sensors.drift_std_m, sensors.jump_m, sensors.delay_s, sensors.gap_s))
+    frame = (*sensors.frame_offset_m, sensors.frame_rotation_rad)
+    return any((sensors.drift_std_m, sensors.jump_m, sensors.delay_s, sensors.gap_s, *frame))
 
 
 class Localiser:
@@ -49,6 +50,13 @@ class Localiser:
         self._drift = self._deviation * rng.standard_normal((self._count, 3))
         self._offset = self._corrected()
         self._silent = np.zeros(self._count, dtype=int)  # remaining ticks of each dropout
+        self._known = np.full(self._count, self._past.maxlen)  # ticks of the past since each robot was last carried
+        self._frame_offset = np.array([[*robot.frame_offset_m, 0.0] for robot in sensors])
+        self._frame_rotation = each("frame_rotation_rad")
+
+    def forget(self, robot: int) -> None:
+        """Never report where a robot was before it was carried."""
+        self._known[robot] = 0
 
     def _corrected(self) -> Array:
         """Draw an error for each robot, (n, 3) m, uniformly from a ball."""
@@ -68,9 +76,17 @@ class Localiser:
         breaks = (rng.random(count) < self._breaks) & (self._silent == 0)
         self._silent = np.where(breaks, self._gap, np.maximum(self._silent - 1, 0))
         self._past.append(truth)
-        then = [self._past[max(len(self._past) - 1 - late, 0)] for late in self._delay.tolist()]
+        delays, self._known = np.minimum(self._delay, self._known), self._known + 1
+        then = [self._past[max(len(self._past) - 1 - late, 0)] for late in delays.tolist()]
         position, orientation, velocity, spin = (
             np.stack([getattr(each, name)[robot] for robot, each in enumerate(then)])
             for name in ("position", "orientation", "velocity", "angular_velocity")
         )
-        return Truth(position + self._drift + self._offset, orientation, velocity, spin), self._silent > 0
+        if self._frame_rotation.any():
+            from scipy.spatial.transform import Rotation  # noqa: PLC0415 - slow to load, and rarely needed
+
+            turn = Rotation.from_rotvec(self._frame_rotation[:, None] * [0.0, 0.0, 1.0])
+            position, velocity, spin = turn.apply(position), turn.apply(velocity), turn.apply(spin)
+            orientation = (turn * Rotation.from_quat(orientation)).as_quat()
+        position = position + self._drift + self._offset + self._frame_offset
+        return Truth(position, orientation, velocity, spin), self._silent > 0

@@ -41,6 +41,9 @@ class TickRecord(Struct, frozen=True):
     passed: NDArray[intp] | None = None  # (2, k) senders and receivers of the frames delivered in this tick
     may_land: frozenset[int] = frozenset()  # multirotors that are parked, take off or land in this period
     autopilots: tuple[AutopilotTruth | None, ...] = ()  # of each robot, in a world with the section `sortie`
+    leaving: frozenset[int] = frozenset()  # robots that are shutting down cleanly, or have done so and are off
+    off_site: frozenset[int] = frozenset()  # robots whose `truth` is that of the depot
+    carried: frozenset[int] = frozenset()  # robots that were carried since the last tick
 
     def observed(self, kind: type[_Observation]) -> list[_Observation]:
         """Return the devices' observations of one class."""

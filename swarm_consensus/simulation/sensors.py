@@ -34,6 +34,11 @@ class OdometrySensor:
             [[s.position_std_m] * 3 + [s.velocity_std_m_s] * 3 + [s.heading_std_rad] for s in sensors]
         )
 
+    def forget(self, robot: int) -> None:
+        """Drop the delayed measurements of a robot that was carried."""
+        if self._localiser is not None:
+            self._localiser.forget(robot)
+
     def measure(self, truth: Truth, tick: int) -> tuple[Odometry | None, ...]:
         """Return each robot's odometry for this tick: position in the world frame, velocities in the body frame."""
         silent = None

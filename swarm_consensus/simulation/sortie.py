@@ -60,6 +60,12 @@ class SortieDrones:
         """Return whether a robot has a simulated autopilot."""
         return robot in self.drones
 
+    def switch_off(self, robot: int) -> None:
+        """Cut the power of a drone's autopilot, and stop its motors."""
+        self.drones[robot].switch_off()
+        self._turning.discard(robot)
+        self._world.set_motors(robot, False)
+
     def sense(self, tick: int, truth: Truth, measured: Array, inputs: Sequence[TickInput]) -> None:
         """Replace the odometry in the robots' inputs, and in `measured`, (n, 13), with what their drivers report."""
         now = tick / self._rate

@@ -191,6 +191,8 @@ export class GroundMap {
       pen.stroke();
     });
     pen.setLineDash([]);
+    pen.fillStyle = "#0072B218";
+    (plan.parking || []).forEach((corners) => (shape(corners), pen.fill()));
     [pen.fillStyle, pen.strokeStyle] = ["#CC79A7", soft];
     (this.moment.people || []).forEach(([x, y, radius]) => {
       pen.beginPath(), pen.arc(...this.pixel(x, y), Math.max(radius * this.view.scale, 3), 0, 7), pen.fill();

@@ -98,15 +98,25 @@ export class Player {
     });
   }
 
+  // the first and last sample of a robot's path between the times at which it is carried, and whether it is off the site
+  stay(robot) {
+    const carried = (this.run.carried || []).filter((each) => each[1] === robot), row = (at) => Math.ceil(at / this.run.step - 1e-6);
+    const [since = 0, , gone] = carried.filter(([at]) => at <= this.time).pop() || [], [until] = carried.find(([at]) => at > this.time) || [];
+    const last = Math.min(until ? row(until) - 1 : Infinity, this.x[robot].length - 1);
+    return [Math.min(row(since), last), last, gone];
+  }
+
   robots() {
     const { run, time } = this, parts = (run.parts.filter(([at]) => at <= time).pop() || [0, []])[1];
     const row = Math.floor(time / run.step), share = time / run.step - row;
     return this.x.map((x, i) => {
-      const y = this.y[i], here = Math.min(row, x.length - 1), next = Math.min(row + 1, x.length - 1);
+      const [first, last, gone] = this.stay(i), within = (row) => Math.min(Math.max(row, first), last);
+      if (gone) return null;
+      const y = this.y[i], here = within(row), next = within(row + 1);
       const off = run.off.find(([robot, from, until]) => robot === i && from <= time && (time < until || until === run.end));
       let seen = next; // the heading is that of the robot's last movement
-      while (seen > 0 && x[seen] === x[seen - 1] && y[seen] === y[seen - 1]) seen--;
-      const heading = seen ? Math.atan2(y[seen] - y[seen - 1], x[seen] - x[seen - 1]) : 0;
+      while (seen > first && x[seen] === x[seen - 1] && y[seen] === y[seen - 1]) seen--;
+      const heading = seen > first ? Math.atan2(y[seen] - y[seen - 1], x[seen] - x[seen - 1]) : 0;
       return [x[here] + share * (x[next] - x[here]), y[here] + share * (y[next] - y[here]), 0, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];
     });
   }
@@ -128,8 +138,11 @@ export class Player {
   }
 
   trails() {
-    const end = Math.floor(this.time / this.run.step) + 1, begin = Math.max(0, end - BEHIND);
-    return this.x.map((x, i) => x.slice(begin, end).map((each, k) => [each, this.y[i][begin + k]]));
+    const end = Math.floor(this.time / this.run.step) + 1;
+    return this.x.map((x, i) => {
+      const begin = Math.max(this.stay(i)[0], end - BEHIND);
+      return x.slice(begin, end).map((each, k) => [each, this.y[i][begin + k]]);
+    });
   }
 }
 

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -21,7 +22,9 @@ from typing import IO
 
 import swarm_consensus
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.ros.processes import PARENT, become_subreaper
+from swarm_consensus.run.disks import wipe_folder
 
 GRACE_S = 3.0  # s, between SIGTERM and SIGKILL, for all children together
 _FORK_SERVER = (sys.executable, "-m", "swarm_consensus.ros.sim.fork_server")
@@ -49,6 +52,8 @@ class Children:
     def __init__(self, world_file: Path, names: Sequence[str], pace: str, ours: bool = False) -> None:
         self.direct = pace == "lockstep"
         self._names = tuple(names)
+        self._storage = world_file.parent / FOLDER
+        self._wiped: Counter[int] = Counter()
         self._children: dict[int, _Child] = {}
         shared = {"scenario": str(world_file.resolve()), "pace": pace, "ours": ours}
         become_subreaper()
@@ -70,7 +75,7 @@ class Children:
         name = self._names[robot]
         output = tempfile.TemporaryFile()  # noqa: SIM115 (lives as long as the child)
         try:
-            socket.send_fds(self._line, [json.dumps([name, rejoin]).encode()], [output.fileno()])
+            socket.send_fds(self._line, [json.dumps([name, rejoin, self._wiped[robot]]).encode()], [output.fileno()])
             pid = int(self._line.recv(32))
         except (OSError, ValueError):  # an empty reply means that the fork server has exited
             output.close()
@@ -85,6 +90,11 @@ class Children:
             os.kill(child.pid, signal.SIGKILL)
             os.waitpid(child.pid, 0)
             child.output.close()
+
+    def wipe(self, robot: int) -> None:
+        """Delete a robot's files."""
+        wipe_folder(self._storage, self._names[robot])
+        self._wiped[robot] += 1
 
     def ended(self) -> Sequence[tuple[int, str]]:
         """Return the robots whose process has exited since the last call, each with its status and last output line."""

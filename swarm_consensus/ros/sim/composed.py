@@ -23,13 +23,14 @@ class Composed:
         loop: EventLoop,
         pace: Pace,
         make_agent: Callable[[AgentConfig], Agent] = Agent,
+        wipe: Callable[[int], None] = lambda _: None,
     ) -> None:
         scenario, robots = simulation.scenario, simulation.robots
         self._orders = {rejoin: agent_configs(scenario, robots, rejoin=rejoin) for rejoin in (False, True)}
         self._loop = loop
         self._pace = pace
         self.direct = pace == "lockstep"
-        self._make_agent = make_agent
+        self._make_agent, self._wipe = make_agent, wipe
         self._nodes: dict[int, RobotNode] = {}
 
     def start(self, robot: int, rejoin: bool) -> None:
@@ -45,6 +46,9 @@ class Composed:
         if node is not None:
             self._loop.remove(node)
             node.destroy_node()
+
+    def wipe(self, robot: int) -> None:
+        self._wipe(robot)
 
     def ended(self) -> Sequence[tuple[int, str]]:
         """Return no robots: a node in this process cannot exit on its own."""

@@ -18,7 +18,7 @@ from std_msgs.msg import UInt8MultiArray
 from swarm_consensus.robot.state import TickInput
 from swarm_consensus.ros.qos import QosProfiles
 from swarm_consensus.ros.sim.audience import Audience
-from swarm_consensus.ros.sim.exchange import pack_input, unpack_output
+from swarm_consensus.ros.sim.exchange import LEAVE, pack_input, unpack_output
 from swarm_consensus.ros.sim.port import Port
 from swarm_consensus.ros.sim.simulated_robot import ANSWER, TICK
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
@@ -44,7 +44,7 @@ class DirectPort(Port):
 
     def send(self, tick_input: TickInput) -> None:
         """Publish the robot's input for a tick."""
-        self._tick.publish(frame_to_ros(pack_input(tick_input)))
+        self._tick.publish(frame_to_ros((LEAVE if self.leave else b"") + pack_input(tick_input)))
         self._audience.begin(tick_input.tick)
         super().send(tick_input)
 
@@ -58,6 +58,7 @@ class DirectPort(Port):
         if answer is None:
             return
         self.command = (answer.tick, answer.command)
+        self.left = answer.left
         self.frames.append(answer.heard)
         if answer.status is not None:
             self.status = (answer.tick, answer.status)

@@ -19,6 +19,7 @@ from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, Vel
 from swarm_consensus.scenario.systems import read_reports
 
 _AXES = 3  # components of a velocity
+LEAVE = b"leave"  # precedes the inputs of a robot that is being shut down
 
 
 class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
@@ -30,6 +31,7 @@ class TickAnswer(msgspec.Struct, array_like=True, frozen=True):
     frame: bytes
     status: Status | None
     reports: dict[str, str] = {}  # the entries of the status's reports, whose classes a decoder cannot know
+    left: bool = False  # `Agent.has_left`
 
     @property
     def command(self) -> VelocityCommand:
@@ -76,13 +78,13 @@ def unpack_input(data: bytes) -> TickInput | None:
         return None
 
 
-def pack_output(tick: int, response: TickOutput) -> bytes:
+def pack_output(tick: int, response: TickOutput, left: bool = False) -> bytes:
     """Serialise a tick output."""
     command, status, entries = response.command, response.status, {}
     if status is not None and status.reports:
         entries = {key: value for report in status.reports for key, value in report.entries().items()}
         status = replace(status, reports=())
-    return _encoder.encode(TickAnswer(tick, command.linear, command.yaw_rate, response.frame, status, entries))
+    return _encoder.encode(TickAnswer(tick, command.linear, command.yaw_rate, response.frame, status, entries, left))
 
 
 def unpack_output(data: bytes) -> TickAnswer | None:

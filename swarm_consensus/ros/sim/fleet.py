@@ -32,7 +32,7 @@ class Fleet:
     ) -> None:
         self.ports: dict[int, Port] = {}
         self.newcomers: set[int] = set()  # robots that have not replied yet; the caller removes them
-        self.notes: list[str] = []  # one message per robot whose node exited unexpectedly
+        self.notes: list[str] = []  # one message per node that exited unexpectedly or could not be shut down
         self._node = node
         self._simulation = simulation
         self._processes = processes
@@ -49,8 +49,16 @@ class Fleet:
         """Start and stop nodes as robots power on and off."""
         for event in events:
             self._shut(event.robot)
+            if event.new_computer:
+                self._processes.wipe(event.robot)
             if event.on:
                 self._open(event.robot, rejoin=not event.first)
+        for robot in self._simulation.leaving:
+            port = self.ports[robot]
+            if not (port.leave or self._processes.direct):
+                why = "only 'swarm run' with --pace fast can shut a node down"
+                self.notes.append(f"{port.name}: its shutdown was simulated as a loss of power: {why}")
+            port.leave = True
 
     def drop_exited(self) -> bool:
         """Drop the robots whose nodes exited unexpectedly, and return whether there were any."""

@@ -1,8 +1,9 @@
 """A fork server for robot processes. It does the slow imports once, so that each robot starts quickly.
 
 The arguments are the file descriptor of a socket and the `SharedSettings` as JSON. Each request on the socket is a JSON
-list of a robot's name and its rejoin flag, with a file descriptor for the robot's output. The reply is the PID of the
-new process. That process becomes a child of the client, which can therefore wait for it, and ``ps`` and ``top`` show it
+list of a robot's name, its rejoin flag and how often its disk was replaced, with a file descriptor for the robot's
+output. The reply is the PID of the new process.
+That process becomes a child of the client, which can therefore wait for it, and ``ps`` and ``top`` show it
 under the robot's name. The server exits when the socket closes.
 
 A forked process keeps only one thread. Of the libraries loaded here only LTTng starts threads; it comes with rclpy and
@@ -20,6 +21,7 @@ import socket
 import sys
 import traceback
 import warnings
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -36,6 +38,7 @@ from swarm_consensus.ros.robot.robot_parameters import Pace, RobotParameters, lo
 from swarm_consensus.ros.sim.simulated_robot import simulated_node
 from swarm_consensus.run.disks import Disks
 from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.checks.robots import MOST_ROBOTS
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
 
@@ -61,10 +64,10 @@ def main() -> int:
             return 0
         if _fork_robot(line, files[0]):
             die_with_parent()  # the parent has changed
-            name, rejoin = json.loads(request)
+            name, rejoin, wiped = json.loads(request)
             Path("/proc/self/comm").write_text(name)
             orders = RobotParameters(Path(shared.scenario), name, shared.pace, rejoin=rejoin, seal="simulated")
-            _end(_run_robot(orders, scenario))
+            _end(_run_robot(replace(orders, disk=MOST_ROBOTS * wiped) if wiped else orders, scenario))
         os.close(files[0])
 
 

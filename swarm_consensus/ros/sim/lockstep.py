@@ -115,6 +115,9 @@ class Lockstep:
             responses[robot] = TickOutput(port.command[1], port.frames[-1], port.status[1])
             port.frames.clear()  # an extra frame must not count as the reply to the next tick
         self._simulation.finish(responses)
+        for robot in sorted(self.fleet.ports):
+            if self.fleet.ports[robot].left:
+                self._simulation.has_left(robot)
 
     def _watch(self) -> None:
         """Drop nodes that have exited or timed out, and continue without them."""

@@ -53,6 +53,8 @@ class Port:
         self.command: tuple[int, VelocityCommand] | None = None  # the latest, with the tick of its stamp
         self.frames: deque[bytes] = deque(maxlen=_BACKLOG)  # not yet transmitted
         self.status: tuple[int, Status] | None = None  # the latest, with the tick of its stamp
+        self.leave = False  # the robot is being shut down; only a `DirectPort` can tell it so
+        self.left = False  # it has left the fleet
         self._rate = rate
         self._heard = heard
         self._node = node

@@ -19,6 +19,10 @@ class ProcessManager(Protocol):
         """Kill a robot's node without notice, as a power loss does."""
         ...
 
+    def wipe(self, robot: int) -> None:
+        """Give a robot whose node is stopped a blank disk."""
+        ...
+
     def ended(self) -> Sequence[tuple[int, str]]:
         """Return the robots whose node has exited since the last call, each with the reason."""
         ...
@@ -37,6 +41,9 @@ class ForeignProcesses:
         """Do nothing."""
 
     def stop(self, robot: int) -> None:
+        """Do nothing."""
+
+    def wipe(self, robot: int) -> None:
         """Do nothing."""
 
     def ended(self) -> Sequence[tuple[int, str]]:

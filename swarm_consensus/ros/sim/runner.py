@@ -98,12 +98,13 @@ def run_dds(
             raise SwarmError(_advice(str(error))) from error
         robots_pace: Literal["lockstep", "clock"] = "lockstep" if pace == "fast" else "clock"
         names = [robot.name for robot in simulation.robots]
-        make = (disks or Disks()).making(Agent)
+        disks = disks or Disks()
+        make, wipe = disks.making(Agent), disks.wipe
         used = {"world": str(world_file), "out": str(world_file.parent)}
         with session():
             if processes == "one":
                 return host(
-                    simulation, lambda loop: Composed(simulation, loop, robots_pace, make), pace, parameters=used
+                    simulation, lambda loop: Composed(simulation, loop, robots_pace, make, wipe), pace, parameters=used
                 )
             ours = not brings_code(scenario)
             return host(simulation, lambda _: Children(world_file, names, robots_pace, ours), pace, parameters=used)

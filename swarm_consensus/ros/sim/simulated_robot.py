@@ -24,7 +24,7 @@ from swarm_consensus.ros.qos import LOCKSTEP, QosProfiles
 from swarm_consensus.ros.robot.robot_node import RobotNode
 from swarm_consensus.ros.robot.robot_parameters import PARAMETERS, Pace
 from swarm_consensus.ros.sim.audience import Audience
-from swarm_consensus.ros.sim.exchange import pack_output, unpack_input
+from swarm_consensus.ros.sim.exchange import LEAVE, pack_output, unpack_input
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
 
 TICK, ANSWER = "tick", "answer"  # topics
@@ -35,13 +35,15 @@ class FromTickTopic:
 
     def __init__(self, node: Node, qualities: QosProfiles, tick: Callable[[TickInput], None]) -> None:
         self.tick = -1  # the last tick delivered
+        self.leaving = False  # whether that tick asks for a shutdown
         self._deliver = tick
         node.create_subscription(UInt8MultiArray, TICK, self._on_tick, qualities.control, raw=True)
 
     def _on_tick(self, data: bytes) -> None:
-        tick_input = unpack_input(frame_from_ros(data))
+        data = frame_from_ros(data)
+        tick_input = unpack_input(data.removeprefix(LEAVE))
         if tick_input is not None and tick_input.tick > self.tick:
-            self.tick = tick_input.tick
+            self.tick, self.leaving = tick_input.tick, data.startswith(LEAVE)
             self._deliver(tick_input)
 
 
@@ -50,21 +52,26 @@ class SimulatedRobot(RobotNode):
 
     def __init__(self, agent: Agent, **node: Any) -> None:
         self._audience = Audience(agent.config.rate)
+        self._simulated, self._told_to_leave = agent, False
         super().__init__(agent, "lockstep", **node)
         self._answer = self.create_publisher(UInt8MultiArray, ANSWER, LOCKSTEP.air)
 
     def _source(self, qualities: QosProfiles) -> FromTickTopic:
-        return FromTickTopic(self, qualities, self._tick)
+        self._from_world = FromTickTopic(self, qualities, self._tick)
+        return self._from_world
 
     def _wants(self, publisher: Any) -> bool:
         return self._audience.of(publisher)
 
     def _tick(self, tick_input: TickInput) -> None:
         self._audience.begin(tick_input.tick)
+        if self._from_world.leaving and not self._told_to_leave:
+            self._told_to_leave = True
+            self._simulated.leave()
         super()._tick(tick_input)
 
     def _send(self, response: TickOutput, tick: int) -> None:
-        self._answer.publish(frame_to_ros(pack_output(tick, response)))
+        self._answer.publish(frame_to_ros(pack_output(tick, response, self._simulated.has_left)))
         super()._send(response, tick)
 
 

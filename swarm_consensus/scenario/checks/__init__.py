@@ -11,6 +11,7 @@ from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
 from swarm_consensus.scenario.checks.base import chain_problems
+from swarm_consensus.scenario.checks.fleet import fleet_problems
 from swarm_consensus.scenario.checks.formations import formation_problems
 from swarm_consensus.scenario.checks.missions import mission_problems, sight_problems
 from swarm_consensus.scenario.checks.references import reference_problems
@@ -34,6 +35,7 @@ _PARTS = (
     limit_problems,
     namesake_problems,
     relation_problems,
+    fleet_problems,
     reference_problems,
     mission_problems,
     formation_problems,

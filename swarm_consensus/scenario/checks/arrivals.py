@@ -106,8 +106,9 @@ def _shape_problems(scenario: Scenario, path: str, slots: Sequence[Point], error
 
 
 def _failed(scenario: Scenario) -> set[str]:
-    """Return the robots that crash and do not restart."""
-    return {fault.robot for fault in scenario.faults if fault.restart_s is None}
+    """Return the robots that stop and do not restart."""
+    retired = {notice.robot for notice in scenario.notices if notice.word == "retire"}
+    return retired | {fault.robot for fault in scenario.faults if fault.restart_s is None}
 
 
 def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:
@@ -120,7 +121,7 @@ def _ends(scenario: Scenario, within: float) -> tuple[list[_End], bool]:
         start, model = start_of(entry), model_of(scenario, entry.vehicle)
         for name in names_of(entry):
             goal = goal_named(scenario.mission, name)
-            if name in failed or (name == base and entry.spawn is None):
+            if name in failed or (name == base and entry.position_m is not None):
                 continue
             if goal is None:
                 complete = False
@@ -134,7 +135,7 @@ def _base_end(scenario: Scenario) -> list[_End]:
     """Return the base's position, if it survives and the file gives one."""
     base, found = scenario.mission.base, []
     for entry in scenario.robots:
-        if entry.name is not None and entry.name == base and base not in _failed(scenario):
+        if entry.position_m is not None and entry.name == base and base not in _failed(scenario):
             start, model = start_of(entry), model_of(scenario, entry.vehicle)
             x, y = shapely.get_coordinates(start)[0].tolist()
             found.append(_End(base, entry.vehicle, model, start, (x, y), model.reach))

@@ -44,6 +44,8 @@ def chain_problems(scenario: Scenario) -> Iterator[str]:
         return
     entry = next(each for each in scenario.robots if base in names_of(each))
     start, kinds, base_error = start_of(entry), models_of(scenario), model_of(scenario, entry.vehicle).reach
+    if start.is_empty:
+        return
     link = max(link_length(scenario, one, other) for one in kinds for other in kinds)
     near = max(NEAR, scenario.expect.arrived_within_m or 0.0) + max(kind.reach for kind in kinds)
     for path, place in _targets(mission):

@@ -16,7 +16,7 @@ from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.partly import sure
-from swarm_consensus.scenario.placement import separation
+from swarm_consensus.scenario.placement import cruise_altitude, separation
 from swarm_consensus.scenario.roster import led_by, names_of, route_named, shapes_of
 
 _TOLERANCE = 1e-9  # m, rounding tolerance
@@ -168,14 +168,9 @@ def _levels(scenario: Scenario, flying: Sequence[Robot], first: Robot | None) ->
     mission = scenario.mission
     if first is not None and model_of(scenario, first.vehicle).dims == 3:
         places = [*route_named(mission, str(mission.leader)), *([] if mission.goal_m is None else [mission.goal_m])]
-        heights = [_start(first), *[place[2] for place in places if len(place) == 3]]
+        heights = [cruise_altitude(scenario, first), *[place[2] for place in places if len(place) == 3]]
         return _Levels(min(heights), max(heights), common=True)
     if first is None and mission.goal_m is not None and len(mission.goal_m) == 3:
         return _Levels(mission.goal_m[2], mission.goal_m[2], common=True)
-    heights = [_start(entry) for entry in flying] or [0.0]
+    heights = [cruise_altitude(scenario, entry) for entry in flying] or [0.0]
     return _Levels(min(heights), max(heights), common=min(heights) == max(heights))
-
-
-def _start(entry: Robot) -> float:
-    """Return a drone's start altitude, m."""
-    return entry.spawn.altitude_m if entry.spawn is not None else [*(entry.position_m or []), 0.0, 0.0, 0.0][2]

@@ -10,6 +10,7 @@ from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import prisms, room
+from swarm_consensus.scenario.roster import is_located
 
 POCKET = 1e-3  # share of a spawn area; a smaller enclosed part is a corner between obstacles, not a room
 
@@ -23,7 +24,9 @@ def free_regions(scenario: Scenario, model: VehicleModel) -> list[shapely.Polygo
 
 
 def start_of(entry: Robot) -> shapely.Geometry:
-    """Return the start point or the start area of an entry."""
+    """Return the start point or the start area of an entry; an empty point if the file gives none."""
+    if not is_located(entry):
+        return shapely.Point()
     return shapely.Polygon(entry.spawn.polygon_m) if entry.spawn else shapely.Point((entry.position_m or [0, 0])[:2])
 
 
@@ -39,6 +42,9 @@ def start_regions(scenario: Scenario) -> list[tuple[bool, list[shapely.Polygon]]
     found = []
     for entry, model in zip(scenario.robots, models, strict=True):
         start = start_of(entry)
+        if start.is_empty:
+            found.append((False, free[model]))
+            continue
         overlapping = [part for part in free[model] if part.intersection(start).area > POCKET * start.area]
         near = [part for part in free[model] if part.distance(start) <= model.reach]
         found.append((len(overlapping) > 1, overlapping or near))

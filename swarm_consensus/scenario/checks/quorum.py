@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+import msgspec
 import numpy as np
 import shapely
 from numpy.typing import NDArray
@@ -16,7 +17,8 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.paths import start_of
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.placement import blocking, distances, place
-from swarm_consensus.scenario.roster import members, names_of, robot_names
+from swarm_consensus.scenario.roster import is_located, members, names_of, robot_names
+from swarm_consensus.scenario.world import stop_of
 
 _Links = NDArray[np.bool_]  # (n, n), which robots receive each other
 _NAMED = 5  # robots that a sentence lists
@@ -34,16 +36,21 @@ class Standstill(NamedTuple):
 
 def standstills(scenario: Scenario) -> Iterator[Standstill]:
     """Yield at most one reason why robots of a valid scenario lack a majority from the start."""
+    anywhere = scenario.control.starts == "anywhere"
+    if anywhere:  # only the founders that are on the site form the first quorum
+        away = {notice.robot for notice in scenario.notices if notice.word == "away"}
+        founders = [entry for entry in scenario.robots if not entry.added and entry.name not in away]
+        scenario = msgspec.structs.replace(scenario, robots=founders, faults=[])
     names = robot_names(scenario)
-    if len(names) == 1:
+    if len(names) <= 1 or not all(map(is_located, scenario.robots)):
         return
     likely = possible = np.ones((len(names), len(names)), dtype=bool)
-    if not scenario.control.redundancy:  # otherwise the start is connected
+    if anywhere or not scenario.control.redundancy:  # otherwise the start is connected
         likely, possible = _in_contact(scenario)
     wider = f"start them closer together or increase radio.range_m, which is {scenario.radio.range_m:g}"
     wider += ", and leave no wall between them" if blocking(scenario) else ""
     if not _majority(likely).any():
-        certain, largest = not _majority(possible).any(), np.bincount(_groups(likely)).max()
+        certain, largest = not (anywhere or _majority(possible).any()), np.bincount(_groups(likely)).max()
         yield Standstill(
             f"robots: {'no robot can ever move' if certain else 'probably no robot can move'}: {_RULE}, and the "
             f"largest group in contact at the start has {largest} of the {len(names)} robots; {wider}",
@@ -52,7 +59,7 @@ def standstills(scenario: Scenario) -> Iterator[Standstill]:
         return
     for cause, repair, kept in _faults(scenario, names):
         possible = possible & kept
-        if not _majority(possible).any():
+        if not anywhere and not _majority(possible).any():
             yield Standstill(f"{cause}, so no robot can ever move: {_RULE}; {repair}", certain=True, injected=True)
             return
     apart = [f"'{name}'" for name, joined in zip(names, _majority(likely), strict=True) if not joined]
@@ -108,7 +115,7 @@ def _faults(scenario: Scenario, names: list[str]) -> Iterator[tuple[str, str, _L
             }
             side = np.array([sides.get(name, -1) for name in names])
             yield f"radio.partitions[{index}] lasts for the whole run", "end it earlier", side[:, None] == side
-    dead = {fault.robot for fault in scenario.faults if fault.crash_s == 0.0 and fault.restart_s is None}
+    dead = {fault.robot for fault in scenario.faults if stop_of(fault) == 0.0 and fault.restart_s is None}
     if dead:
         alive = np.array([name not in dead for name in names])
         yield f"faults switch off {len(dead)} of {len(names)} robots at 0 s", "restart some", alive[:, None] & alive

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import math
 import re
 from collections.abc import Iterator
 
@@ -28,7 +27,6 @@ def relation_problems(scenario: Scenario) -> Iterator[str]:
         _control_problems,
         _radio_problems,
         _partition_problems,
-        _fault_problems,
         _gust_problems,
         _expect_problems,
     ):
@@ -117,24 +115,6 @@ def _partition_problems(scenario: Scenario) -> Iterator[str]:
             yield f"{path}.from_s is {partition.from_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
         if not partition.groups:
             yield f"{path}.groups is empty, must list at least one group of robots to cut off from the others"
-
-
-def _fault_problems(scenario: Scenario) -> Iterator[str]:
-    rate = scenario.control.rate_hz
-    restarts: dict[str, float] = {}  # when each robot restarts after its faults so far
-    for index, fault in sorted(enumerate(scenario.faults), key=lambda pair: pair[1].crash_s):
-        path = f"faults[{index}]"
-        if fault.restart_s is not None and round(fault.restart_s * rate) <= round(fault.crash_s * rate):
-            least = f"a tick, {1.0 / rate:g} s, after crash_s, which is {fault.crash_s:g}"
-            yield f"{path}.restart_s is {fault.restart_s:g}, must be at least {least}"
-        if fault.crash_s >= scenario.duration_s:
-            yield f"{path}.crash_s is {fault.crash_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
-        if fault.crash_s < restarts.get(fault.robot, 0.0):
-            yield (
-                f"{path}.crash_s is {fault.crash_s:g}, but {fault.robot!r} is still down after an earlier crash; "
-                f"give that fault a restart_s of at most {fault.crash_s:g}"
-            )
-        restarts[fault.robot] = math.inf if fault.restart_s is None else fault.restart_s
 
 
 def _gust_problems(scenario: Scenario) -> Iterator[str]:

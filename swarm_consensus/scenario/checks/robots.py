@@ -23,8 +23,8 @@ SPARE = 1.0 - LEASH  # share of the tracking bound that is left for lasting odom
 
 def robot_problems(scenario: Scenario) -> Iterator[str]:
     for index, entry in enumerate(scenario.robots):
-        for find in (_form_problems, _name_problems):
-            yield from sure(find, f"robots[{index}]", entry)
+        yield from sure(_form_problems, scenario, f"robots[{index}]", entry)
+        yield from sure(_name_problems, f"robots[{index}]", entry)
         yield from sure(_vehicle_problems, scenario, f"robots[{index}]", entry)
     if not scenario.robots:
         yield "robots is empty, must list at least one robot"
@@ -33,8 +33,8 @@ def robot_problems(scenario: Scenario) -> Iterator[str]:
         yield f"robots has {count} robots, must have at most {MOST_ROBOTS}"
 
 
-def _form_problems(path: str, entry: Robot) -> Iterator[str]:
-    """A robot has a name and a position; a group has a name, a count and an area."""
+def _form_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
+    """A robot has a name and a position; a group has a name, a count and an area. `anywhere` needs no places."""
     single = {"name": entry.name, "position_m": entry.position_m}
     group = {"group": entry.group, "count": entry.count, "spawn": entry.spawn}
     named = [key for key, value in single.items() if value is not None]
@@ -46,7 +46,8 @@ def _form_problems(path: str, entry: Robot) -> Iterator[str]:
         yield f"{path} has neither name nor group, must be one of the two: {forms}"
     else:
         for key in (single if named else group).keys() - {*named, *grouped}:
-            yield f"{path}.{key} is missing"
+            if key not in ("position_m", "spawn") or scenario.control.starts == "file":
+                yield f"{path}.{key} is missing"
 
 
 def _name_problems(path: str, entry: Robot) -> Iterator[str]:
@@ -92,6 +93,7 @@ def angle_problems(path: str, angle: float) -> Iterator[str]:
 
 def _limit_problems(scenario: Scenario, path: str, entry: Robot) -> Iterator[str]:
     yield from angle_problems(f"{path}.heading_rad", entry.heading_rad)
+    yield from angle_problems(f"{path}.sensors.frame_rotation_rad", entry.sensors.frame_rotation_rad)
     model = model_of(scenario, entry.vehicle)
     if entry.speed_m_s is not None and entry.speed_m_s > model.speed:
         yield f"{path}.speed_m_s is {entry.speed_m_s:g}, must be at most {model.speed:g} for a {entry.vehicle}"

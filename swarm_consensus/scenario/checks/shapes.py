@@ -17,12 +17,14 @@ from swarm_consensus.scenario.world import top_of
 
 
 def shape_problems(scenario: Scenario) -> Iterator[str]:
-    """Report problems of the fence, the obstacles, the spawn areas and the altitude band."""
+    """Report problems of the fence, the obstacles, the spawn and parking areas, and the altitude band."""
     yield from sure(_fence_problems, scenario)
     for index, obstacle in enumerate(sure(lambda: scenario.obstacles)):
         yield from sure(_obstacle_problems, f"obstacles[{index}]", obstacle)
     for index, robot in enumerate(sure(lambda: scenario.robots)):
         yield from sure(_spawn_problems, f"robots[{index}]", robot)
+    for index, corners in enumerate(sure(lambda: scenario.parking_m)):
+        yield from _polygon_problems(f"parking_m[{index}]", corners)
     yield from sure(_altitude_problems, scenario)
 
 

@@ -20,6 +20,7 @@ from swarm_consensus.scenario.placement import (
     PlacedRobot,
     crowding_problems,
     distances,
+    is_at_start,
     link_lengths,
     place,
     room,
@@ -57,13 +58,14 @@ def start_problems(scenario: Scenario) -> Iterator[str]:
             for number, obstacle in obstacles.near(x, y, room(robot.model) + robot.model.lookahead):
                 misplaced += sure(_obstacle_problems, path, robot, number, obstacle)
     yield from misplaced
-    yield from _overlap_problems(singles)
+    yield from _overlap_problems([robot for robot in singles if is_at_start(robot)])
     crowded = [each for entry in scenario.robots for each in sure(_crowding_problems, scenario, entry, singles)]
     yield from crowded
     if crowded or not whole:
         return
     if len(singles) == len(scenario.robots):
-        yield from _split_problems(scenario, singles)
+        if scenario.control.starts == "file":  # otherwise links form as the robots meet
+            yield from _split_problems(scenario, singles)
         return
     try:
         place(scenario, np.random.default_rng(0))

@@ -11,7 +11,7 @@ from swarm_consensus.scenario import Mission, Point, Robot, Scenario
 from swarm_consensus.scenario.checks.paths import free_regions, is_reachable, start_regions
 from swarm_consensus.scenario.models import model_of
 from swarm_consensus.scenario.obstacle_index import ObstacleIndex
-from swarm_consensus.scenario.placement import room
+from swarm_consensus.scenario.placement import cruise_altitude, room
 from swarm_consensus.scenario.roster import group_of, names_of
 from swarm_consensus.scenario.world import top_of
 
@@ -68,8 +68,7 @@ def _walls(
     """Yield the distance, m, and the path of each obstacle near a target that reaches up to the robot there."""
     altitude = 0.0
     if model_of(scenario, entry.vehicle).dims == 3:
-        own = entry.spawn.altitude_m if entry.spawn else (entry.position_m or [0.0])[-1]
-        altitude = target[2] if len(target) == 3 else own
+        altitude = target[2] if len(target) == 3 else cruise_altitude(scenario, entry)
     for index, obstacle in obstacles.near(target[0], target[1], needed):
         if top_of(obstacle) + needed > altitude and obstacle.until_s is None:
             yield shapely.Polygon(obstacle.polygon_m).distance(shapely.Point(target[:2])), f"obstacles[{index}]"

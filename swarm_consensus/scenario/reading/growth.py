@@ -39,10 +39,13 @@ TIMES = {
     "lease_s",
     "patrol_within_s",
     "permit_back_s",
+    "shutdown_s",
     "spread_s",
     "stay_s",
 }
-ENDS = {"restart_s": "crash_s", "until_s": ""}  # end times with their start times; that of until_s is from_s or at_s
+# end times, each with the keys that may hold its start time
+ENDS = dict.fromkeys(("restart_s", "removed_s", "placed_s"), ("crash_s", "shutdown_s"))
+ENDS["until_s"] = ("from_s", "at_s")
 _DIGITS = 9  # decimals kept, to remove floating-point noise
 
 
@@ -88,7 +91,7 @@ class _Growth:
         if name in TIMES:
             return math.ceil(value * self._pace) if isinstance(value, int) else _rounded(value * self._pace)
         if name in ENDS:
-            begun = getattr(part, ENDS[name] or ("from_s" if hasattr(part, "from_s") else "at_s"))
+            begun = next(time for key in ENDS[name] if (time := getattr(part, key, None)) is not None)
             lasts = value - begun
             return _rounded(begun * self._pace + (lasts if lasts <= self._brief else lasts * self._pace))
         return self._inner(value)

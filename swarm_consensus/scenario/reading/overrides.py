@@ -9,6 +9,7 @@ import msgspec
 from swarm_consensus.errors import InputError
 from swarm_consensus.scenario import LARGEST, Robot, Scenario
 from swarm_consensus.scenario.checks import check
+from swarm_consensus.scenario.world import stop_of
 
 
 def with_robots(scenario: Scenario, count: int) -> Scenario:
@@ -35,7 +36,7 @@ def with_robots(scenario: Scenario, count: int) -> Scenario:
 def with_duration(scenario: Scenario, duration: float) -> Scenario:
     """Return the scenario with another duration, or raise `InputError` if that is shorter than a tick or too long.
 
-    Later deadlines move to the end. Later faults, partitions, orders and formation shapes are dropped.
+    Later deadlines move to the end. Later faults, partitions, orders, notices and formation shapes are dropped.
     """
     least = 1.0 / scenario.control.rate_hz
     if not least <= duration <= LARGEST:
@@ -53,7 +54,8 @@ def with_duration(scenario: Scenario, duration: float) -> Scenario:
         mission=msgspec.structs.replace(mission, shapes=shapes),
         expect=expect,
         radio=msgspec.structs.replace(radio, partitions=partitions),
-        faults=[fault for fault in scenario.faults if fault.crash_s < duration],
+        faults=[fault for fault in scenario.faults if stop_of(fault) < duration],
+        notices=[notice for notice in scenario.notices if notice.at_s < duration],
         commands=[command for command in scenario.commands if command.at_s < duration],
     )
 

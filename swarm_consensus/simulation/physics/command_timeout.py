@@ -35,6 +35,10 @@ class Silence:
             self._left[robot] = self._silence[robot]
         return True
 
+    def forget(self, robot: int) -> None:
+        """Drop the last command of a vehicle that was switched off."""
+        self._last[robot] = 0.0
+
     def run_dry(self, robot: int) -> None:
         """Record that a robot's battery is empty, which stops its autopilot too."""
         self._outlives[robot] = False

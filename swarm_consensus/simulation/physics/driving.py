@@ -34,9 +34,14 @@ class TrailingRovers:
         self.rows = rows
         self.torques: list[float] = [build.torque for build in builds]  # N m, maximum per motor
         self._step = step
+        self._robots = robots
         self._responses = [RoverResponse(robots[row].model, step) for row in rows]
         self._wheels: list[float] = [build.wheel_radius for build in builds]
         self._halves: list[float] = [0.5 * build.track for build in builds]
+
+    def renew(self, robot: int) -> None:
+        """Replace a robot's controller with one that is at rest."""
+        self._responses[self.rows.index(robot)] = RoverResponse(self._robots[robot].model, self._step)
 
     def wheels(self, commands: list[list[float]]) -> list[tuple[float, float]]:
         """Advance one physics step, and return each rover's left and right wheel speed, rad/s.

@@ -69,7 +69,7 @@ class KinematicWorld:
 
     def set_power(self, robot: int, on: bool) -> None:
         """Switch a robot off or on again; see `World.set_power`."""
-        if self._silence.switch(robot, on):
+        if self._silence.switch(robot, on) and self._power[robot]:
             return
         if on and not self._power[robot]:
             self._take_off.begin(robot)
@@ -86,6 +86,13 @@ class KinematicWorld:
         self._renew(robot, (east, north, self._robots[robot].model.height))
         self._position = np.array([body.place for body in self._bodies])
         self._clearance.apart = self._clearance.from_walls = 0.0
+
+    def carry(self, robot: int, east: float, north: float, heading: float) -> None:
+        """Put a robot down somewhere else; see `World.carry`."""
+        self._bodies[robot].heading = heading
+        self.park(robot, east, north)
+        self._silence.forget(robot)
+        self._power[robot] = self._bodies[robot].power = False
 
     def set_motors(self, robot: int, on: bool) -> None:
         """Start or stop the motors of a multirotor; see `Airfield.set_motors`."""

@@ -148,7 +148,7 @@ class RigidWorld:
 
     def set_power(self, robot: int, on: bool) -> None:
         """Switch a robot off or on again; see `World.set_power`. Only gear friction brakes unpowered wheels."""
-        if self._silence.switch(robot, on):
+        if self._silence.switch(robot, on) and self._power[robot]:
             return
         returns = on and not self._power[robot]
         if returns and robot in self._autopilots.rows:
@@ -169,6 +169,20 @@ class RigidWorld:
         """Put a multirotor on the ground; see `Airfield.park`."""
         place = (east, north, resting_height(self._robots[robot].model))
         self._engine.put(robot, place, upright(self._heading(robot)))
+        self._clearance.apart = self._clearance.from_walls = 0.0
+
+    def carry(self, robot: int, east: float, north: float, heading: float) -> None:
+        """Put a robot down somewhere else; see `World.carry`."""
+        model = self._robots[robot].model
+        self._engine.put(
+            robot, (east, north, resting_height(model) if model.dims == 3 else model.height), upright(heading)
+        )
+        if model.dims == 3:
+            self._autopilots.renew(robot, heading)
+        elif model.trails:
+            self._trailing.renew(robot)
+        self._silence.forget(robot)
+        self._power[robot] = False
         self._clearance.apart = self._clearance.from_walls = 0.0
 
     def set_motors(self, robot: int, on: bool) -> None:

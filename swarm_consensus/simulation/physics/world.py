@@ -84,6 +84,10 @@ class World(Protocol):
         """
         ...
 
+    def carry(self, robot: int, east: float, north: float, heading: float) -> None:
+        """Put a robot on the ground, m and rad. Its vehicle is at rest and has no power until `set_power`."""
+        ...
+
     def close(self) -> None:
         """Release the physics engine."""
         ...

@@ -1,0 +1,158 @@
+"""Evaluates a fleet whose robots start anywhere, leave, are carried and return."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from swarm_consensus.arrays import Array, length
+from swarm_consensus.evaluation.extremes import Extreme
+from swarm_consensus.evaluation.judge import Expectation, Judge, Tell
+from swarm_consensus.evaluation.stretch import Ends
+from swarm_consensus.graph import components
+from swarm_consensus.network.walls import cut_by_walls
+from swarm_consensus.robot.notices import NoticeOutcome
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.placement import PlacedRobot, blocking, distances
+from swarm_consensus.simulation.notices import SentNotice
+from swarm_consensus.simulation.record import TickRecord
+
+_NEVER = -(2**40)  # tick
+
+
+class HandlingJudge(Judge):
+    """Records what people do to the robots: shutting down, carrying, and notices."""
+
+    def __init__(self, robots: Sequence[PlacedRobot], tell: Tell) -> None:
+        self._names, self._tell = [robot.name for robot in robots], tell
+        self._carried: list[tuple[int, int, bool]] = []
+        self._refused: list[str] = []
+        self._leaving: frozenset[int] = frozenset()
+
+    def look(self, record: TickRecord) -> None:
+        if record.leaving is not self._leaving:
+            for robot in sorted(record.leaving - self._leaving):
+                if record.alive[robot]:
+                    self._tell(record.time, f"{self._names[robot]} shuts down")
+            self._leaving = record.leaving
+        for robot in sorted(record.carried):
+            self._carried.append((record.tick, robot, robot in record.off_site))
+            x, y, _ = record.truth.position[robot].tolist()
+            where = "is off the site" if robot in record.off_site else f"is put down at [{x:.1f}, {y:.1f}]"
+            self._tell(record.time, f"{self._names[robot]} {where}")
+        for sent in record.observed(SentNotice):
+            what = f"the notice '{sent.notice.word}' about {sent.notice.robot}"
+            if sent.outcome is NoticeOutcome.DONE or sent.outcome is None:
+                self._tell(record.time, f"{what} is accepted")
+            else:
+                self._refused.append(f"{what} was refused at {record.time:.2f} s: {sent.outcome.name}")
+                self._tell(record.time, f"{what} is refused: {sent.outcome.name}")
+
+    def series(self) -> Mapping[str, NDArray[Any]]:
+        """Return ``carried``: the tick, the robot, and 1 if it is off the site from then on."""
+        return {"carried": np.array(self._carried, dtype=np.int64)} if self._carried else {}
+
+    def notes(self) -> list[str]:
+        return self._refused
+
+
+def site_paths(series: Mapping[str, Any]) -> Array:
+    """Return a run's paths, (t, n, 3) m, with NaN while a robot is off the site and at each tick it is put down."""
+    path: Array = series["path"]
+    if "carried" not in series:
+        return path
+    shown = path.copy()
+    for tick, robot, off_site in series["carried"].tolist():
+        shown[tick:, robot] = np.nan if off_site else path[tick:, robot]
+        if 0 < tick < len(path) - 1:
+            shown[tick, robot] = np.nan
+    return shown
+
+
+class LinkedGroups:
+    """Connectivity where links form after the start: robots that were linked must stay in one radio network.
+
+    Two robots are in one group once maintained links have joined them, until one of the two loses power. So a departure
+    that cuts the network counts as a split, as a failure does, and a robot that starts out of range does not.
+    """
+
+    def __init__(self, scenario: Scenario, names: Sequence[str]) -> None:
+        self._names, self._range = names, scenario.radio.range_m
+        self._walls = [(wall.polygon, wall.height) for wall in blocking(scenario)]
+        self._group = np.arange(len(names))
+        self._seen: tuple[object, object] = (None, None)  # the links and the power at the last update
+
+    def split(self, record: TickRecord, links: Ends, parts: int) -> Extreme | None:
+        """Take a tick's maintained links and the radio graph's number of components; return the split, if any."""
+        alive = record.alive
+        if links is not self._seen[0] or alive is not self._seen[1]:
+            self._seen = links, alive
+            joined = (self._group[:, None] == self._group) & alive & alive[:, None]
+            joined[links[0], links[1]] = joined[links[1], links[0]] = True
+            self._group = _components(joined)
+        if parts <= 1:
+            return None
+        position = record.truth.position
+        linked = (distances(position) <= self._range) & alive & alive[:, None]
+        first, second = np.nonzero(linked)
+        linked[first, second] = ~cut_by_walls(position[first], position[second], self._walls)
+        part = _components(linked)
+        eldest = np.unique(self._group, return_index=True)[1]
+        cut_off = np.flatnonzero(part != part[eldest[self._group]])
+        return Extreme(float(parts), record.time, tuple(self._names[i] for i in cut_off)) if len(cut_off) else None
+
+
+class SidesJudge(Judge):
+    """Checks that at most one side of a partition moves.
+
+    A side is a set of running robots that delivered packets have joined, in either direction, within ``lost_after_s``
+    plus ``max_age_s``. It moves if one of its robots travels farther, since the sides last changed, than stopping,
+    tracking error and localisation error explain.
+
+    Attributes
+    ----------
+    first : str
+        The time and the robots of the first violation; '' if there is none.
+    """
+
+    def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
+        control, count = scenario.control, len(robots)
+        self.first = ""
+        self._wanted, self._names = scenario.expect.one_side_moves, [robot.name for robot in robots]
+        self._window = round((control.lost_after_s + control.max_age_s) * control.rate_hz)
+        self._slack = np.array(
+            [2.0 * (each.model.reach + each.model.uncertainty) + each.model.stopping(each.speed) for each in robots]
+        )
+        self._heard = np.full((count + 1, count + 1), _NEVER)  # tick of the last packet; the last index: devices
+        self._links = np.zeros((0, 0), dtype=bool)
+        self._side = np.zeros(count, dtype=np.intp)  # -1 without power
+        self._anchor: Array | None = None  # (n, 2) m, positions when the sides last changed; None with one side
+
+    def look(self, record: TickRecord) -> None:
+        alive, position = record.alive, record.truth.position[:, :2]
+        if record.passed is not None:
+            sender, receiver = np.minimum(record.passed, len(alive))
+            self._heard[sender, receiver] = self._heard[receiver, sender] = record.tick
+        links = (self._heard[:-1, :-1] >= record.tick - self._window) & alive & alive[:, None]
+        np.fill_diagonal(links, alive)
+        if not np.array_equal(links, self._links):
+            self._links, side = links, np.where(alive, _components(links), -1)
+            if not np.array_equal(side, self._side):
+                self._side, self._anchor = side, position if len(set(side[alive].tolist())) > 1 else None
+        if self._anchor is not None and not self.first:
+            moved = np.flatnonzero(alive & (length(position - self._anchor) > self._slack)).tolist()
+            movers = {int(self._side[robot]): self._names[robot] for robot in moved}
+            if len(movers) > 1:
+                self.first = f"first at {record.time:.2f} s, {' and '.join(movers.values())}"
+
+    def findings(self) -> Iterator[Expectation]:
+        if self._wanted is not None:
+            bound, value = "yes" if self._wanted else "no", "no" if self.first else "yes"
+            yield Expectation("one_side_moves", bound, value, bound == value, self.first)
+
+
+def _components(links: NDArray[np.bool_]) -> NDArray[np.intp]:
+    return components(links & ~np.eye(len(links), dtype=bool))

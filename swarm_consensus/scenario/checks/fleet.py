@@ -1,0 +1,129 @@
+"""Checks of a fleet that changes: faults, added robots, parking areas and operators' notices."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+import shapely
+
+from swarm_consensus.errors import nearest
+from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.robot.membership import LEAVE_S
+from swarm_consensus.scenario import Fault, Scenario
+from swarm_consensus.scenario.checks.references import label_problems
+from swarm_consensus.scenario.checks.robots import angle_problems
+from swarm_consensus.scenario.partly import sure
+from swarm_consensus.scenario.roster import names_of, robot_names
+from swarm_consensus.scenario.world import stop_of
+
+_ANYWHERE = "control.starts is 'file'; set it to 'anywhere'"
+
+
+def fleet_problems(scenario: Scenario) -> Iterator[str]:
+    for find in (_fault_problems, _added_problems, _parking_problems, _notice_problems):
+        yield from sure(find, scenario)
+
+
+def _fault_problems(scenario: Scenario) -> Iterator[str]:
+    unclear = False
+    for index, fault in enumerate(scenario.faults):
+        if (fault.crash_s is None) == (fault.shutdown_s is None):
+            unclear, has = True, "neither crash_s nor" if fault.crash_s is None else "both crash_s and"
+            yield f"faults[{index}] has {has} shutdown_s, must have one: a loss of power, or a clean shutdown"
+    if unclear:
+        return
+    restarts: dict[str, float] = {}  # when each robot restarts after its faults so far
+    joins = {name: entry.joins_s for entry in scenario.robots if entry.added for name in names_of(entry)}
+    for index, fault in sorted(enumerate(scenario.faults), key=lambda pair: stop_of(pair[1])):
+        path, stop = f"faults[{index}]", stop_of(fault)
+        begins = f"{path}.{'crash_s' if fault.shutdown_s is None else 'shutdown_s'} is {stop:g}"
+        yield from _order_problems(scenario, path, fault)
+        if stop >= scenario.duration_s:
+            yield f"{begins}, must be before duration_s, which is {scenario.duration_s:g}"
+        if stop < restarts.get(fault.robot, 0.0):
+            yield (
+                f"{begins}, but {fault.robot!r} is still down after an earlier crash; "
+                f"give that fault a restart_s of at most {stop:g}"
+            )
+        if stop < joins.get(fault.robot, 0.0):
+            yield f"{begins}, must be at least {joins[fault.robot]:g}, the joins_s at which {fault.robot!r} is added"
+        restarts[fault.robot] = math.inf if fault.restart_s is None else fault.restart_s
+        yield from _carrying_problems(scenario, path, fault)
+
+
+def _order_problems(scenario: Scenario, path: str, fault: Fault) -> Iterator[str]:
+    """A robot is off before it is removed, put down and restarted, in this order."""
+    rate, stop = scenario.control.rate_hz, stop_of(fault)
+    if fault.shutdown_s is None:
+        if fault.restart_s is not None and round(fault.restart_s * rate) <= round(stop * rate):
+            least = f"a tick, {1.0 / rate:g} s, after crash_s, which is {stop:g}"
+            yield f"{path}.restart_s is {fault.restart_s:g}, must be at least {least}"
+            return
+        earliest, why = stop, "crash_s"
+    else:
+        earliest, why = stop + LEAVE_S, f"shutdown_s plus the {LEAVE_S:g} s that a shutdown may take"
+    for key, time in (("removed_s", fault.removed_s), ("placed_s", fault.placed_s), ("restart_s", fault.restart_s)):
+        if time is None:
+            continue
+        if round(time * rate) < round(earliest * rate):
+            yield f"{path}.{key} is {time:g}, must be at least {earliest:g} ({why})"
+        else:
+            earliest, why = time, key
+
+
+def _carrying_problems(scenario: Scenario, path: str, fault: Fault) -> Iterator[str]:
+    if fault.new_computer and fault.restart_s is None:
+        yield f"{path}.new_computer is true, but the robot never restarts; add restart_s"
+    if fault.position_m is None:
+        for key, value in (("placed_s", fault.placed_s), ("heading_rad", fault.heading_rad)):
+            if value is not None and fault.removed_s is None:
+                yield f"{path}.{key} is given, but the robot is not carried; add position_m or removed_s"
+    elif fault.placed_s is None and fault.restart_s is None:
+        yield f"{path}.position_m is given, but not when the robot is put there; add placed_s or restart_s"
+    elif len(fault.position_m) != 2:
+        yield f"{path}.position_m has {len(fault.position_m)} numbers, must be [x, y]: robots are put on the ground"
+    yield from angle_problems(f"{path}.heading_rad", fault.heading_rad or 0.0)
+
+
+def _added_problems(scenario: Scenario) -> Iterator[str]:
+    added = [entry.added for entry in scenario.robots]
+    if not any(added):
+        return
+    first = added.index(True)
+    if scenario.control.starts != "anywhere":
+        yield f"robots[{first}].added is true, but {_ANYWHERE}, or remove the key"
+    elif all(added):
+        yield "robots[0].added is true, but the fleet needs a founder; remove the key from the first robots"
+    elif not all(added[first:]):
+        later = added.index(False, first)
+        yield f"robots[{first}].added is true, but robots[{later}] is a founder; list added robots last"
+
+
+def _parking_problems(scenario: Scenario) -> Iterator[str]:
+    if not scenario.parking_m:
+        return
+    if scenario.control.starts != "anywhere":
+        yield f"parking_m is given, but {_ANYWHERE}, or remove the key"
+    fence = shapely.Polygon(fence_corners(scenario.bounds_m))
+    for index, corners in enumerate(scenario.parking_m):
+        if not fence.intersection(shapely.Polygon(corners)).area:
+            yield f"parking_m[{index}] is outside the geofence, where no robot can start; move it inside bounds_m"
+
+
+def _notice_problems(scenario: Scenario) -> Iterator[str]:
+    if scenario.notices and scenario.control.starts != "anywhere":
+        yield f"notices is given, but {_ANYWHERE}, or remove the key"
+    names = robot_names(scenario)
+    for index, notice in enumerate(scenario.notices):
+        path = f"notices[{index}]"
+        if notice.robot not in names:
+            yield f"{path}.robot is {notice.robot!r}, there is no such robot{nearest(notice.robot, names)}"
+        for label in notice.heard_by:
+            yield from label_problems(f"{path}.heard_by", label, names)
+        if notice.at_s >= scenario.duration_s:
+            yield f"{path}.at_s is {notice.at_s:g}, must be before duration_s, which is {scenario.duration_s:g}"
+        if notice.until_s is not None and notice.until_s <= notice.at_s:
+            yield f"{path}.until_s is {notice.until_s:g}, must be after at_s, which is {notice.at_s:g}"
+        if notice.word == "parked" and not scenario.parking_m:
+            yield f"{path}.word is 'parked', but the world has no parking area; add parking_m"
