@@ -27,6 +27,7 @@ from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.motion.safety.obstacles import blocking_walls
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
+from swarm_consensus.robot.ledger import Ledger, Stage
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.safety import Closed
 from swarm_consensus.robot.vehicle import pace
@@ -84,6 +85,8 @@ class ChargingPlanner:
         Must include a battery and docks.
     rights
         Source of permits: the log or the docks.
+    fleet
+        Which robots are running, switched off or away.
     way
         Returns the next waypoint towards a goal.
     cut_off
@@ -98,6 +101,7 @@ class ChargingPlanner:
         self,
         config: AgentConfig,
         rights: Rights,
+        fleet: Ledger,
         way: Way,
         cut_off: Callable[[Array, Array], bool] = _open,
         clearance: float = 0.0,
@@ -113,7 +117,7 @@ class ChargingPlanner:
             Closed(Limit("dock", name=f"dock {dock.name}"), dock.position, keep)
             for dock, keep in zip(self.docks, self.keep.tolist(), strict=True)
         ]
-        self._config = config
+        self._config, self._fleet = config, fleet
         self._battery = config.battery
         self._way, self._cut_off, self._near = way, cut_off, near
         ceiling = config.altitude[1] - config.vehicle.reach if config.vehicle.dims == 3 else 0.0
@@ -121,7 +125,6 @@ class ChargingPlanner:
         self._clearance = clearance
         self._speed = me.speed
         self._pace = pace(config.vehicle, me.speed, config.rate)
-        self._reach = np.array([peer.reach for peer in config.roster])
         self.keep_to(config.fence)
         self._leave = ceil(leave_s(max(dock.reach for dock in self.docks), me.reach, self._pace) * config.rate)
         frozen = (config.lost_after + config.max_age + rights.orders.lease.lease_ticks) * config.period
@@ -132,7 +135,8 @@ class ChargingPlanner:
         self._leaving = False
         self._started = False
         self._since: int | None = None  # first tick
-        self.occupancy = Occupancy(config.index, rights, self._reach)
+        self.occupancy = Occupancy(config, rights, fleet)
+        self._entered: int | None = None  # the dock that the robot last found room on
         self._blocked = [0] * len(self.docks)  # per dock: slots known to be blocked by lost robots
 
     def keep_to(self, fence: Array) -> None:
@@ -154,20 +158,28 @@ class ChargingPlanner:
             self._blocked = [self._lost_places(dock, place, neighbours, view) for dock in range(len(self.docks))]
         self.rights.elsewhere = False
         self._since = tick if self._since is None else self._since
+        if self._fleet.is_gone(self._config.index) or self._fleet.is_retired(self._config.index):
+            self._plan, self.rights.wanted = [], frozenset()  # it will not move again, so others get its turn
+            return ChargingTask(closed=tuple(range(len(self.docks))))
         if on and self._may_have_had(tick):
             return self._stay(on[0])
         self._make_plan(apart, place)
         if self._plan and not (on or self._leaving):
             if not self.rights.keeps_turn:
                 self._reconsider(apart, neighbours)
-            elif 2 * len(neighbours.lost) < len(self._config.roster):  # a minority partition keeps its place
+            elif self._hears_most(neighbours):  # a minority partition keeps its place
                 self._avoid_blocked_queue(apart)
                 self.rights.elsewhere = self._shut_out(self._plan[0], neighbours, view)
         self._advance_plan(on)
         self.rights.wanted, self.rights.charge = frozenset(self._wanted(place)), self._charge
-        opened = self._opened(tick, on, neighbours, view)
+        opened = self._opened(apart, on, neighbours, view)
         closed = tuple(dock for dock in range(len(self.docks)) if dock != opened)
         return self._task(place, apart, on, opened, closed, neighbours)
+
+    def _hears_most(self, neighbours: Neighbours) -> bool:
+        """Return whether fewer than half of the robots that should be running are lost."""
+        running = self._fleet.members | self._fleet.joiners
+        return 2 * sum(running >> robot & 1 for robot in neighbours.lost) < running.bit_count()
 
     def _lost_places(self, dock: int, place: Array, neighbours: Neighbours, view: View) -> int:
         """Return how many slots of a dock lost robots block; all of them if they block every path to it."""
@@ -183,7 +195,7 @@ class ChargingPlanner:
         return max([float(apart.max()), *filter(isfinite, lengths)])
 
     def _may_have_had(self, tick: int) -> bool:
-        """Return whether the robot may hold a permit from before a restart that its log does not show yet."""
+        """Return whether the robot may hold a permit from before this start that its log does not show yet."""
         again = self._config.start is None and not (self._started or self._plan)
         held = any(self.rights.grant(queue) for queue, _ in self.rights.orders.queues)
         return again and not held and tick - (self._since or 0) < self.rights.orders.lease.lease_ticks
@@ -211,10 +223,8 @@ class ChargingPlanner:
 
         A slot that a robot occupies without a claim, possibly a failed robot, counts as taken.
         """
-        places = view_places(neighbours, len(self._config.roster))[:, None, :2]
-        there = np.sqrt(((places - self.middle) ** 2).sum(axis=2)) <= self._reach[:, None] + [
-            dock.reach for dock in self.docks
-        ]
+        away = np.sqrt(((self.occupancy.places(neighbours)[:, None] - self.middle) ** 2).sum(axis=2))
+        there = away <= np.add.outer([peer.reach for peer in self._config.roster], [dock.reach for dock in self.docks])
         there[self._config.index] = False
 
         def taken(queue: str, berths: tuple[tuple[int, int], ...]) -> float:
@@ -229,7 +239,7 @@ class ChargingPlanner:
 
     def reserve(self, way: float) -> float:
         """Return the charge, J, at which to request a permit when the farthest dock is `way` metres away."""
-        robots = len(self._config.roster)
+        robots = sum(seat.stage is not Stage.AWAY for seat in self._fleet.seats)
         permits = sum(self.rights.orders.counts.values())
         return reserve(self._battery, self.docks, robots, self._pace, way, self._frozen, sum(self._blocked), permits)
 
@@ -290,7 +300,7 @@ class ChargingPlanner:
 
     # access to docks
 
-    def _opened(self, tick: int, on: list[int], neighbours: Neighbours, view: View) -> int | None:
+    def _opened(self, apart: Array, on: list[int], neighbours: Neighbours, view: View) -> int | None:
         """Return the dock that the robot may enter, if any."""
         if not self._plan or self._leaving:
             return None
@@ -299,7 +309,10 @@ class ChargingPlanner:
         if grant is None or left <= self._leave:
             return None
         dock, _ = self.rights.berth(queue, grant)
-        return dock if dock in on or self.occupancy.has_room(dock, grant.token, neighbours, view) else None
+        # a robot that starts at the edge of a dock has no claim to a slot
+        is_in = dock in on and (dock == self._entered or apart[dock] <= self.docks[dock].reach)
+        self._entered = dock if is_in or self.occupancy.has_room(dock, grant.token, neighbours, view) else None
+        return self._entered
 
     # motion
 
@@ -324,7 +337,9 @@ class ChargingPlanner:
         dock, number = self.rights.berth(queue, grant)
         name, spot = self.docks[dock].name, self._spot(dock, number, neighbours)
         if opened is None and apart[dock] < self.keep[dock] + EDGE:
-            return ChargingTask(f"waits at {name}", None, closed)
+            unplaced = [self._config.roster[robot].name for robot in self.occupancy.unplaced(dock, neighbours)]
+            why = f": {', '.join(unplaced[:3])} may be on it" if unplaced else ""
+            return ChargingTask(f"waits at {name}{why}", None, closed)
         # not at the edge, where link constraints may hold the robot outside the charging radius
         there = apart[dock] < 2.0 * self.docks[dock].reach - self.keep[dock] + NEAR
         token = Token(dock, number, grant.token) if opened is not None and there else None
@@ -334,7 +349,7 @@ class ChargingPlanner:
     def _spot(self, dock: int, number: int, neighbours: Neighbours) -> Array:
         """Return the position to take on a dock, (2,) m: the assigned slot, unless another robot occupies it."""
         spots = self.docks[dock].spots
-        others = np.delete(view_places(neighbours, len(self._config.roster)), self._config.index, axis=0)[:, :2]
+        others = np.delete(self.occupancy.places(neighbours), self._config.index, axis=0)
         if not len(others):
             return np.asarray(spots[number])
         gap = np.sqrt(((spots[:, None] - others[None]) ** 2).sum(axis=2)).min(axis=1)
@@ -385,11 +400,6 @@ class ChargingPlanner:
         for prism in config.obstacles:
             free &= ~shapely.contains_xy(shapely.Polygon(prism.polygon).buffer(margin), *found.T)
         return found[free] if free.any() else found
-
-
-def view_places(neighbours: Neighbours, count: int) -> Array:
-    """Return each robot's last known setpoint, (n, 3) m."""
-    return neighbours.positions(range(count))
 
 
 def packed_token(token: Token) -> bytes:

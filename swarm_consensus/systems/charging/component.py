@@ -54,7 +54,7 @@ class ChargingComponent(SystemComponent):
         rights: Rights = self._permits() if self.claims is None else self.claims
         planner = robot.planner
         self.charging = ChargingPlanner(
-            robot.config, rights, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
+            robot.config, rights, robot.fleet, planner.ahead, planner.cut_off, robot.clearance, planner.past_walls
         )
         self._fence = robot.geofence.corners
 

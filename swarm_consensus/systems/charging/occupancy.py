@@ -2,7 +2,8 @@
 
 A permit holder enters and leaves by its own clock. A robot whose permit has ended may still be on the dock, because it
 has failed or has stopped for lack of messages. It counts as present unless its last known position, plus the distance
-it may have moved since, rules that out.
+it may have moved since, rules that out. A robot without a known state counts where it shut down, in the parking areas,
+or else on every dock, until it is heard or declared away.
 """
 
 from __future__ import annotations
@@ -10,23 +11,27 @@ from __future__ import annotations
 from collections.abc import Collection
 
 import numpy as np
+import shapely
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
+from swarm_consensus.robot.ledger import Ledger, Stage
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.systems.charging.docks import DockModel, Rights
 
 
 class Occupancy:
-    """Dock occupancy as robot `own` knows it. Call `remember` first in each tick.
+    """Dock occupancy as one robot knows it. Call `remember` first in each tick."""
 
-    `reach` is each robot's tracking error bound, (n,) m.
-    """
-
-    def __init__(self, own: int, rights: Rights, reach: Array) -> None:
-        self._own = own
-        self._rights = rights
-        self._reach = reach
+    def __init__(self, config: AgentConfig, rights: Rights, fleet: Ledger) -> None:
+        self._own, self._config = config.index, config  # its roster may grow
+        self._rights, self._fleet = rights, fleet
+        areas = [shapely.Polygon(area.polygon) for area in config.parking]
+        self._to_parking = [  # m, from each dock's centre
+            min([area.distance(shapely.Point(dock.position)) for area in areas], default=0.0)
+            for dock in rights.orders.docks
+        ]
         self._docks: tuple[DockModel, ...] = rights.orders.docks
         self._past: dict[tuple[int, int], int] = {}  # by dock and robot: tick since which it has had no permit
         self._out: dict[int, frozenset[int]] = {}  # by dock: permit holders in the previous tick
@@ -40,10 +45,10 @@ class Occupancy:
         for dock in range(len(self._docks)):
             holders = {grant.robot: grant.token for grant in self._rights.holders(dock)}
             own = holders.get(self._own, 0)
-            anew = own > self._tokens.get(dock, 0)
-            self._tokens[dock] = max(own, self._tokens.get(dock, 0))
+            anew = own not in (0, self._tokens.get(dock))
+            self._tokens[dock] = own or self._tokens.get(dock, 0)
             had = None if anew else self._out.get(dock)
-            for robot in range(len(self._reach)) if had is None else had:
+            for robot in range(len(self._config.roster)) if had is None else had:
                 if robot not in holders:
                     self._past[dock, robot] = tick
             if had is None or had != holders.keys():
@@ -52,7 +57,7 @@ class Occupancy:
     def has_room(self, dock: int, token: int, neighbours: Neighbours, view: View) -> bool:
         """Return whether a holder may enter a dock, counting older permits and all others that may be on it."""
         older = {grant.robot for grant in self._rights.holders(dock) if grant.token < token}
-        others = [robot for robot in range(len(self._reach)) if robot != self._own and robot not in older]
+        others = [robot for robot in range(len(self._config.roster)) if robot != self._own and robot not in older]
         return len(older) + len(self._there(dock, others, neighbours, view)) < len(self._docks[dock].spots)
 
     def blocked(self, dock: int, neighbours: Neighbours, view: View) -> int:
@@ -60,15 +65,33 @@ class Occupancy:
         bodies = self._there(dock, neighbours.lost, neighbours, view)
         return min(len(bodies), len(self._docks[dock].spots))
 
+    def places(self, neighbours: Neighbours) -> Array:
+        """Return each robot's last known setpoint, or where it shut down; far away if neither is known, (n, 2) m."""
+        places = neighbours.positions(range(len(self._config.roster)))[:, :2]
+        for robot, seat in enumerate(self._fleet.seats):
+            if seat.place is not None and neighbours.newest(robot) < 0:
+                places[robot] = seat.place[0] / 100, seat.place[1] / 100
+        return places
+
+    def unplaced(self, dock: int, neighbours: Neighbours) -> list[int]:
+        """Return the robots whose position is unknown and that may be on a dock."""
+        found = []
+        for robot, seat in enumerate(self._fleet.seats):
+            if neighbours.newest(robot) >= 0 or seat.place or seat.stage is Stage.AWAY or robot in neighbours.absent:
+                continue
+            is_parked = self._fleet.is_gone(robot) or not seat.boot
+            if not is_parked or self._to_parking[dock] <= self._docks[dock].reach + self._config.roster[robot].reach:
+                found.append(robot)
+        return found
+
     def _there(self, dock: int, robots: Collection[int], neighbours: Neighbours, view: View) -> list[int]:
         """Return those of `robots` that may be on a dock."""
-        places = neighbours.positions(range(len(self._reach)))
-        away = np.sqrt(((places[:, :2] - self._docks[dock].position) ** 2).sum(axis=1))
-        found = []
+        away = np.sqrt(((self.places(neighbours) - self._docks[dock].position) ** 2).sum(axis=1))
+        found, unplaced = [], self.unplaced(dock, neighbours)
         for robot in robots:
             last_seen = neighbours.newest(robot)
             # a robot seen without a permit stays in or out; one last seen before that may have moved on
             drift = float(view.rho[robot]) if last_seen <= self._past.get((dock, robot), -1) else 0.0
-            if last_seen < 0 or away[robot] - drift <= self._docks[dock].reach + self._reach[robot]:
+            if robot in unplaced or away[robot] - drift <= self._docks[dock].reach + self._config.roster[robot].reach:
                 found.append(robot)
         return found

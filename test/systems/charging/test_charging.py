@@ -18,6 +18,7 @@ from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig, BatteryModel
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.robot.frame_builder import note
+from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.robot.state import TickInput
 from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.systems.charging import charging_task as charging
@@ -43,7 +44,7 @@ class Table:
     ) -> None:
         self._places, self._news = np.array([[*place, 0.0] for place in places]), news
         self.rho = np.array(rho)
-        self.lost = lost
+        self.lost, self.absent = lost, ()
 
     def positions(self, robots: range) -> np.ndarray:
         return self._places[list(robots)]
@@ -56,7 +57,8 @@ def robot(own: int, count: int, orders: Callable[..., AgentConfig], log: list[by
     """Return a planner that has applied these log commands, one per tick from tick 10."""
     semaphores = Semaphores(ORDERS.counts)
     permits = DockPermits(own, ORDERS, semaphores)
-    found = ChargingPlanner(orders(index=own, count=count, kind="rover", battery=BATTERY), permits, None)  # type: ignore[arg-type]
+    config = orders(index=own, count=count, kind="rover", battery=BATTERY)
+    found = ChargingPlanner(config, permits, Ledger([Seat()] * count), None)  # type: ignore[arg-type]
     found.occupancy.remember(9)
     for tick, command in enumerate(log, start=10):
         permits.begin(tick)

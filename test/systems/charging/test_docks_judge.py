@@ -80,7 +80,7 @@ def test_a_permit_is_not_back_because_another_robot_restarts_with_an_empty_log()
 def test_without_permits_docks_are_overfull(monkeypatch: pytest.MonkeyPatch) -> None:
     """Mutant: each robot with a low battery enters the dock that it chose, without a permit."""
 
-    def bold(self: ChargingPlanner, tick: int, on: list[int], neighbours: object, view: object) -> int | None:
+    def bold(self: ChargingPlanner, apart: object, on: list[int], neighbours: object, view: object) -> int | None:
         if not self._plan:
             return None
         return [dock.name for dock in self.docks].index(self._plan[0])
