@@ -118,6 +118,11 @@ class Replica:
         if log.applied - log.snapshot.index >= self._snapshot_interval:
             self.compact()
 
+    @property
+    def sessions(self) -> Sessions:
+        """The state machine, with all entries up to the applied index."""
+        return self._sessions
+
     def compact(self) -> None:
         """Take a snapshot of the applied state and compact the log."""
         self.node.compact(self._sessions.snapshot())

@@ -9,6 +9,8 @@ from swarm_consensus.agreement.raft.membership import Members
 from swarm_consensus.agreement.raft.messages import Entry, Message, Read, Saved, Snapshot
 from swarm_consensus.agreement.raft.settings import Settings
 
+GENERATION = 2**20  # a forced recovery restarts terms and indexes at a higher multiple of this
+
 
 class State:
     """Term, vote, log, membership and pending output."""
@@ -53,10 +55,19 @@ class State:
         listed = next((disk for member, disk in disks if member == self.own), 0)
         return listed == self.disk or last == self.log.last == 0
 
+    @property
+    def is_superseded(self) -> bool:
+        """Whether this member has heard of a forced recovery, but still has its old copy of the log."""
+        return self.term - self.log.last_term >= GENERATION // 2
+
     def may_lead(self) -> bool:
         """Return whether this member may campaign."""
-        known = self.knows(self.members.current.disks, self.log.last)
-        return known and self.members.may_lead(self.own, self.log.commit)
+        members = self.members
+        if self.is_superseded or not members.may_lead(self.own, self.log.commit):
+            return False
+        # the configuration that removes a voter does not list its disk
+        config = members.current if self.own in members.current.voters else members.at(members.index - 1)
+        return self.knows(config.disks, self.log.last)
 
     def replace(self, snapshot: Snapshot) -> None:
         """Replace the log and the membership with a snapshot."""

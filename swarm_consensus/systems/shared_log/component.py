@@ -18,6 +18,7 @@ from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.component import Switch, SystemComponent
 from swarm_consensus.robot.devices import Devices
 from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.systems.shared_log.fleet_log import FleetLog
 from swarm_consensus.systems.shared_log.guarded_machine import GuardedMachine
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 from swarm_consensus.systems.shared_log.query_server import QueryServer
@@ -99,7 +100,8 @@ class LogComponent(SystemComponent):
         """Start the replica. After `alone` ticks, a majority founds the log without the other voters."""
         config, orders, mesh = self._robot.config, self.orders, self._relay.mesh
         own, count = config.index, len(config.roster)
-        self.facts = LogNode(own, count, orders, config.rate, mesh, self.storage, self.machines, alone)
+        node = partial(FleetLog, self._robot.fleet) if config.anywhere else LogNode
+        self.facts: LogNode = node(own, count, orders, config.rate, mesh, self.storage, self.machines, alone)
         for machine, client in self.clients.items():
             self.facts.attach(machine, client)
         self._relay.readers.append(self.facts.take_in)
@@ -114,6 +116,9 @@ class LogComponent(SystemComponent):
         self.facts.act()
         if self.reader is not None:
             self.reader.served(self.facts.reads)
+
+    def leave(self) -> bool:
+        return not isinstance(self.facts, FleetLog) or self.facts.is_handed_over
 
     def answer(self, question: bytes, now: float) -> bytes | None:
         """Return a page of the log or of the journal."""

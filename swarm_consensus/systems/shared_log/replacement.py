@@ -2,9 +2,9 @@
 
 Changes go through the log one at a time. A silent voter is removed before its successor is added. The quorum of 2k + 1,
 of 2k and again of 2k + 1 voters is then always k + 1. In the other order it would temporarily be k + 2, and permanently
-if the new voter failed just then. A voter that is about to leave still replies, so its successor is added first; without
-a successor, the set of voters shrinks. A leader that leaves goes last. A change is proposed only if a majority of the
-voters before and after it have been heard from recently, so a partitioned leader changes nothing.
+if the new voter failed just then. A voter that is about to leave still replies, so its successor is added first;
+without a successor, the set of voters shrinks. A leader that leaves goes last. A change is proposed only if a majority
+of the voters before and after it have been heard from recently, so a partitioned leader changes nothing.
 
 These rules serve liveness only. Quorum intersection depends neither on them nor on whether a voter has really failed or
 left (`raft/membership`). A removed voter that returns is a learner and may be promoted again.
@@ -20,6 +20,8 @@ from swarm_consensus.agreement.quorum import has_majority
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config
 from swarm_consensus.agreement.raft.node import Node
+
+SILENCE = 4  # election timeouts after which a silent voter is replaced, where replacement is the default
 
 
 def next_config(

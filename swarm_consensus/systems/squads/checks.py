@@ -27,6 +27,10 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if agreement is None:
         yield "squads is given, but agreement is missing: it configures the squads' logs"
         return
+    if scenario.control.starts == "anywhere":
+        why = "squads are formed from the start positions of a fixed roster"
+        yield f"control.starts is 'anywhere', must be 'file' with squads: {why}; remove squads to use one log"
+        return
     count = len(robot_names(scenario))
     if count < LEAST * given.size:
         most = count // LEAST
@@ -106,6 +110,11 @@ def _state_size(scenario: Scenario, count: int) -> int:
     here = tuple(range(count // 4))
     state = GlobalState(large, large, bytes(count), titles, (large,) * resources, here, bytes(32))
     return len(pack(Adopt(state))) + len(SQUAD) + SESSION
+
+
+def fixed_roster(scenario: Scenario) -> Iterator[str]:
+    if scenario.squads is not None:
+        yield "squads are formed from a fixed roster"
 
 
 def notes(scenario: Scenario) -> Iterator[str]:

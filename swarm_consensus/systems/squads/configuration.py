@@ -17,6 +17,7 @@ from swarm_consensus.systems.charging.configuration import permits_of
 from swarm_consensus.systems.charging.docks import DockConfig
 from swarm_consensus.systems.jobs.configuration import job_config_of
 from swarm_consensus.systems.shared_log.configuration import log_config_of
+from swarm_consensus.systems.shared_log.replacement import SILENCE
 from swarm_consensus.systems.squads.formation import farther, form_squads
 from swarm_consensus.systems.squads.logs import AROUND, log_config
 from swarm_consensus.systems.squads.orders import SquadConfig, SquadLogConfig
@@ -24,7 +25,6 @@ from swarm_consensus.systems.squads.permits import LOCK
 
 SMALL = 5  # robots; a smaller squad has one delegate, a larger one also a deputy
 FARTHEST = 4  # largest ratio of the root log's timeouts to a squad log's
-SILENCE = 4  # election timeouts after which a silent voter is replaced, by default
 
 
 def squads_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> SquadConfig | None:

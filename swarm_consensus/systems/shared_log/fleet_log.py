@@ -1,0 +1,134 @@
+"""The replicated log with ``starts: anywhere``: its voters follow the fleet, and it survives their loss."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+
+from swarm_consensus.agreement.raft.messages import Append, AppendReply, Chunk, Config, Message
+from swarm_consensus.agreement.raft.state import GENERATION
+from swarm_consensus.agreement.replica import Replica
+from swarm_consensus.agreement.sessions import Machine
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.robot.ledger import Ledger, Stage
+from swarm_consensus.systems.shared_log import recovery
+from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
+from swarm_consensus.systems.shared_log.recovery import Offer
+from swarm_consensus.systems.shared_log.replacement import SILENCE, VoterReplacement, next_config
+from swarm_consensus.systems.shared_log.status import LogStatus
+
+OFFER = b"\xc2"  # first byte of an `Offer`; no Raft message starts with it
+_QUIET = 2  # election timeouts without a leader after which a robot sends offers
+_CROWD = 16  # robots that send one offer each per election timeout; more take turns
+_FRESH = 4  # periods for which an offer counts
+_encoder = msgspec.msgpack.Encoder()
+_decoder = msgspec.msgpack.Decoder(Offer)
+
+
+def leaving(fleet: Ledger) -> set[int]:
+    """Return the robots that have left, are away or are retired."""
+    return {robot for robot in range(len(fleet.seats)) if fleet.is_gone(robot) or fleet.is_retired(robot)}
+
+
+def dismissed(fleet: Ledger) -> set[int]:
+    """Return the robots that are away or retired, and so not expected at the next start."""
+    return {robot for robot, seat in enumerate(fleet.seats) if seat.stage is Stage.AWAY or seat.retired}
+
+
+class _FleetVoters(VoterReplacement):
+    """Moves the votes to robots that stay. If all leave, all get a vote, so that any majority can resume the log."""
+
+    def __init__(self, own: int, orders: LogConfig, fleet: Ledger) -> None:
+        super().__init__(own, len(orders.voters), orders.replace)
+        self._fleet = fleet
+
+    def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
+        gone, wanted = leaving(self._fleet), self._wanted
+        if gone >= {self._own, *heard, *(range(len(self._fleet.seats)) if self._patient else ())}:
+            gone, wanted = dismissed(self._fleet), len(self._fleet.seats)
+        return next_config(config, self._own, heard, fit, wanted, gone, self._patient)
+
+
+class FleetLog(LogNode):
+    """A `LogNode` that follows the robot's membership ledger `fleet`. It always replaces silent voters."""
+
+    def __init__(self, fleet: Ledger, own: int, count: int, orders: LogConfig, *more: Any, **named: Any) -> None:
+        self._fleet = fleet
+        self._led: int | None = None  # tick of the last contact with a leader, or of the start
+        self._offers: dict[int, tuple[Offer, int]] = {}  # by robot, with the tick of arrival
+        self._awaited: list[int] = []
+        self._is_new = True  # it has had no leader since its start
+        orders = replace(orders, replace=orders.replace or SILENCE * orders.settings.election_ticks)
+        super().__init__(own, count, orders, *more, **named)
+
+    def _replacement(self, orders: LogConfig) -> VoterReplacement:
+        return _FleetVoters(self._own, orders, self._fleet)
+
+    def _fenced(self, machines: Mapping[str, Machine]) -> Mapping[str, Machine]:
+        self._state_machines = list(machines.values())
+        return machines
+
+    @property
+    def is_handed_over(self) -> bool:
+        """Whether the log can do without the robots that leave. They all wait for that, since they relay messages."""
+        state, gone, everybody = self.state, leaving(self._fleet), set(range(len(self._fleet.seats)))
+        voters = set(state.members.current.voters)
+        is_settled = voters >= everybody - dismissed(self._fleet) if gone == everybody else not voters & gone
+        return is_settled and state.members.index <= state.log.commit
+
+    def take_in(self, origin: int, payload: bytes) -> bool:
+        if payload[:1] != OFFER:
+            return super().take_in(origin, payload)
+        try:
+            offer = _decoder.decode(payload[1:])
+        except UNREADABLE:
+            self.faults += 1
+            return True
+        self._offers[origin] = offer, self._tick
+        if offer.generation < self.state.term // GENERATION:  # as the reply to a stale leader
+            self._post([AppendReply(self.state.term, self._own, origin, False, 0, 0)])
+        return True
+
+    def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
+        received = list(received)
+        super()._deliver(replica, received)
+        state, settings, tick = replica.node.state, self._settings, self._tick
+        self._led = tick if self._led is None else self._led
+        waited = tick - self._led
+        if self.leads or any(isinstance(each, Append | Chunk) and each.term == state.term for each in received):
+            self._led, self._offers, self._awaited, self._is_new = tick, {}, [], False
+        elif waited >= _QUIET * settings.election_ticks:
+            self._look_for_voters(replica, waited)
+        elif self._is_new and waited < settings.election_ticks and state.log.last and state.may_lead():
+            self._send_offer(recovery.offer_of(state, is_idle=False), settings.heartbeat_ticks)
+
+    def _send_offer(self, offer: Offer, period: int) -> None:
+        """Send an offer to all robots if it has changed, or `period` ticks have passed."""
+        last, when = self._offers.get(self._own, (None, 0))
+        if offer != last or self._tick - when >= period:
+            self._offers[self._own] = offer, self._tick
+            others = [robot for robot in range(len(self._fleet.seats)) if robot != self._own]
+            self.mesh.send(others, OFFER + _encoder.encode(offer))
+
+    def _look_for_voters(self, replica: Replica, waited: int) -> None:
+        """Exchange offers; find out for whom the log waits, and recover it if an operator has given them up."""
+        own, tick, count = self._own, self._tick, len(self._fleet.seats)
+        period = self._settings.election_ticks * -(-count // _CROWD)
+        offer = recovery.offer_of(replica.node.state, is_idle=waited >= self._orders.lock_lease.lease_ticks)
+        self._send_offer(offer, period)
+        offers = {robot: each for robot, (each, when) in self._offers.items() if tick - when < _FRESH * period}
+        self._awaited = recovery.awaited(offers, self._fleet)
+        if recovery.must_recover(own, offers, self._fleet):
+            start = recovery.generation_start(own, tick // self._rate, offer.generation)
+            recovery.recover(replica.node, replica.sessions, self._state_machines, start)
+            self._led, self._offers = tick, {}
+
+    def standing(self, names: Sequence[str]) -> LogStatus | None:
+        status = super().standing(names)
+        if status is None or not self._awaited:
+            return status
+        who = ", ".join(names[robot] for robot in self._awaited if robot < len(names))
+        return replace(status, leader="", waits=f"waiting for {who}: switch on, or 'swarm fleet away --force'")
