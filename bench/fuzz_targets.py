@@ -29,6 +29,7 @@ from swarm_consensus.network.replay import Marks
 from swarm_consensus.network.seal import Identity, Kind, Opener, Sealer, SealError
 from swarm_consensus.robot.disk import MemoryDisk
 from swarm_consensus.robot.identity import Person
+from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.systems.decisions.decisions import Decisions, DecisionsConfig, DecisionTask, Keys, read_ballot
 from swarm_consensus.systems.decisions.fragments import cut
 from swarm_consensus.systems.decisions.replicas import COMMIT, DecisionConfig, DecisionRequest, VotingRecord, Word
@@ -123,7 +124,8 @@ def letter(data: bytes) -> None:
 def note(data: bytes) -> None:
     """Feed the bytes to file distribution as a neighbour's message."""
     orders = FileConfig(Pace(), 8000)
-    robot = FileDistribution(9, 12, orders, 20, MemoryDisk(), Activations(lambda: (KEY.public,)), lambda _: True)
+    fleet = Ledger([Seat()] * 12)
+    robot = FileDistribution(9, fleet, orders, 20, MemoryDisk(), Activations(lambda: (KEY.public,)), lambda _: True)
     robot.take_note(1, Note(TOPIC, Raw(pack(FileOffer(MANIFEST, 32)))))
     robot.take_note(1, Note(TOPIC, Raw(data)))
     robot.act(5)

@@ -15,6 +15,7 @@ import msgspec
 from msgspec import Meta
 
 from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
@@ -152,6 +153,12 @@ class Activations:
             del self.coming[request.name]
             self.active[request.name] = Active(coming.manifest, index)
         return ""
+
+    def renumber(self, change: Renumbering) -> None:
+        """Follow a change of the roster. If only removed robots are awaited, the first robot reports in their place."""
+        for name, coming in self.coming.items():
+            missing = sorted(new for robot in coming.missing if (new := change.of(robot)) is not None)
+            self.coming[name] = Coming(coming.manifest, tuple(missing or [0]))
 
     def snapshot(self) -> bytes:
         """Serialise the active and announced bundles."""

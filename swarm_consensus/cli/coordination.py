@@ -173,7 +173,7 @@ def _command(args: argparse.Namespace) -> int:
 def _journal(args: argparse.Namespace) -> int:
     from swarm_consensus.run.terminal import terminal  # noqa: PLC0415
     from swarm_consensus.systems.operators.audit_log import BadSignature  # noqa: PLC0415
-    from swarm_consensus.systems.operators.journal import check, journal_table  # noqa: PLC0415
+    from swarm_consensus.systems.operators.journal import check, journal_table, notes  # noqa: PLC0415
 
     verifies = args.what[0] == "verify"
     if is_live(args, also=("swarm",) if verifies else ()):
@@ -189,6 +189,7 @@ def _journal(args: argparse.Namespace) -> int:
     found = check([Path(file) for file in args.what[1:]], keys, args.swarm or "")
     for file, lines, wrong in found:
         sys.stdout.write(f"{file}: {wrong or f'{lines} lines, all signatures valid'}\n")
+        sys.stdout.writelines(f"note: {file}: {note}\n" for note in ([] if wrong else notes(file)))
     if keys is None and any(isinstance(wrong, BadSignature) for _, _, wrong in found):
         sys.stdout.write("note: used the keys of simulated robots; real robots need a key folder for --keys\n")
     return FAILED if any(wrong for _, _, wrong in found) else SUCCESS

@@ -9,6 +9,9 @@ While a robot travels to a dock, its behaviour is not called. If the behaviour h
 that is called instead, and its result is sent like `PreferredVelocity.note` unless it is None. The base robot calls its
 behaviour and sends its notes like any other robot, but does not move.
 
+When a robot is added to the running swarm, a user's behaviour is constructed again. To keep its state, give it a method
+``grow(briefing)``, which is called instead.
+
 Positions and velocities are in the world frame. In array shapes, d is 2 for a ground robot and 3 for an aerial one.
 """
 
@@ -141,7 +144,7 @@ def level(position: Array, other: Array) -> float:
 
 
 class Briefing(msgspec.Struct, frozen=True):
-    """The configuration of a behaviour, constant during the mission.
+    """The configuration of a behaviour. Only `count` and `speeds` change during the mission, if a robot is added.
 
     Attributes
     ----------

@@ -129,6 +129,10 @@ class Mesh:
         self._near: dict[int, int] = {}  # by neighbour: tick of its last frame
         self._parts = Reassembly()
 
+    def grow(self, count: int, authors: Authors | None = None) -> None:
+        """Accept a longer roster, in which all robots keep their indices. `authors` has the keys of all of them."""
+        self._count, self._everybody, self._authors = count, range(count), authors
+
     # Called in each tick
 
     def begin(self, tick: int) -> None:

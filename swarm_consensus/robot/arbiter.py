@@ -7,6 +7,7 @@ the base robot; a system's override; following a yield request; the mission's be
 from __future__ import annotations
 
 import dataclasses
+from contextlib import suppress
 from typing import Final, cast
 
 import numpy as np
@@ -16,8 +17,9 @@ from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, straight
 from swarm_consensus.motion.behaviours import SHIPPED
 from swarm_consensus.motion.behaviours.go_to import go_to
-from swarm_consensus.motion.behaviours.loading import asked, made, topic_of
+from swarm_consensus.motion.behaviours.loading import asked, made, regrown, topic_of
 from swarm_consensus.motion.potential import saturate
+from swarm_consensus.plugins import PluginError
 from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.component import Override
 from swarm_consensus.robot.components import Components
@@ -63,7 +65,17 @@ class BehaviourArbiter:
         ordered = self._geofence.index
         topic = topic_of(task.behaviour)
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
-        self._behaviour, self._is_shipped = made(task.behaviour, self._briefing()), task.behaviour in SHIPPED
+        self._make_behaviour()
+
+    def grow(self) -> None:
+        """Tell the behaviour of a longer roster. A user's behaviour without ``grow`` is constructed again."""
+        if not regrown(self._behaviour, self._briefing()) and not self._is_shipped:
+            with suppress(PluginError):  # the old one goes on, and stops the robot if it fails
+                self._make_behaviour()
+
+    def _make_behaviour(self) -> None:
+        name = self._task.behaviour
+        self._behaviour, self._is_shipped = made(name, self._briefing()), name in SHIPPED
         self._yields = bool(getattr(self._behaviour, "yields", True))
         self._is_lazy = self._is_shipped or bool(getattr(self._behaviour, "lazy", False))
 

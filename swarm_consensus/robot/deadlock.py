@@ -40,6 +40,12 @@ class DeadlockResolver:
         longest = max(peer.silence for peer in config.roster)
         self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
 
+    def reschedule(self, config: AgentConfig, running: int) -> None:
+        """Divide the time slices among the robots that are running, a bitmap, so that none goes to one that left."""
+        robots = [robot for robot in range(len(config.roster)) if running >> robot & 1 or robot == config.index]
+        longest = max([config.roster[robot].silence for robot in robots])
+        self._time_slicing.reschedule(robots.index(config.index), len(robots), longest)
+
     def must_stay(self, tick: int) -> bool:
         """Return whether the robot has announced that its setpoint does not move in this tick."""
         return self._time_slicing.until > tick

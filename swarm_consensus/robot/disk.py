@@ -16,6 +16,9 @@ class Disk(Protocol):
     def save(self, name: str, data: bytes) -> None:
         """Replace a file atomically, or raise `StorageError`."""
 
+    def remove(self, name: str) -> None:
+        """Delete a file if it exists, or raise `StorageError`."""
+
     def shelf(self, name: str) -> ChunkStore:
         """Return the store for the chunks of a bundle."""
 
@@ -45,6 +48,9 @@ class MemoryDisk:
 
     def save(self, name: str, data: bytes) -> None:
         self.files[name] = data
+
+    def remove(self, name: str) -> None:
+        self.files.pop(name, None)
 
     def shelf(self, name: str) -> MemoryChunks:
         return self.shelves.setdefault(name, MemoryChunks())

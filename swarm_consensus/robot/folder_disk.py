@@ -48,6 +48,12 @@ class FolderDisk:
         except OSError as error:
             raise StorageError(f"{path} can't be written: {_reason(error)}") from error
 
+    def remove(self, name: str) -> None:
+        try:
+            (self._folder / name).unlink(missing_ok=True)
+        except OSError as error:
+            raise StorageError(f"{self._folder / name} can't be deleted: {_reason(error)}") from error
+
     def shelf(self, name: str) -> BundleFile:
         try:
             self._folder.mkdir(parents=True, exist_ok=True)

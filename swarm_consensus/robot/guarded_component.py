@@ -35,6 +35,9 @@ class PartAdapter(SystemComponent):
         self._name, self._part, self._situation = name, part, robot.situation
         self._topic = topic_of(f"{name}.system")
 
+    def grow(self) -> None:
+        getattr(self._part, "grow", tuple)()  # a part need not derive from `RobotPart`
+
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == self._topic:
             payloads = []

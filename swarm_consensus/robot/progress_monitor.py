@@ -19,7 +19,7 @@ _IDLE: Final = 0.05  # share of the speed limit below which a robot does not wan
 class ProgressMonitor:
     def __init__(self, config: AgentConfig) -> None:
         speed: float = config.roster[config.index].speed
-        self._names = tuple([peer.name for peer in config.roster])
+        self._config = config
         self._period: float = config.period
         self._step = min(_STEP, speed)
         self._idle = _IDLE * speed
@@ -52,13 +52,13 @@ class ProgressMonitor:
 
     def report(self) -> tuple[Reason, str]:
         """Return the status keys ``reason`` and ``detail``."""
-        if self._waits_for is not None and 0 <= self._waits_for < len(self._names):
-            return Reason.WAITING, self._names[self._waits_for]
+        if self._waits_for is not None and 0 <= self._waits_for < len(self._config.roster):
+            return Reason.WAITING, self._config.roster[self._waits_for].name
         if self._arrived:
             return Reason.ARRIVED, ""
         x, y, z = self._wanted
         if self._time >= self._patience and norm(x, y, z) > 2.0 * self._step:
-            return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._names)
+            return Reason.BLOCKED, "" if self._limit is None else blocker((self._limit,), self._config.names)
         return Reason.NONE, ""
 
 

@@ -31,6 +31,9 @@ class RobotPart:
     Each tick calls `hear`, `act`, `reason_to_hold`, `prefer`, `say` and `status`, in this order.
     """
 
+    def grow(self) -> None:
+        """Note that a robot was appended to ``config.roster``. Existing robot indices stay as they are."""
+
     def hear(self, sender: int, words: Any) -> None:
         """Receive what `say` returned on the neighbour with the robot index `sender`."""
 
@@ -78,6 +81,13 @@ class System:
 
     def notes(self, scenario: Any) -> Iterable[str]:
         """Return warnings for ``swarm check`` and the verdict."""
+        return ()
+
+    def fixed_roster(self, scenario: Any) -> Iterable[str]:
+        """Return why no robot can be added while the others run, as clauses: "the docks are numbered by robot".
+
+        A system that returns nothing reads ``config.roster`` when it needs it, or updates its copies in ``grow``.
+        """
         return ()
 
     def component(self, robot: RobotContext) -> SystemComponent | None:

@@ -77,6 +77,9 @@ class Shipped(System):
     def notes(self, scenario: Scenario) -> Iterable[str]:
         return _call(self.name, "checks", "notes", scenario)
 
+    def fixed_roster(self, scenario: Scenario) -> Iterable[str]:
+        return _call(self.name, "checks", "fixed_roster", scenario)
+
     def summary(self, scenario: Scenario) -> Iterable[str]:
         return _call(self.name, "plots", "summary", scenario)
 

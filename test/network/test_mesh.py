@@ -337,6 +337,16 @@ def test_a_signed_message_keeps_its_origin_through_any_relay(size: int) -> None:
     assert heard == [(1, bytes(size))]
 
 
+def test_messages_of_an_added_robot_are_accepted_once_the_roster_has_grown() -> None:
+    added, founder = signing(3), Mesh(0, 3, MeshSettings(), 20, Authors(b"a", KEYS[0], ROSTER[:3]))
+    founder.begin(1000)
+    added.send([0], b"hello")
+    parcels = passed_on(added)
+    assert hears(founder, *parcels, sender=1) == []
+    founder.grow(4, Authors(b"a", KEYS[0], ROSTER))
+    assert hears(founder, *parcels, sender=1) == [(3, b"hello")]
+
+
 def test_no_robot_can_impersonate_another() -> None:
     """Robot 2 is compromised: it has its own key and every message that robot 1 has sent."""
     author, goal = signing(1), signing(0)

@@ -21,6 +21,7 @@ from swarm_consensus.motion.allocation.assignment import assign
 from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, behaviour
 from swarm_consensus.motion.behaviours.common.partition import density, free_samples, middles, voronoi_cell
 from swarm_consensus.motion.potential import attraction
+from swarm_consensus.network.frame import ROBOTS
 
 GAIN = 0.8  # 1/s, attraction to the centroid
 PARTITION_PERIOD = 0.25  # s between partitions, during which robots move a few decimetres at most
@@ -51,7 +52,7 @@ class Coverage:
         self._next = 0
         self._target: Array | None = None
         self._places: Array = np.zeros((0, 2))  # m, converged positions of the live robots
-        self._moved = np.zeros(briefing.count, dtype=int)  # tick of each robot's last motion; -1 once it has stopped
+        self._moved = np.zeros(ROBOTS, dtype=int)  # tick of each robot's last motion; -1 once it has stopped
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         here = situation.position[:2]

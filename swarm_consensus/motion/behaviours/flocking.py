@@ -36,9 +36,12 @@ class Flocking:
     def __init__(self, briefing: Briefing) -> None:
         self._period, self._cruise = briefing.period, briefing.task.cruise or math.inf
         self._spacing = briefing.task.spacing or max(briefing.link / LINK_SHARE, 2.5 * briefing.clearance)
+        self._previous = np.zeros(2)  # m/s, preferred velocity of the previous tick
+        self.grow(briefing)
+
+    def grow(self, briefing: Briefing) -> None:
         # a hexagonal lattice takes sqrt(3) / 2 d^2 for each robot
         self._radius = self._spacing * math.sqrt(briefing.count * math.sqrt(3.0) / (2.0 * math.pi))  # m
-        self._previous = np.zeros(2)  # m/s, preferred velocity of the previous tick
 
     def __call__(self, situation: Situation) -> PreferredVelocity:
         velocity = situation.velocity[:2]

@@ -53,6 +53,15 @@ def made(name: str, briefing: Briefing) -> Law:
     return law if name in SHIPPED or getattr(law, "meanwhile", None) is None else _GuardedLaw(law)
 
 
+def regrown(law: Any, briefing: Briefing) -> bool:
+    """Pass a new briefing to a behaviour's method ``grow``; return False if it has none, or if that fails."""
+    try:
+        (law.law if isinstance(law, _GuardedLaw) else law).grow(briefing)
+    except Exception:
+        return False
+    return True
+
+
 def asked(
     law: Callable[[Situation], PreferredVelocity], situation: Situation, is_shipped: bool = False
 ) -> PreferredVelocity:
@@ -150,15 +159,15 @@ class _GuardedLaw:
     """Wraps a user's behaviour so that its ``meanwhile`` method is validated too."""
 
     def __init__(self, law: Any) -> None:
-        self._law = law
+        self.law = law
 
     def __call__(self, situation: Situation) -> Any:
-        return self._law(situation)
+        return self.law(situation)
 
     def meanwhile(self, situation: Situation) -> bytes | None:
         """Return the note to send while the robot travels to a dock. Raise `PluginError` if that fails."""
         try:
-            note = self._law.meanwhile(situation)
+            note = self.law.meanwhile(situation)
         except Exception as error:
             raise PluginError(f"its behaviour failed: {where(error)}") from error
         return _note(note, "its behaviour")

@@ -32,11 +32,16 @@ class TimeSlicing:
     """
 
     def __init__(self, index: int, count: int, rate: int, silence: float = 0.0) -> None:
-        self._index, self._count, self._digits = index, count, max(1, (count - 1).bit_length())
-        self._turn = max(1, round((TURN + silence) * rate))
-        self._silent = silence > 0.0
+        self._rate = rate
+        self.reschedule(index, count, silence)
         self._free = 0  # tick of the last progress
         self.until = 0  # tick until which the robot has announced a stop
+
+    def reschedule(self, index: int, count: int, silence: float) -> None:
+        """Follow a change of the fleet. A stop that has been announced stands."""
+        self._index, self._count, self._digits = index, count, max(1, (count - 1).bit_length())
+        self._turn = max(1, round((TURN + silence) * self._rate))
+        self._silent = silence > 0.0
 
     def promised(self, tick: int, velocity: Vector) -> int:
         """Return for how many ticks after this one the robot is certain to stay, even if its node crashes.

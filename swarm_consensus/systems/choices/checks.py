@@ -172,3 +172,8 @@ def _named(path: str, name: str, known: Sequence[str], what: str) -> Iterator[st
 
 
 PROBLEMS = (problems,)
+
+
+def fixed_roster(scenario: Scenario) -> Iterator[str]:
+    if scenario.choices:
+        yield "choices detect convergence, and divide a power limit, by a fixed number of robots"

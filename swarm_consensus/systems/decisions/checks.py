@@ -132,3 +132,8 @@ def notes(scenario: Scenario) -> Iterator[str]:
 
 
 PROBLEMS = (problems,)
+
+
+def fixed_roster(scenario: Scenario) -> Iterator[str]:
+    if scenario.decisions:
+        yield "the quorum of decisions is a share of a fixed set of voters"

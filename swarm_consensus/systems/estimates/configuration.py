@@ -8,6 +8,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.consensus.integral import Gains
+from swarm_consensus.network.frame import ROBOTS
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Field, Quantity, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
@@ -41,7 +42,7 @@ def gains_of(quantity: Quantity, rate: int) -> Gains:
 
 
 def quantities_of(scenario: Scenario, robot: PlacedRobot, count: int) -> tuple[rounds.QuantityConfig, ...]:
-    """Return one robot's settings for all quantities, in a swarm of `count`."""
+    """Return one robot's settings for all quantities, in a swarm of at most `count`."""
     rate = scenario.control.rate_hz
     sensed = [place for place, quantity in enumerate(scenario.quantities) if quantity.source in SENSED]
     return tuple(
@@ -84,7 +85,7 @@ def inputs(quantity: Quantity, robots: Sequence[PlacedRobot], position: Array) -
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    quantities = quantities_of(scenario, robot, len(robots))
+    quantities = quantities_of(scenario, robot, ROBOTS if scenario.control.starts == "anywhere" else len(robots))
     if quantities:
         readings = sum(each.reading is not None for each in quantities)
         yield Equipment(EstimatesComponent, quantities, readings, keeps_files=False)

@@ -38,14 +38,14 @@ class FilesComponent(SystemComponent):
         log.machines[TOPIC] = activations
         self.bundles = FileDistribution(
             config.index,
-            len(config.roster),
+            robot.fleet,
             orders,
             config.rate,
             robot.disk,
             activations,
             lambda data: log.facts.ask(pack(TOPIC, data)),
         )
-        self._names = config.names
+        self._config = config
         self._tick = 0
 
     def begin(self, tick: int) -> None:
@@ -62,5 +62,5 @@ class FilesComponent(SystemComponent):
         return self.bundles.take(room)
 
     def status(self) -> Mapping[str, Any]:
-        report = self.bundles.status(self._names)
+        report = self.bundles.status(self._config.names)
         return {} if report is None else {"reports": (report,)}

@@ -19,6 +19,7 @@ from swarm_consensus.network.gossip import FileChunk, FileOffer, Message, Pace, 
 from swarm_consensus.network.gossip import pack as pack_message
 from swarm_consensus.network.manifest import BundleFault, Manifest, check
 from swarm_consensus.robot.disk import Disk
+from swarm_consensus.robot.ledger import Ledger
 from swarm_consensus.systems.files.status import BundleStatus
 
 TOPIC = "bundle"  # of the notes, and name of the state machine
@@ -41,7 +42,7 @@ class FileConfig:
 
 
 class FileDistribution:
-    """The bundle on robot `own` of `count`: its chunks, and whether it is active.
+    """The bundle on robot `own` of a `fleet`: its chunks, and whether it is active.
 
     In each tick call `take_note` for every note, `act`, then `take` for the robot's frame. `rate` is in ticks per
     second, `activations` is the local state machine, and `ask` proposes a command to the log.
@@ -50,7 +51,7 @@ class FileDistribution:
     def __init__(
         self,
         own: int,
-        count: int,
+        fleet: Ledger,
         orders: FileConfig,
         rate: int,
         disk: Disk,
@@ -61,7 +62,7 @@ class FileDistribution:
         self.refusals: dict[Manifest, str] = {}  # recently rejected manifests, with the reason
         self.transfer: Transfer | None = None
         self.resumed = 0  # chunks that were already on the disk
-        self._own, self._count, self._orders, self._rate = own, count, orders, rate
+        self._own, self._fleet, self._orders, self._rate = own, fleet, orders, rate
         self._disk, self._activations, self._ask = disk, activations, ask
         self._credit = 0  # bytes times rate
         self._out: list[Message] = []
@@ -165,11 +166,18 @@ class FileDistribution:
         known = [each[name].manifest.number for each in (machine.active, machine.coming) if name in each]
         if self._orders.manifest == manifest and max(known, default=-1) < manifest.number:
             self._announced = self._announced or self._tick  # identical retries are deduplicated
-            return Announce(manifest, tuple(range(self._count)), self._own, self._announced)
+            return Announce(manifest, tuple(range(len(self._fleet.seats))), self._own, self._announced)
         coming = machine.coming.get(name)
-        if coming is None or coming.manifest.number != manifest.number or self._own not in coming.missing:
+        if coming is None or coming.manifest.number != manifest.number or not self._digest:
             return None
-        return Whole(name, manifest.number, self._own) if self._digest else None
+        robot = self._own if self._own in coming.missing else self._excused(coming.missing)
+        return None if robot is None else Whole(name, manifest.number, robot)
+
+    def _excused(self, missing: Sequence[int]) -> int | None:
+        """Return an awaited robot that has left. It fetches the active bundle when it returns."""
+        fleet = self._fleet
+        gone = [robot for robot in missing if robot < len(fleet.seats) and fleet.is_gone(robot)]
+        return gone[self._own % len(gone)] if gone else None
 
     def take(self, room: int) -> tuple[Raw, ...]:
         """Return the messages for this tick's frame, within `room` bytes and the byte budget."""

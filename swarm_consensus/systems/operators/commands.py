@@ -7,23 +7,29 @@ only the newest order of each subject that addresses it.
 The orders in force depend on the log alone, not on when a robot received them. An order that restrains robots stays in
 force until another lifts it, even if its author is revoked. An order that lets robots move is valid only while its
 author has the role: it then lapses for all robots, including those executing it, and the previous order applies again.
+
+The state holds the newest lines of the journal and a checkpoint of all older ones, so it never fills up. Each robot
+keeps the older lines on its own disk (`audit_log`).
 """
 
 from __future__ import annotations
 
-import math
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from hashlib import sha256
 from typing import Annotated
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import replace
 
 from swarm_consensus.agreement.activation import Announce
 from swarm_consensus.agreement.clocks import Clocks
 from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.robot.identity import Person
+from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Checkpoint
+from swarm_consensus.systems.operators.order_syntax import Fleet, OrderValidator, renumbered
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     Order,
@@ -51,8 +57,11 @@ ABOUT = {
     "fence": "fence",
 }  # subject of each action: a newer order replaces an older one with the same subject
 RESTRAINTS = {ALWAYS, "land", "disarm", "fence"}
-MOST = 10_000  # journal lines; a full journal denies every request
-STRANGERS = 100  # limit on lines about keys without a role and invalid bundles, so that a flood cannot fill the journal
+MOST = 1000  # journal lines in the state; a robot that misses more rulings has a gap in its journal
+FULL = 10_000  # journal lines at which versions up to 0.2.0 denied every request
+STRANGERS = 100  # lines a day about keys without a role and invalid bundles, so that a flood cannot displace others
+DAY = 86_400  # s
+NEVER = 2**63 - 1  # tick
 BUNDLE = "bundle"  # action of journal lines about bundles
 KEPT = 16  # rulings kept per author: every robot that receives a request proposes it, some much later than others
 REAL, LATE = 10**12, 5000  # ms: a request number above REAL is a timestamp; a station's clock may be LATE behind
@@ -68,6 +77,12 @@ class Brought(msgspec.Struct, array_like=True, frozen=True):
     robot: Member
     tick: Count  # by the robot's clock
     request: Annotated[bytes, Meta(max_length=1000)]  # from `roles.sign`; b'' for a clock report
+
+
+class BroughtWithFleet(Brought, array_like=True, frozen=True):
+    """The same with the proposer's roster, if the log has another. Orders are judged by the one stated last."""
+
+    fleet: Fleet | None = None
 
 
 class JournalLine(msgspec.Struct, array_like=True, frozen=True):
@@ -89,12 +104,36 @@ class _Ruled(msgspec.Struct, array_like=True, frozen=True):
 
 
 _Rulings = dict[bytes, tuple[_Ruled, ...]]
-_State = tuple[bytes, _Rulings, dict[str, StandingOrder], list[bytes], int, tuple[dict[int, int], int | None]]
+
+
+class _Summary(msgspec.Struct, array_like=True):
+    """What versions up to 0.2.0 derived from the complete journal, and what they lacked."""
+
+    before: Checkpoint
+    proposers: list[int | None]
+    newest: dict[str, JournalLine]
+    began: int
+    arrived: dict[int, int]
+    written: list[str]
+    day: int
+    fleet: Fleet | None
+
+
+class _State(msgspec.Struct, array_like=True):
+    roles: bytes
+    ruled: _Rulings
+    standing: dict[str, StandingOrder]
+    lines: list[bytes]
+    strangers: int
+    clocks: tuple[dict[int, int], int | None]
+    summary: _Summary | None = None
+
+
 _encoder = msgspec.msgpack.Encoder()
-_brought_decoder = msgspec.msgpack.Decoder(Brought)
+_brought_decoder = msgspec.msgpack.Decoder(BroughtWithFleet)
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _line_decoder = msgspec.msgpack.Decoder(JournalLine)
-_state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
+_state_decoder = msgspec.msgpack.Decoder(_State)
 
 
 def _key(about: str, order: Order) -> str:
@@ -116,9 +155,9 @@ def _in_force(orders: Sequence[StandingOrder]) -> list[StandingOrder]:
     return found[::-1]
 
 
-def bring(robot: int, tick: int, request: bytes) -> bytes:
+def bring(robot: int, tick: int, request: bytes, fleet: Fleet | None = None) -> bytes:
     """Encode a request as a state machine command."""
-    return _encoder.encode(Brought(robot, tick, request))
+    return _encoder.encode(BroughtWithFleet(robot, tick, request, fleet) if fleet else Brought(robot, tick, request))
 
 
 def read_request(data: bytes) -> Request | None:
@@ -129,7 +168,7 @@ def read_request(data: bytes) -> Request | None:
         return None
 
 
-def read_brought(command: bytes) -> Brought | None:
+def read_brought(command: bytes) -> BroughtWithFleet | None:
     """Decode a state machine command; return None if it is malformed."""
     try:
         return _brought_decoder.decode(command)
@@ -163,11 +202,11 @@ class Commands:
     swarm
         Swarm name that signatures cover.
     sense
-        Returns why an order is infeasible given the orders in force, or ''. Must be the same on all robots.
+        Rejects infeasible orders; None accepts all. Must be the same on all robots, except for its `fleet`.
     most
-        Capacity of the journal, in lines.
+        Journal lines that the state holds.
     count
-        Number of robots.
+        Number of robots, until a robot states the fleet.
     rate
         Ticks per second; tick 0 is the Unix epoch.
     """
@@ -176,30 +215,35 @@ class Commands:
         self,
         founders: Mapping[bytes, Person],
         swarm: bytes,
-        sense: Callable[[Order, Mapping[str, StandingOrder]], str] = lambda *_: "",
+        sense: OrderValidator | None = None,
         most: int = MOST,
         count: int = 1,
         rate: int = 20,
     ) -> None:
-        self.roles = Roles(founders, swarm, lambda order: self._superseded(order) or sense(order, self.standing))
+        self.roles = Roles(founders, swarm, lambda order: self._superseded(order) or self._infeasible(order))
         self.roles.expired, self.roles.outdated = self._expired, self._outdated
         self.clocks = Clocks(count)
-        self._rate = rate
+        self._count, self._rate = count, rate
+        self.fleet: Fleet | None = None  # as last stated; None in a log that only older versions have written to
         self._stated: int | None = None  # Unix time of the request being ruled on, s
         self._brought = 0  # tick at which a robot first received it
         self._received = 0  # the same, or the tick of signing if that is earlier
         self._author = ""  # name of its author
-        self._began = math.inf  # earliest tick in the journal
+        self._began = NEVER  # earliest tick in the journal
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
         self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
         # by subject: each author's newest order for each robot, in log order
         self._given: dict[str, list[StandingOrder]] = {}
-        self._sense = sense
-        self.lines: list[bytes] = []  # the journal
+        self._arrived: dict[int, int] = {}  # by log index of those orders: tick at which a robot received it
+        self._sense, self._first_fleet = sense, None if sense is None else sense.fleet
+        self.lines: list[bytes] = []  # the end of the journal
+        self.before = ORIGIN  # the rest of it
+        self.proposers: list[int | None] = []  # of `lines`, by the current roster; None if it was removed
         self._newest: dict[str, JournalLine] = {}  # by subject: the allowed order that was received last
-        self.strangers = 0  # lines about keys without a role and about rejected bundles
+        self.strangers = 0  # lines about keys without a role and about rejected bundles, on `_day`
+        self._day = 0
         self._ruled: _Rulings = {}  # the latest rulings, by author
-        self._written: set[str] = set()  # reasons for rejecting bundles; each is journalled once
+        self._written: set[str] = set()  # reasons for rejecting bundles; each is journalled once a day
         self._most = most
 
     def apply(self, index: int, command: bytes) -> bytes:
@@ -207,6 +251,51 @@ class Commands:
         answer = self._rule(index, command)
         self._update_standing()
         return answer
+
+    @property
+    def count(self) -> int:
+        """The number of rulings since the log began."""
+        return self.before.count + len(self.lines)
+
+    def is_flooded(self, tick: int) -> bool:
+        """Return whether the journal takes no more lines about keys without a role on the day of a tick."""
+        return self.strangers >= STRANGERS and not self._is_new_day(tick)
+
+    def _is_new_day(self, tick: int) -> bool:
+        return self.fleet is not None and tick // self._rate // DAY not in (self._day, self._day - 1)
+
+    def _count_stranger(self, tick: int) -> bool:
+        """Count a line about a key without a role or a rejected bundle; return False if the day has had enough."""
+        if self.is_flooded(tick):
+            return False
+        if self._is_new_day(tick):
+            self._day, self.strangers, self._written = tick // self._rate // DAY, 0, set()
+        self.strangers += 1
+        return True
+
+    def _infeasible(self, order: Order) -> str:
+        if self._sense is None or self._first_fleet is None:
+            return ""
+        self._sense.fleet = self.fleet or self._first_fleet
+        return self._sense(order, self.standing)
+
+    def _set_fleet(self, fleet: Fleet | None, clocks: tuple[dict[int, int], int | None]) -> None:
+        self.fleet, self.clocks = fleet, Clocks(self._count if fleet is None else fleet.count)
+        self.clocks.restore(clocks)
+
+    def renumber(self, change: Renumbering) -> None:
+        """Follow a change of the roster. An order that addresses only removed robots ends."""
+        for about, orders in self._given.items():
+            moved = [replace(each, order=renumbered(each.order, change)) for each in orders]
+            self._given[about] = [each for each in moved if addressed(each.order)]
+        self.standing = {}
+        self._update_standing()
+        self.proposers = [None if robot is None else change.of(robot) for robot in self.proposers]
+        fleet, (stated, now) = self.fleet, self.clocks.snapshot()
+        if fleet is not None:
+            base = None if fleet.base is None else change.of(fleet.base)
+            fleet = replace(fleet, count=len(change.after), base=base)
+        self._set_fleet(fleet, ({new: at for old, at in stated.items() if (new := change.of(old)) is not None}, now))
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
         """Strip the request from a command if it has a ruling or is in a pending entry.
@@ -234,7 +323,11 @@ class Commands:
                     self.lapsed.append((about, each, why))
                 else:
                     counting.append(each)
-            self._given[about] = counting if len(counting) == len(orders) else self._fitting(about, counting)
+            # revoked authors count as one, so that their restraints do not pile up
+            orphans = [each for each in counting if each.author not in self.roles.people]
+            covered = [each for each in orphans if each not in _in_force(orphans)]
+            counting = counting if len(counting) == len(orders) else self._fitting(about, counting)
+            self._given[about] = [each for each in counting if each not in covered]
             before = {key: each for key, each in self.standing.items() if _about(key) == about}
             now = {_key(about, each.order): each for each in _in_force(self._given[about])}
             if now != before:
@@ -245,7 +338,7 @@ class Commands:
         kept = list(orders)
         while True:
             back = [each for each in _in_force(kept) if each not in self.standing.values()]
-            infeasible = [each for each in back if self._sense(each.order, self.standing)]
+            infeasible = [each for each in back if self._infeasible(each.order)]
             if not infeasible:
                 return kept
             kept = [each for each in kept if each not in infeasible]
@@ -263,6 +356,8 @@ class Commands:
         brought = read_brought(command)
         if brought is None or brought.request:
             return command if brought is None else brought.request
+        if brought.fleet is not None:
+            return _encoder.encode(brought.fleet)
         return b"time %d %d" % (brought.robot % CLOCKS, brought.tick // (STATE_S * self._rate))
 
     def hurries(self, command: bytes) -> bool:
@@ -272,6 +367,8 @@ class Commands:
     def _rule(self, index: int, command: bytes) -> bytes:
         brought = read_brought(command)
         if brought is not None:
+            if brought.fleet is not None:
+                self._set_fleet(brought.fleet, self.clocks.snapshot())
             self.clocks.state(brought.robot, brought.tick // self._rate)
             if not brought.request:
                 return b""
@@ -291,10 +388,9 @@ class Commands:
         self._author = self.roles.called(request.author)
         answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
         self._stated = None
-        if outsider and self.strangers >= STRANGERS:
+        if outsider and not self._count_stranger(brought.tick):
             why = "the key has no role, and the journal holds enough lines about such keys"
             return _encoder.encode(Ruling(index, "", "", False, why))
-        self.strangers += outsider
         ruling = ruling_of(answer)
         if self.roles.numbers.get(request.author) == request.number and "used already" not in ruling.why:
             self._ruled[request.author] = (*ruled, _Ruled(request.number, digest, answer))[-KEPT:]
@@ -305,20 +401,32 @@ class Commands:
             given = [*self._given.get(about, []), standing]
             own = _in_force([each for each in given if each.author == standing.author])
             self._given[about] = [each for each in given if each.author != standing.author or each in own]
+            held = {each.index for orders in self._given.values() for each in orders}
+            self._arrived = {at: tick for at, tick in {**self._arrived, index: brought.tick}.items() if at in held}
+        if ruling.allowed and ruling.action == "revoke":
+            self._dismiss(brought.tick)
         return answer
 
+    def _dismiss(self, tick: int) -> None:
+        """Drop the rulings of forgotten keys. A revoked author's order with a false time blocks no later order."""
+        self._ruled = {key: each for key, each in self._ruled.items() if key in self.roles.numbers}
+        names = {person.name for person in self.roles.people.values()}
+        for about, line in self._newest.items():
+            if self.fleet is not None and line.ruling.author not in names:
+                self._newest[about] = replace(line, tick=min(line.tick, tick))
+
     def bundle(self, index: int, announced: Announce, proven: bool, why: str) -> str:
-        """Journal the ruling on the bundle announced in entry `index`; return why the journal is closed, or ''.
+        """Journal the ruling on the bundle announced in entry `index`; return why the log takes no bundle, or ''.
 
         `proven` is whether a commander signed the bundle, and `why` is the reason for rejecting it, or ''.
         """
         if self._full:
             return self._full
         if why:
-            if why in self._written or self.strangers >= STRANGERS:
+            is_known = why in self._written and not self._is_new_day(announced.tick)
+            if is_known or not self._count_stranger(announced.tick):
                 return ""
             self._written.add(why)
-            self.strangers += 1
         manifest = announced.manifest
         who = self.roles.called(manifest.commander) if proven else UNPROVEN
         ruling = Ruling(index, who, BUNDLE, not why, why)
@@ -350,7 +458,15 @@ class Commands:
 
     def _write(self, line: JournalLine) -> None:
         self.lines.append(_encoder.encode(line))
+        self.proposers.append(line.robot)
         self._note(line)
+        self._roll()
+
+    def _roll(self) -> None:
+        """Fold the oldest lines into the checkpoint. A log of an older version stays whole, for robots that lag."""
+        if self.fleet is not None and (excess := len(self.lines) - self._most) > 0:
+            self.before = self.before.after(self.lines[:excess])
+            del self.lines[:excess], self.proposers[:excess]
 
     def _note(self, line: JournalLine) -> None:
         """Track, per subject, the allowed order that was received last, or its author's next order."""
@@ -363,9 +479,8 @@ class Commands:
 
     @property
     def _full(self) -> str:
-        """The denial that a full journal gives every request, or ''."""
-        lines = len(self.lines)
-        return f"the journal is full: it holds {lines} lines" if lines >= self._most else ""
+        """The denial of an entry that an older version wrote to a full journal, or ''. A replay must not allow it."""
+        return f"the journal is full: it holds {FULL} lines" if self.fleet is None and self.count >= FULL else ""
 
     def _expired(self, name: str, expires: int) -> str:
         now = self.clocks.now or 0
@@ -381,9 +496,8 @@ class Commands:
         return next((ruling_of(each.ruling) for each in self._ruled.get(author, ()) if each.number == number), None)
 
     def brought(self, index: int) -> int:
-        """Return the tick at which the request in an entry was received, or -1 if the journal has no such line."""
-        lines = (read_line(line) for line in reversed(self.lines))
-        return next((line.tick for line in lines if line is not None and line.index == index), -1)
+        """Return the tick at which the order in an entry was received, or -1 if it can never be in force again."""
+        return self._arrived.get(index, -1)
 
     def snapshot(self) -> bytes:
         """Serialise the state."""
@@ -393,21 +507,34 @@ class Commands:
             for about, orders in sorted(self._given.items())
             for each in orders
         }
+        arrived = {each.index: self.brought(each.index) for each in standing.values()}
+        newest, written = dict(sorted(self._newest.items())), sorted(self._written)
+        summary = _Summary(self.before, self.proposers, newest, self._began, arrived, written, self._day, self.fleet)
         return _encoder.encode(
-            (self.roles.snapshot(), ruled, standing, self.lines, self.strangers, self.clocks.snapshot())
+            _State(self.roles.snapshot(), ruled, standing, self.lines, self.strangers, self.clocks.snapshot(), summary)
         )
 
     def restore(self, state: bytes) -> None:
         """Load a snapshot."""
-        roles, self._ruled, standing, self.lines, self.strangers, clocks = _state_decoder.decode(state)
-        self.roles.restore(roles)
-        self.clocks.restore(clocks)
+        found = _state_decoder.decode(state)
+        self._ruled, self.lines, self.strangers = found.ruled, found.lines, found.strangers
+        self.roles.restore(found.roles)
+        summary = found.summary or self._summarise()
+        self.before, self.proposers, self._newest = summary.before, summary.proposers, summary.newest
+        self._began, self._arrived, self._day = summary.began, summary.arrived, summary.day
+        self._written = set(summary.written)
+        self._set_fleet(summary.fleet, found.clocks)
         self._given, self.standing = {}, {}
-        for name, each in sorted(standing.items(), key=lambda pair: pair[1].index):
+        for name, each in sorted(found.standing.items(), key=lambda pair: pair[1].index):
             self._given.setdefault(_about(name), []).append(each)
         self._update_standing()
-        self._written, self._newest, self._began = set(), {}, math.inf
-        for line in filter(None, map(read_line, self.lines)):
+
+    def _summarise(self) -> _Summary:
+        """Derive the summary from the complete journal in a snapshot of version 0.1.0 or 0.2.0."""
+        lines = [_line_decoder.decode(line) for line in self.lines]
+        self._newest, self._began = {}, NEVER
+        for line in lines:
             self._note(line)
-            if line.ruling.action == BUNDLE and not line.ruling.allowed:
-                self._written.add(line.ruling.why)
+        written = [line.ruling.why for line in lines if line.ruling.action == BUNDLE and not line.ruling.allowed]
+        arrived = {line.index: line.tick for line in lines}
+        return _Summary(ORIGIN, [line.robot for line in lines], self._newest, self._began, arrived, written, 0, None)

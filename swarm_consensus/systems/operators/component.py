@@ -13,10 +13,12 @@ from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
-from swarm_consensus.systems.operators.audit_log import AuditLog
+from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
 from swarm_consensus.systems.shared_log.component import LogComponent
+
+RETRY_S = 5  # s between attempts to write the journal to a disk that fails
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +29,8 @@ class OperatorConfig:
     # The mission's goals, (g, 2) m, and its docks and patrol points, (s, 2) m. A geofence must contain them.
     goals: Array = field(default_factory=lambda: NOWHERE)
     sites: Array = field(default_factory=lambda: NOWHERE)
+    span: int = SPAN  # rulings per segment of the journal, and in the replicated state
+    kept: int = KEPT  # closed segments on a robot's disk
 
 
 class OperatorsComponent(SystemComponent):
@@ -36,19 +40,33 @@ class OperatorsComponent(SystemComponent):
         log, config, trust = robot.components.find(LogComponent), robot.config, robot.config.trust
         assert log is not None
         assert trust is not None
-        # a restarted robot is behind even with an empty disk
+        # a robot that restarts or starts anywhere is behind even with an empty disk
         held = log.storage.load()
         behind = config.start is None or bool(held.entries or held.snapshot.index)
         sense = OrderValidator(config, orders.goals, orders.sites)
         largest = log.orders.settings.message_bytes
-        self.desk = OrderDesk(config, trust, largest, behind=behind, disk=robot.disk, armed=orders.armed, sense=sense)
+        self.desk = OrderDesk(
+            config,
+            trust,
+            largest,
+            behind=behind,
+            disk=robot.disk,
+            armed=orders.armed,
+            sense=sense,
+            fleet=robot.fleet,
+            retained=orders.span,
+        )
         log.machines[COMMANDS] = self.desk.machine
         log.reader = self.desk
-        self.minutes = None if robot.secrets is None else AuditLog(log.storage, robot.secrets.key, trust.swarm)
-        if self.minutes is not None:
-            log.journal = lambda: self.minutes.lines if self.minutes else ()
-        self._robot = robot
-        self._tick = 0
+        log.journal = lambda: self.minutes.lines if self.minutes else ()
+        self._robot, self._log, self._swarm, self._orders = robot, log, trust.swarm, orders
+        self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
+        self.open_journal()
+
+    def open_journal(self) -> None:
+        """Open the journal that belongs to the stored log."""
+        secrets, disk, limits = self._robot.secrets, self._robot.disk, (self._orders.span, self._orders.kept)
+        self.minutes = None if secrets is None else AuditLog(self._log.storage, secrets.key, self._swarm, disk, *limits)
 
     def packet_handlers(self) -> Mapping[bytes, PacketHandler]:
         return {ORDER: lambda packet: self.desk.take_request(packet, self._tick)}
@@ -59,8 +77,11 @@ class OperatorsComponent(SystemComponent):
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
         desk, active_orders, config = self.desk, self._robot.active_orders, self._robot.config
-        if self.minutes is not None:
-            self.minutes.keep(desk.machine.lines)
+        if self.minutes is not None and self._tick >= self._retry:
+            self.minutes.keep(desk.machine.lines, desk.machine.before, self._proposer)
+            if self.minutes.stopped:  # orders are obeyed all the same
+                self._retry = self._tick + RETRY_S * config.rate
+                desk.refused["journal not written"] += 1
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
             if position is None or altitude < config.altitude[0]:  # on the ground: use its start altitude
@@ -70,6 +91,10 @@ class OperatorsComponent(SystemComponent):
             active_orders.change(desk.task(config.task, altitude), area)
             active_orders.is_directed = desk.directs
         desk.restrain(active_orders)
+
+    def _proposer(self, line: int) -> str:
+        robot, roster = self.desk.machine.proposers[line], self._robot.config.roster
+        return roster[robot].name if robot is not None and robot < len(roster) else ""
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Answer ground stations; they repeat a request that gets no answer."""

@@ -17,9 +17,10 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.identities import simulated_key, swarm_of
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.operators.audit_log import fault
+from swarm_consensus.systems.operators.audit_log import checkpoint_after, fault, read_head, read_opening
 from swarm_consensus.systems.operators.commands import JournalLine, read_line
 from swarm_consensus.systems.operators.journal_gaps import gaps
+from swarm_consensus.systems.operators.segments import Chain, chain_of
 from swarm_consensus.systems.shared_log.disk_copy import read_disk, read_journal
 from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.reading import SharedLog
@@ -28,7 +29,7 @@ EMPTY = "is empty: without a signed head it does not prove that there were no or
 
 
 def minutes_of(file: Path) -> list[bytes]:
-    """Return the lines of a robot's journal. A copy is read, since the file may be evidence and must not change.
+    """Return the open segment of a journal. A copy is read, since the file may be evidence and must not change.
 
     Raises
     ------
@@ -45,6 +46,15 @@ def minutes_of(file: Path) -> list[bytes]:
     return lines
 
 
+def _chain(file: Path) -> Chain:
+    return chain_of(minutes_of(file), file.with_suffix(""))
+
+
+def notes(file: Path) -> list[str]:
+    """Describe the rulings that a valid journal lacks, for reasons which the robot has signed."""
+    return _chain(file).notes
+
+
 def rulings(lines: Sequence[bytes]) -> list[JournalLine]:
     """Return the rulings in a journal, without the signed heads."""
     return [line for line in map(read_line, lines) if line is not None]
@@ -59,7 +69,7 @@ def journal_table(folder: Path) -> Table:
         If `folder` is not a run folder, or its world has no operators.
     """
     scenario, files = _files(folder)
-    return rulings_table(scenario, {file.stem: minutes_of(file) for file in files})
+    return rulings_table(scenario, {file.stem: _chain(file).lines for file in files})
 
 
 def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -> Table:
@@ -67,16 +77,22 @@ def rulings_table(scenario: Scenario, journals: Mapping[str, Sequence[bytes]]) -
     rate, names = scenario.control.rate_hz, robot_names(scenario)
     longest: dict[int, JournalLine] = {}
     holders: dict[int, list[str]] = {}
+    proposers: dict[int, str] = {}  # by entry; the roster may have changed since
     for robot, lines in journals.items():
-        for line in rulings(lines):
-            longest.setdefault(line.index, line)
-            holders.setdefault(line.index, []).append(robot)
+        signed: dict[int, str] = {}
+        for data in reversed(lines):
+            if (head := read_head(data)) is not None:
+                signed = head.names
+            elif (line := read_line(data)) is not None and robot not in holders.get(line.index, ()):
+                longest.setdefault(line.index, line)
+                holders.setdefault(line.index, []).append(robot)
+                proposers[line.index] = proposers.get(line.index) or signed.get(line.robot, "")
     title = f"Journal of {escape(scenario.name)}"
     table = Table("entry", "when", "who", "what", "by", "", "why", "kept by", title=title)
     for index, line in sorted(longest.items()):
         ruling, kept = line.ruling, holders[index]
         mark = "[green]allowed[/]" if ruling.allowed else "[bold red]denied[/]"
-        by = names[line.robot] if line.robot < len(names) else str(line.robot)
+        by = escape(proposers[index]) or (names[line.robot] if line.robot < len(names) else str(line.robot))
         who = f"{escape(ruling.author)} no. {line.number}"
         all_of = "all" if 1 < len(journals) == len(kept) else ", ".join(kept)
         table.add_row(
@@ -91,7 +107,7 @@ def check(files: Sequence[Path], keys: Path | None = None, swarm: str = "") -> l
     Parameters
     ----------
     files
-        The robots' files, ``facts/NAME.sqlite`` in a run folder.
+        The robots' files, ``facts/NAME.sqlite`` in a run folder. Their closed segments are in ``facts/NAME``.
     keys
         Folder of public keys. None: derive simulated keys from the ``world.yaml`` beside ``facts``.
     swarm
@@ -102,50 +118,65 @@ def check(files: Sequence[Path], keys: Path | None = None, swarm: str = "") -> l
     InputError
         If a file is missing, or its signer cannot be determined.
     """
-    found = []
+    found, chains = [], {}
     for file in files:
         key, name = _signer(file, keys, swarm)
         try:
-            lines = minutes_of(file)
+            chain = chains[file] = _chain(file)
         except StorageError as error:
             found.append((file, 0, str(error).removeprefix(str(file)).lstrip(": ")))
             continue
-        found.append((file, len(lines), fault(lines, key, name) or ("" if lines else EMPTY)))
-    short = _truncated([file for file, _, wrong in found if wrong in ("", EMPTY)])
+        wrong = _fault(chain, key, name) or ("" if chain.lines else EMPTY)
+        found.append((file, len(chain.lines), wrong))
+    short = _truncated({file: chains[file] for file, _, wrong in found if wrong in ("", EMPTY)})
     found = [(file, lines, wrong or short.get(file, "")) for file, lines, wrong in found]
-    return [*found, *_contradictions(files, found)]
+    return [*found, *_contradictions({file: chains[file] for file, _, wrong in found if not wrong})]
 
 
-def _truncated(files: Sequence[Path]) -> dict[Path, str]:
+def _fault(chain: Chain, key: PublicKey, swarm: bytes) -> str:
+    """Verify all segments. A closed one may have been altered before the robot signed its root."""
+    *closed, last = chain.segments
+    if wrong := fault(last, key, swarm) or chain.fault:
+        return wrong
+    for segment in closed:
+        if wrong := fault(segment, key, swarm):
+            opening = read_opening(segment)
+            return f"segment {0 if opening is None else opening.number}: {wrong}"
+    return ""
+
+
+def _truncated(chains: Mapping[Path, Chain]) -> dict[Path, str]:
     """Describe the validly signed journals that lack rulings found in another journal or in the log.
 
     Signatures alone cannot reveal that a journal was truncated.
     """
-    by_file = {file: rulings(minutes_of(file)) for file in files}
-    longest = max(by_file, key=lambda file: len(by_file[file]), default=None)
+    files = list(chains)
+    by_file = {file: rulings(chain.segments[-1]) for file, chain in chains.items()}
+    counts = {file: checkpoint_after(chain.segments[-1]).count for file, chain in chains.items()}
+    longest = max(counts, key=counts.__getitem__, default=None)
     saved = {file.stem: held for file in files if (held := read_disk(file, file.stem)) is not None}
     names = tuple(robot_names(load(_world(files[0])))) if files else ()
     log = SharedLog(names, 1, saved, {file.stem: lines[-1].index if lines else 0 for file, lines in by_file.items()})
     found = {}
     for file, lines in by_file.items():
-        if longest is not None and (fewer := len(by_file[longest]) - len(lines)):
+        if longest is not None and (fewer := counts[longest] - counts[file]):
             why = "the robot was disconnected, or the end is missing"
             found[file] = f"ends {fewer} ruling{'s' * (fewer > 1)} before that of {longest.stem}: {why}"
-        elif lacking := gaps(log, file.stem, lines):
+        elif counts[file] == len(lines) and (lacking := gaps(log, file.stem, lines)):
             found[file] = f"lacks the ruling of entry {lacking[0]}, which is committed in its log"
     return found
 
 
-def _contradictions(files: Sequence[Path], found: Sequence[tuple[Path, int, str]]) -> list[tuple[Path, int, str]]:
-    """Return the first place at which a journal differs from the longest one."""
-    by_file = {file: rulings(minutes_of(file)) for file, (_, _, wrong) in zip(files, found, strict=True) if not wrong}
-    longest = max(by_file.values(), key=len, default=[])
-    return [
-        (file, len(lines), f"differs from the longest journal at ruling {place}")
-        for file, lines in by_file.items()
-        for place, (one, other) in enumerate(zip(lines, longest, strict=False))
-        if one != other
-    ][:1]
+def _contradictions(chains: Mapping[Path, Chain]) -> list[tuple[Path, int, str]]:
+    """Return the first place at which a journal differs from the longest one. All end at the same ruling."""
+    by_file = {file: chain.numbered() for file, chain in chains.items()}
+    longest = max(by_file, key=lambda file: len(by_file[file]), default=Path())
+    for file, lines in by_file.items():
+        places = [place for place, line in lines.items() if by_file[longest].get(place, line) != line]
+        if places or checkpoint_after(chains[file].segments[-1]) != checkpoint_after(chains[longest].segments[-1]):
+            where = f"at ruling {places[0]}" if places else "in rulings that only its checkpoint covers"
+            return [(file, len(lines), f"differs from the longest journal {where}")]
+    return []
 
 
 def _world(file: Path) -> Path:

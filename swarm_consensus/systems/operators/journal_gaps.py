@@ -10,7 +10,7 @@ from swarm_consensus.agreement.machines import unpack
 from swarm_consensus.agreement.raft.messages import COMMAND, Entry
 from swarm_consensus.agreement.sessions import Command
 from swarm_consensus.errors import UNREADABLE
-from swarm_consensus.systems.operators.commands import MOST, STRANGERS, Brought, JournalLine, read_request
+from swarm_consensus.systems.operators.commands import STRANGERS, Brought, JournalLine, read_request
 from swarm_consensus.systems.operators.orders import COMMANDS
 from swarm_consensus.systems.shared_log.reading import SharedLog
 
@@ -21,9 +21,9 @@ _brought_decoder = msgspec.msgpack.Decoder(Brought)
 def gaps(log: SharedLog, robot: str, lines: Sequence[JournalLine]) -> list[int]:
     """Return the indexes of the committed requests in a robot's log that have no ruling in its journal.
 
-    A journal that may legitimately omit lines, because it is full or has reached `STRANGERS`, is not checked.
+    A journal that may legitimately omit lines, because it has reached `STRANGERS`, is not checked.
     """
-    if len(lines) >= min(MOST, STRANGERS):
+    if len(lines) >= STRANGERS:
         return []
     written, saved = {line.index for line in lines}, log.saved[robot]
     asked: set[bytes] = set()

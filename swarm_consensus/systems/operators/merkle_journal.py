@@ -1,12 +1,13 @@
 """Append-only, tamper-evident journal, backed by a Merkle tree.
 
 Anyone who keeps an earlier root and size can verify that no line up to that size was altered, removed or moved. A full
-journal rejects new lines; it never drops old ones.
+journal rejects new lines. A robot's `audit_log` does not fill up: it is a chain of such trees.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from hashlib import sha256
 from typing import Protocol
 
 import msgspec
@@ -18,8 +19,8 @@ from swarm_consensus.network.merkle import MerkleTree, leaf_hash, verify_consist
 class JournalShelf(Protocol):
     """Storage for journal lines, such as `swarm_consensus.agreement.storage.Storage`."""
 
-    def append_journal(self, lines: Sequence[bytes]) -> None:
-        """Store lines atomically."""
+    def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
+        """Store lines atomically; with `anew`, instead of all earlier ones."""
 
     def journal(self) -> Iterable[bytes]:
         """Return all lines."""
@@ -30,6 +31,23 @@ class Head(msgspec.Struct, array_like=True, frozen=True):
 
     size: int
     root: bytes
+
+
+class Checkpoint(msgspec.Struct, array_like=True, frozen=True):
+    """The number of rulings since a log began, and their hash chain. It is the same on all robots."""
+
+    count: int = 0
+    link: bytes = b""
+
+    def after(self, rulings: Iterable[bytes]) -> Checkpoint:
+        """Return the checkpoint after further rulings."""
+        count, link = self.count, self.link
+        for line in rulings:
+            count, link = count + 1, sha256(link + leaf_hash(line)).digest()
+        return Checkpoint(count, link)
+
+
+ORIGIN = Checkpoint()
 
 
 class Journal:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from types import MappingProxyType
 from typing import Annotated, Any, TypeAlias, TypeVar
@@ -11,6 +11,7 @@ import msgspec
 import numpy as np
 from msgspec import Meta
 
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.motion.behaviour import Task
@@ -59,6 +60,34 @@ class Fence(msgspec.Struct, array_like=True, frozen=True):
     altitude: tuple[Metres, Metres] | None = None
 
 
+class Fleet(msgspec.Struct, array_like=True, frozen=True):
+    """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
+
+    count: Annotated[int, Meta(ge=0, le=256)]  # robots in the roster
+    running: int  # those that have not left
+    base: int | None
+    clearance: float  # m, that the largest robot keeps from a geofence
+    area: float  # m^2, that the running robots need
+
+
+def fleet_of(config: AgentConfig, is_gone: Callable[[int], bool] = lambda _: False) -> Fleet:
+    sizes = [float(peer.radius + peer.reach + peer.localisation[0]) for peer in config.roster]
+    running = [size for robot, size in enumerate(sizes) if not is_gone(robot)]
+    area = sum([(2.0 * size) ** 2 for size in running], 0.0)
+    return Fleet(len(sizes), len(running), config.task.base, max(sizes) + CLEARANCE, area)
+
+
+def renumbered(given: Order, change: Renumbering) -> Order:
+    """Return an order with its robot indexes in another roster. A leader or base that was removed becomes None."""
+    if isinstance(given, OrderToSome):
+        robots = change.bitmap(addressed(given))
+        return OrderToSome(given.action, given.data, robots.to_bytes((robots.bit_length() + 7) // 8, "little"))
+    words = words_of(given)
+    if isinstance(words, Behave) and words.robot is not None:
+        return order(given.action, Behave(words.name, change.of(words.robot)))
+    return given
+
+
 Words: TypeAlias = Goto | Behave | Form | Fence
 _KINDS: dict[str, type[Any]] = {"goto": Goto, "behaviour": Behave, "formation": Form, "fence": Fence}
 _encoder = msgspec.msgpack.Encoder()
@@ -98,12 +127,9 @@ class OrderValidator:
         self._altitude = config.altitude
         self._goals = [(float(x), float(y)) for x, y in goals]
         self._sites = [(float(x), float(y)) for x, y in sites]
-        self._count, self._base = len(config.roster), config.task.base
+        self.fleet = fleet_of(config)  # on a robot, `Commands` replaces it with the one in the log
         # plugins are excluded, since they may differ between robots
         self._behaviours = sorted({*SHIPPED, config.task.behaviour})
-        sizes = [peer.radius + peer.reach + peer.localisation[0] for peer in config.roster]
-        self._clearance = max(sizes) + CLEARANCE
-        self._needed_area = sum((2.0 * size) ** 2 for size in sizes)
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
         """Return why an order is infeasible given the orders in force, by subject, or ''."""
@@ -122,8 +148,8 @@ class OrderValidator:
         if isinstance(words, Behave):
             return self._behaviour(words)
         if isinstance(words, Form):
-            found, most = len(words.slots), self._count
-            least = most if self._base is None else most - 1  # the base needs no slot
+            found, most = len(words.slots), self.fleet.count
+            least = self.fleet.running - (self.fleet.base is not None)  # the base needs no slot
             return "" if least <= found <= most else f"{found} places for {least} robots, must be one for each"
         gotos = [to.goal for each in standing.values() if isinstance(to := words_of(each.order), Goto)]
         goals = [(goal[0], goal[1]) for goal in gotos]  # mission goals count until all robots are sent elsewhere
@@ -134,8 +160,8 @@ class OrderValidator:
         if given.action not in TO_SOME:
             return f"'{given.action}' is for all robots; {', '.join(TO_SOME)} can be for some"
         robots = addressed(given)
-        if not robots or robots >> self._count:
-            return "it names no robot" if not robots else f"it names a robot beyond the {self._count} of the swarm"
+        if not robots or robots >> self.fleet.count:
+            return f"it names a robot beyond the {self.fleet.count} of the swarm" if robots else "it names no robot"
         return ""
 
     def _place(self, goal: Sequence[float], fence: Fence | None) -> str:
@@ -151,9 +177,9 @@ class OrderValidator:
             return f"there is no behaviour '{words.name}'{nearest(words.name, self._behaviours)}"
         if words.name == "formation":
             return "a formation needs its places: order 'formation'"
-        if words.name in LED and (words.robot is None or words.robot >= self._count):
+        if words.name in LED and (words.robot is None or words.robot >= self.fleet.count):
             return f"'{words.name}' needs a robot of the swarm, its {LED[words.name]}"
-        if words.name == "follow" and words.robot == self._base:
+        if words.name == "follow" and words.robot == self.fleet.base:
             return "'follow' needs a leader that moves, and this robot is the base"
         return ""
 
@@ -167,14 +193,15 @@ class OrderValidator:
             return f"sides {crossed[0]} and {crossed[1]} of the fence touch or cross each other"
         if self._bounds and not fences.within(corners, self._bounds):
             return "the fence leaves the bounds of the scenario"
-        room = fences.room(corners, self._clearance)
-        if room < self._needed_area:
-            return f"the fence has {max(room, 0.0):.2f} m^2 of room, {self._count} robots take {self._needed_area:.2f}"
+        room = fences.room(corners, self.fleet.clearance)
+        if room < self.fleet.area:
+            needed = f"{self.fleet.running} robots take {self.fleet.area:.2f}"
+            return f"the fence has {max(room, 0.0):.2f} m^2 of room, {needed}"
         # ordering the scenario's own bounds lifts a geofence, whatever their shape
-        narrow = None if set(corners) == set(self._bounds) else fences.neck(corners, self._clearance)
+        narrow = None if set(corners) == set(self._bounds) else fences.neck(corners, self.fleet.clearance)
         if narrow is not None:
             place = f"[{narrow[0]:g}, {narrow[1]:g}]"
-            return f"the fence parts the swarm at {place}: there it must be {2.0 * self._clearance:.2f} m wide"
+            return f"the fence parts the swarm at {place}: there it must be {2.0 * self.fleet.clearance:.2f} m wide"
         return self._left_out(corners, goals) or self._band(fence)
 
     def _left_out(self, corners: Sequence[fences.Corner], goals: Sequence[fences.Corner]) -> str:
@@ -184,8 +211,8 @@ class OrderValidator:
             if not fences.inside(corners, x, y):
                 return f"the fence leaves out the {what} [{x:g}, {y:g}]"
             near = fences.distance(corners, x, y)
-            if near < self._clearance:
-                return f"the {what} [{x:g}, {y:g}] is {near:.2f} m from the fence, must be {self._clearance:.2f}"
+            if near < self.fleet.clearance:
+                return f"the {what} [{x:g}, {y:g}] is {near:.2f} m from the fence, must be {self.fleet.clearance:.2f}"
         return ""
 
     def _band(self, fence: Fence) -> str:

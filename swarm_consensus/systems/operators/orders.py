@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import msgspec
 from msgspec import Raw
@@ -28,12 +28,13 @@ from swarm_consensus.robot.active_orders import ActiveOrders
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.robot.identity import Trust
+from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.robot.state import Obeyed, OrdersStatus
 from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
 from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.commands import (
+    MOST,
     STATE_S,
-    STRANGERS,
     Commands,
     bring,
     halt_of,
@@ -47,6 +48,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Goto,
     OrderValidator,
     changed,
+    fleet_of,
     words_of,
 )
 from swarm_consensus.systems.operators.roles import (
@@ -66,7 +68,8 @@ HALTED = "halted"  # file of a received halt that has not been lifted; empty if 
 RULING = "ruling"  # topic of a robot's replies to ground stations
 MAGIC = ORDER  # prefix of a request packet
 WAITING = 16  # pending requests per robot
-CHECKS = 4  # signature verifications per tick, which bounds the cost of a flood of forgeries
+IN_FLIGHT = 2  # requests of one author that a robot proposes at a time, so that a flood cannot fill the log's queue
+CHECKS = 4  # signature verifications per tick, and one more for each further operator; this bounds the cost of a flood
 AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer, tick and session
 LONGEST = 160  # characters of a reason in a reply
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
@@ -117,6 +120,18 @@ def _read_halt(data: bytes | None) -> tuple[Heard, Request] | None:
     return None if request is None else (received, request)
 
 
+def _trim(table: dict[tuple[bytes, int], Any]) -> None:
+    """Limit a table of requests to `WAITING`, at the cost of the author who has most."""
+    while len(table) > WAITING:
+        ((author, _),) = Counter(author for author, _ in table).most_common(1)
+        del table[next(key for key in table if key[0] == author)]
+
+
+def _is_same(one: StandingOrder, other: StandingOrder) -> bool:
+    """Return whether two orders ask the same of a robot that both address."""
+    return (one.order.action, one.order.data) == (other.order.action, other.order.data)
+
+
 def read_answer(note: Note) -> tuple[OrderReply, Ruling] | None:
     """Decode a reply to a ground station; return None if it is malformed."""
     try:
@@ -145,6 +160,10 @@ class OrderDesk:
         If False, the robot must not move until an operator arms it.
     sense
         Rejects infeasible orders; by default a validator without mission goals.
+    fleet
+        Tells which robots have left; by default none has.
+    retained
+        Journal lines in the replicated state.
     """
 
     def __init__(
@@ -157,10 +176,13 @@ class OrderDesk:
         disk: Disk | None = None,
         armed: bool = True,
         sense: OrderValidator | None = None,
+        fleet: Ledger | None = None,
+        retained: int = MOST,
     ) -> None:
         self._disk = disk or MemoryDisk()
+        self._config, self._fleet = config, fleet or Ledger([Seat()] * len(config.roster))
         count, sense = len(config.roster), sense or OrderValidator(config)
-        self.machine = Commands(dict(trust.people), trust.swarm, sense, count=count, rate=config.rate)
+        self.machine = Commands(dict(trust.people), trust.swarm, sense, retained, count, config.rate)
         self.refused: Counter[str] = Counter()  # rejected packets, by cause
         self._own, self._largest = config.index, largest - AROUND
         self._armed, self.behind = armed, behind
@@ -170,8 +192,9 @@ class OrderDesk:
         self._freshness = trust.freshness
         self._gate = FreshnessGate(self._freshness, self.machine.roles)
         self._waiting: dict[tuple[bytes, int], Heard] = {}  # requests without a ruling, by author and number
-        self._new: list[Heard] = []  # those that have not been proposed yet
-        self._again = 0  # earliest tick for proposing a repeated request again
+        self._new: list[Heard] = []  # to be proposed in this tick
+        self._queued: dict[tuple[bytes, int], Heard] = {}  # to be proposed when their author's turn comes
+        self._in_flight: dict[tuple[bytes, int], int] = {}  # tick at which each was proposed
         self._answers: dict[tuple[bytes, int], Ruling] = {}
         self._done: dict[str, int] = {}  # by subject: log index of the newest order that was decided on
         self._obeyed: dict[str, tuple[StandingOrder, Obeyed]] = {}
@@ -189,7 +212,7 @@ class OrderDesk:
         self.released = -1  # arrival tick of the last order that released this robot
         self._arming_at = -1  # arrival tick of the `arm` or `disarm` in force; -1: before this robot started
         self._denied = ""
-        self._checks = 0
+        self._checks: list[bytes] = []  # authors whose signatures were verified in this tick
 
     # receiving
 
@@ -203,8 +226,8 @@ class OrderDesk:
         if waits is not None and waits[1] == packet[len(MAGIC) :]:
             self._reply_provisionally(request, tick)
             # the log may have had no space for it; a malformed request has been denied and stays pending
-            if tick >= self._again and body_of(request) is not None:
-                self._propose(waits, tick)
+            if body_of(request) is not None:
+                self._propose(request, waits)
         elif request.number <= self.machine.roles.numbers.get(request.author, 0):
             self._recall(request)
         elif cause := self._objection(request, tick):
@@ -221,14 +244,16 @@ class OrderDesk:
                 return "stranger"
             if tick < self._reports_from:  # rate-limited like requests of unknown keys
                 return "dismissed"
-        self._checks += 1
-        return "" if self._checks <= CHECKS and roles.is_signed(request) else "forged"
+        if len(self._checks) >= CHECKS and (request.author in self._checks or request.author not in roles.people):
+            return "forged"
+        self._checks.append(request.author)
+        return "" if roles.is_signed(request) else "forged"
 
     def _report(self, request: Request, data: bytes, tick: int) -> None:
         """Propose an unknown key's request so that its denial is journalled, and reply. Rate and total are limited."""
-        if tick < self._reports_from or self._checks or self.machine.strangers >= STRANGERS:
+        if tick < self._reports_from or self._checks or self.machine.is_flooded(tick):
             return
-        self._checks += 1  # at most one: the rest are reserved for known operators, who may send a halt
+        self._checks.append(request.author)  # at most one: the rest are for known operators, who may send a halt
         if self.machine.roles.is_signed(request):
             self._reports_from = tick + self._every
             self._new.append((tick, data))
@@ -245,18 +270,17 @@ class OrderDesk:
             why = self.machine.roles.may(request.author, _action(request))
             why = why or "a later number was used: it is to be signed again"
             ruling = Ruling(0, self._called(request.author), "", False, why)
-        if len(self._answers) < WAITING:
-            self._answers[request.author, request.number] = ruling
+        self._answers[request.author, request.number] = ruling
+        _trim(self._answers)
 
     def _take(self, request: Request, data: bytes, tick: int) -> None:
         if not self.behind:  # otherwise the robot is holding anyway, and the halt may have been lifted long ago
             self._stop(request, (tick, data))
         if request.author not in self.machine.roles.people:
             self._reports_from = tick + self._every
-        if len(self._waiting) >= WAITING:
-            del self._waiting[next(iter(self._waiting))]
         self._waiting[request.author, request.number] = (tick, data)
-        self._propose((tick, data), tick)
+        _trim(self._waiting)
+        self._propose(request, (tick, data))
 
     def _stop(self, request: Request, received: Heard) -> None:
         """Halt if the request is an authorised halt for this robot."""
@@ -282,9 +306,33 @@ class OrderDesk:
         with suppress(StorageError):  # the order is obeyed anyway, and decided again after a restart
             self._disk.save(name, data)
 
-    def _propose(self, received: Heard, tick: int) -> None:
-        self._again = tick + self._patience
-        self._new.append(received)
+    def _propose(self, request: Request, received: Heard) -> None:
+        if (request.author, request.number) not in self._in_flight:
+            self._queued[request.author, request.number] = received
+            _trim(self._queued)
+
+    def _release(self, tick: int) -> None:
+        """Propose the queued requests whose authors have few others in flight."""
+        numbers = self.machine.roles.numbers
+        self._in_flight = {
+            key: at
+            for key, at in self._in_flight.items()
+            if 0 <= tick - at < self._patience and key[1] > numbers.get(key[0], 0)
+        }
+        for key in list(self._queued):
+            if sum(author == key[0] for author, _ in self._in_flight) < IN_FLIGHT:
+                self._new.append(self._queued.pop(key))
+                self._in_flight[key] = tick
+
+    def _commands(self, tick: int) -> list[bytes]:
+        """Return this tick's proposals. The first states this robot's fleet, unless the log has the same."""
+        new, self._new = [(min(at, tick), data) for at, data in self._new], []
+        commands = [bring(self._own, at, data) for at, data in new]
+        if new and (fleet := fleet_of(self._config, self._fleet.is_gone)) != self.machine.fleet:
+            both = bring(self._own, *new[0], fleet)
+            fits = len(new[0][1]) + len(both) - len(commands[0]) <= self._largest
+            commands[:1] = [both] if fits else [bring(self._own, tick, b"", fleet), commands[0]]
+        return [pack(COMMANDS, command) for command in commands]
 
     def _reply_provisionally(self, request: Request, tick: int) -> None:
         """Send a provisional denial if a pending request is currently not authorised here."""
@@ -299,17 +347,19 @@ class OrderDesk:
 
     def wanted(self, tick: int) -> tuple[list[bytes], int | None]:
         """Return the commands to propose, and the token of a freshness read to request, if one is due."""
-        self._checks = 0
+        self._checks = []
         if self._halt is not None and not self._halt_kept and tick > self._halt[0][0]:
             self._halt_kept = True  # one tick later, so that a slow disk cannot delay the stop command
             self._keep(HALTED, _encoder.encode(self._halt[0]))
         if self.machine.asks_time and (self._stated is None or tick - self._stated >= self._every):
             self._stated = tick
             self._new.append((tick, b""))
-        if self._halt is not None and tick >= self._again and not self._committed(self._halt[1]):
-            self._propose(self._halt[0], tick)  # even if no station repeats it: only a committed halt can be lifted
-        brought = [pack(COMMANDS, bring(self._own, min(at, tick), data)) for at, data in self._new]
-        self._new = []
+        if self._halt is not None and not self._committed(self._halt[1]):
+            # even if no station repeats it: only a committed halt can be lifted
+            self._propose(self._halt[1], self._halt[0])
+        if self._queued or self._in_flight:
+            self._release(tick)
+        brought = self._commands(tick) if self._new else []
         if not (self.behind or self._waiting or any(self._undecided())) or not self._gate.read_due(tick):
             return brought, None
         self._gate.asked(tick, tick)
@@ -355,7 +405,11 @@ class OrderDesk:
     def _lapsed(self, about: str) -> bool:
         """Return whether the order being executed has lapsed; always False while the robot is catching up."""
         obeyed, given = self._obeyed.get(about), self.standing.get(about)
-        return not self.behind and obeyed is not None and (given is None or given.index < obeyed[0].index)
+        if self.behind or obeyed is None:
+            return False
+        # the same entry says something else in another log, or after the roster has changed
+        is_other = given is not None and given.index == obeyed[0].index and not _is_same(given, obeyed[0])
+        return given is None or given.index < obeyed[0].index or is_other
 
     def decide(self, tick: int) -> bool:
         """Obey or deny the newly committed orders; return whether the task changed."""
@@ -366,7 +420,7 @@ class OrderDesk:
                 self._deny(self._called(standing.author), standing.order.action, why)
         self.machine.lapsed.clear()
         for about in [each for each in self._obeyed if each not in self.standing and self._lapsed(each)]:
-            del self._obeyed[about]
+            del self._obeyed[about], self._done[about]  # a new log numbers its entries from 1 again
             task_changed = task_changed or about in _TASK
             self._keep_obeyed()
         for about, standing in self._undecided():
@@ -493,6 +547,7 @@ class OrderDesk:
 
     def notes(self) -> tuple[Raw, ...]:
         """Return at most one queued reply to a ground station."""
+        _trim(self._answers)
         if not self._answers:
             return ()
         key = next(iter(self._answers))
@@ -505,7 +560,7 @@ class OrderDesk:
     def status(self, armed: str, fence: str) -> OrdersStatus:
         """Return the order status, given the texts for the arming state and the geofence."""
         obeyed = sorted((record for _, record in self._obeyed.values()), key=lambda record: record.index)
-        return OrdersStatus(self._denied, tuple(obeyed), len(self.machine.lines), armed, fence, self._goal())
+        return OrdersStatus(self._denied, tuple(obeyed), self.machine.count, armed, fence, self._goal())
 
     def _goal(self) -> tuple[float, float] | None:
         """Return the ordered goal, m; None if there is none or a newer order selects a behaviour without a goal."""

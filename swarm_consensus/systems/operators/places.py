@@ -15,6 +15,8 @@ def goals_and_sites(scenario: Scenario) -> tuple[Array, Array]:
     mission = scenario.mission
     goals = [*([] if mission.goal_m is None else [mission.goal_m]), *mission.goals_m.values()]
     base = [each.position_m for each in scenario.robots if each.name == mission.base and each.position_m is not None]
+    if scenario.control.starts == "anywhere":  # the base is not where the file says
+        base = []
     sites = [*mission.points_m, *(dock.position_m for dock in scenario.docks), *base]
     return _points(goals), _points(sites)
 

@@ -40,6 +40,9 @@ ACTIONS = {
     "revoke": "administrator",
 }  # the lowest role that may perform each action
 ALWAYS = "halt"  # always safe, so it is obeyed from any known operator, even with stale roles or an expired key
+PEOPLE = 256  # most keys with a role; at that number a grant to a new key needs a revocation first
+FORMER = 256  # revoked keys that are remembered
+_LATEST = 2**44  # ms; a higher request number is no timestamp of this millennium
 Key: TypeAlias = Annotated[bytes, Meta(min_length=32, max_length=32)]
 Name: TypeAlias = Annotated[str, Meta(min_length=1, max_length=64)]
 
@@ -113,12 +116,19 @@ class StandingOrder(msgspec.Struct, array_like=True, frozen=True):
     order: Order | OrderToSome
 
 
+class _State(msgspec.Struct, array_like=True):
+    people: dict[bytes, Person]
+    numbers: dict[bytes, int]
+    standing: StandingOrder | None
+    former: dict[bytes, str]
+    floor: int = 0  # absent up to version 0.2.0
+
+
 _encoder = msgspec.msgpack.Encoder()
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _body_decoder: msgspec.msgpack.Decoder[Body] = msgspec.msgpack.Decoder(Body)
 _ruling_decoder = msgspec.msgpack.Decoder(Ruling)
-_State = tuple[dict[bytes, Person], dict[bytes, int], StandingOrder | None, dict[bytes, str]]
-_state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
+_state_decoder = msgspec.msgpack.Decoder(_State)
 
 
 def sign(key: PrivateKey, number: int, body: Body, swarm: bytes) -> bytes:
@@ -190,6 +200,7 @@ class Roles:
         self.standing: StandingOrder | None = None
         self.numbers: dict[bytes, int] = {}  # highest request number of each key
         self._former: dict[bytes, str] = {}  # names of revoked operators
+        self._floor = 0  # highest request number of a forgotten key; new keys start above it
         self._swarm, self._sense = swarm, sense
 
     def apply(self, index: int, command: bytes) -> bytes:
@@ -264,6 +275,10 @@ class Roles:
             return f"role '{grant.role}' does not exist{nearest(grant.role, ROLES)}"
         if any(person.name == grant.name and key != grant.key for key, person in self.people.items()):
             return f"the name {grant.name} is that of another key"
+        if grant.key not in self.people and len(self.people) >= PEOPLE:
+            return f"{len(self.people)} keys have a role, which is the limit: revoke one first"
+        if self._floor:
+            self.numbers.setdefault(grant.key, self._floor)
         person = Person(grant.name, grant.role, grant.expires, index)
         return self._replace({**self.people, grant.key: person})
 
@@ -276,7 +291,16 @@ class Roles:
         refused = self._replace({key: person for key, person in self.people.items() if key != revoke.key})
         if not refused:
             self._former[revoke.key] = name
+            self._forget()
         return refused
+
+    def _forget(self) -> None:
+        """Forget the revoked key that was used longest ago, if there are too many. Its requests stay used."""
+        former = [key for key in self._former if key not in self.people]
+        if len(former) > FORMER:
+            key = min(former, key=lambda each: (self.numbers[each], each))
+            self._floor = max(self._floor, min(self.numbers.pop(key), _LATEST))
+            del self._former[key]
 
     def _replace(self, people: dict[bytes, Person]) -> str:
         if not self._permanent(people):
@@ -290,9 +314,10 @@ class Roles:
 
     def snapshot(self) -> bytes:
         """Serialise the operators, request numbers, latest order and names of revoked operators."""
-        former = dict(sorted(self._former.items()))
-        return _encoder.encode((self.people, dict(sorted(self.numbers.items())), self.standing, former))
+        numbers, former = dict(sorted(self.numbers.items())), dict(sorted(self._former.items()))
+        return _encoder.encode(_State(self.people, numbers, self.standing, former, self._floor))
 
     def restore(self, state: bytes) -> None:
         """Load a snapshot."""
-        self.people, self.numbers, self.standing, self._former = _state_decoder.decode(state)
+        found = msgspec.structs.astuple(_state_decoder.decode(state))
+        self.people, self.numbers, self.standing, self._former, self._floor = found

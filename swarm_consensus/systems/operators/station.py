@@ -99,7 +99,7 @@ def desk(
     scenario = load(scenario_file)
     if not scenario.operators:
         raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators"])
-    config = agent_configs(scenario, place(scenario, np.random.default_rng(0)), equipped=False)[0]
+    config = agent_configs(scenario, place(scenario, np.random.default_rng(0)), equipped=False)[-1]  # knows all
     names = [peer.name for peer in config.roster]
     if robot and robot not in names:
         raise InputError([f"{scenario_file}: no robot is named '{robot}'{nearest(robot, names)}"])

@@ -55,7 +55,7 @@ class RightOfWay(SystemComponent):
         self._rate: int = config.rate
         self._every: int = max(1, round(EVERY * config.rate))
         self._apart: float = 2.0 * (me.radius + me.reach + me.localisation[0])
-        self._margins: list[float] = [MARGIN + peer.speed * peer.silence for peer in config.roster]
+        self.grow()
         self._heard: dict[int, tuple[int, bytes]] = {}  # by sender: tick and plan
         self._planner = PrioritisedPlanner(self._index, self._apart, robot.planner.guidance)
         self._trip: Trip | None = None
@@ -75,6 +75,9 @@ class RightOfWay(SystemComponent):
         self._tick = 0
         self._message: tuple[Raw, ...] = ()
         self._repeats = False
+
+    def grow(self) -> None:
+        self._margins: list[float] = [MARGIN + peer.speed * peer.silence for peer in self._robot.config.roster]
 
     def hear(self, sender: int, tick: int, message: Message) -> None:
         if isinstance(message, Note) and message.topic == TOPIC:

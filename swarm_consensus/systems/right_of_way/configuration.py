@@ -11,5 +11,5 @@ from swarm_consensus.systems.right_of_way.component import RightOfWay
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:
-    if len(robots) > 1:
+    if len(robots) > 1 or scenario.control.starts == "anywhere":
         yield Equipment(RightOfWay, None, keeps_files=False)

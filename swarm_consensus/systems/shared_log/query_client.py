@@ -133,6 +133,10 @@ class QueryClient:
             self._take_entries(reply.page, reply.known)
 
     def _take_lines(self, page: Lines) -> None:
+        if page.size < len(self.lines):  # the robot has opened a new segment
+            self.lines = []
+            self._ask("journal", 0, True)
+            return
         self.lines += page.lines
         self.done = len(self.lines) >= page.size
         self._ask("journal", len(self.lines), bool(page.lines))

@@ -28,9 +28,14 @@ class Relay(SystemComponent):
 
     priority = Priority.REST
 
-    def __init__(self, mesh: Mesh) -> None:
-        self.mesh = mesh
+    def __init__(self, robot: RobotContext, settings: MeshSettings) -> None:
+        self._robot, config = robot, robot.config
+        self.mesh = Mesh(config.index, len(config.roster), settings, config.rate, _authors(config.trust, robot.secrets))
         self.readers: list[Reader] = []  # the first reader that accepts a message gets it
+
+    def grow(self) -> None:
+        config = self._robot.config
+        self.mesh.grow(len(config.roster), _authors(config.trust, self._robot.secrets))
 
     def begin(self, tick: int) -> None:
         self.mesh.begin(tick)
@@ -85,9 +90,7 @@ def relay_of(robot: RobotContext, settings: MeshSettings) -> Relay:
     """Return the robot's relay. The first system that needs it creates it, with its settings."""
     found = robot.components.find(Relay)
     if found is None:
-        config = robot.config
-        authors = _authors(config.trust, robot.secrets)
-        found = Relay(Mesh(config.index, len(config.roster), settings, config.rate, authors))
+        found = Relay(robot, settings)
         robot.components.add(found)
     return found
 

@@ -41,6 +41,9 @@ class SharedMapComponent(SystemComponent):
         self._range = max([scanner.range for scanner in config.vehicle.scanners], default=0.0)
         self._withdrawals = self._review_due = 0
 
+    def grow(self) -> None:
+        self._replica.grow(len(self._config.roster))
+
     def begin(self, tick: int) -> None:
         if self._layers.own is None:
             self._gossip = Gossip(self._replica, (self._config.index, tick), self._budget, self._config.rate)

@@ -34,15 +34,20 @@ class MapReplica:
     """Stores valid tiles in `layers`, for a swarm of `count` robots in the polygon `fence`, (m, 2) m."""
 
     def __init__(self, layers: SharedLayers, count: int, fence: Array) -> None:
-        self.layers, self.count = layers, count
+        self.layers = layers
         self.histories: dict[Layer, History] = {}
         self.refused: Counter[str] = Counter()
-        self._boots: list[list[int]] = [[] for _ in range(count)]
-        self._most = MOST_TILES // (LIVES * count)
+        self._boots: list[list[int]] = []
+        self.grow(count)
         corners = fence if len(fence) else np.array([[-1e7, -1e7], [1e7, 1e7]])
         reach = (corners.min(axis=0) - 1.0, corners.max(axis=0) + 1.0)  # a wall may stand just outside the fence
         self._low: list[int] = [math.floor(side / SIDE) for side in reach[0]]
         self._high: list[int] = [math.floor(side / SIDE) for side in reach[1]]
+
+    def grow(self, count: int) -> None:
+        """Accept the layers of a longer roster. A layer that exceeds its new share of tiles keeps them."""
+        self.count, self._most = count, MOST_TILES // (LIVES * count)
+        self._boots += [[] for _ in range(len(self._boots), count)]
 
     def of(self, robot: int) -> list[tuple[int, History]]:
         """Return a robot's layers, each with the tick of its start."""

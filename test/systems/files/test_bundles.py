@@ -20,6 +20,7 @@ from swarm_consensus.network.gossip import FileChunk, FileOffer, Pace, Transfer,
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.manifest import Manifest, sign
 from swarm_consensus.robot.disk import MemoryChunks, MemoryDisk
+from swarm_consensus.robot.ledger import Ledger, Seat
 from swarm_consensus.systems.files.corrupting import Corrupter
 from swarm_consensus.systems.files.distribution import OUTBOX, TOPIC, FileConfig, FileDistribution, digest_of
 
@@ -61,7 +62,9 @@ class Convoy:
         source = (MANIFEST, DATA) if robot == 0 else (None, None)
         orders = FileConfig(PACE, self.budget, *source, self.kinds.get(robot, Transfer))
         machine = self.machines[robot]
-        return FileDistribution(robot, self.count, orders, RATE, self.disks[robot], machine, self.ask)
+        return FileDistribution(
+            robot, Ledger([Seat()] * self.count), orders, RATE, self.disks[robot], machine, self.ask
+        )
 
     def ask(self, command: bytes) -> bool:
         """Commit a command at once on all robots."""

@@ -8,7 +8,8 @@ from swarm_consensus.agreement.activation import Activations, Announce, Whole, a
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.manifest import Manifest, sign
 from swarm_consensus.robot.identity import Person
-from swarm_consensus.systems.operators.commands import STRANGERS, UNPROVEN, Commands, JournalLine, read_line
+from swarm_consensus.systems.operators.commands import STRANGERS, UNPROVEN, Commands, JournalLine, bring, read_line
+from swarm_consensus.systems.operators.order_syntax import Fleet
 
 ADA, BOB, NOBODY = (PrivateKey(bytes([number]) * 32) for number in (1, 2, 3))
 FIRST, SECOND = sign("map", 1, b"first", ADA), sign("map", 2, b"second", ADA)
@@ -88,8 +89,10 @@ def test_a_flood_of_false_bundles_does_not_fill_the_journal_and_a_true_one_still
     assert log.lines[-1].ruling.allowed
 
 
-def test_a_bundle_that_can_not_be_written_down_does_not_count() -> None:
+def test_a_bundle_counts_however_long_the_journal_is() -> None:
     log = Log(most=1)
+    log.commands.apply(0, bring(0, 0, b"", Fleet(1, 1, None, 0.5, 1.0)))
     assert log.told(Announce(FIRST, (0,))) == ""
-    assert "the journal is full" in log.told(Announce(SECOND, (0,)))
-    assert log.bundles.coming["map"].manifest == FIRST
+    assert log.told(Announce(SECOND, (0,))) == ""
+    assert log.bundles.coming["map"].manifest == SECOND
+    assert (log.commands.count, len(log.lines)) == (2, 1)

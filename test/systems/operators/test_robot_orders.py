@@ -324,6 +324,10 @@ def test_what_is_too_long_for_the_log_is_refused_and_the_longest_fits() -> None:
         robot.desk.take_request(packet, 2**40)
         for command in robot.desk.wanted(2**40)[0]:
             assert len(command) + 24 <= 480  # a session's number, the command's, and how long it is
+            robot.apply(command)
+        packet = said(order("formation", Form([[1.0 / 3.0, 2.0 / 3.0]] * robots)), ALICE, 2**53)
+        robot.desk.take_request(packet, 2**40)
+        for command in robot.desk.wanted(2**40)[0]:  # the log has the fleet
             assert len(command) + 24 <= len(packet) - len(MAGIC) + AROUND
 
 

@@ -42,6 +42,9 @@ class LedFormation:
         self._briefing, self._leader = briefing, briefing.task.centre
         self._places, self._chase = Places(briefing), Chase(briefing)
 
+    def grow(self, briefing: Briefing) -> None:
+        self._briefing = briefing
+
     def __call__(self, situation: Situation) -> PreferredVelocity:
         note = self._places.trade(situation)
         if self._leader == self._briefing.index:

@@ -65,12 +65,17 @@ class Places:
         self._clock, self._shape = MissionClock(briefing.period), 0
         self._auction: Auction | None = None
         self._calm = 0  # ticks since a received table last differed
-        roles = {task.centre, task.base}
-        bidders = [robot for robot in range(briefing.count) if robot not in roles]
-        self.has_spares = len(bidders) > len(task.slots)  # more robots than slots
-        self._rank = bidders.index(briefing.index) if briefing.index in bidders else 0
         self._free = 0  # ticks for which some slot has had no live holder
         self.leader = LeaderTrack(briefing.period)
+        self._enrol(briefing.count)
+
+    def _enrol(self, count: int) -> None:
+        """Set the size of the roster. A robot that is added to a full formation is a spare."""
+        task, own = self._briefing.task, self._briefing.index
+        bidders = [robot for robot in range(count) if robot not in (task.centre, task.base)]
+        self._count = count
+        self.has_spares = len(bidders) > len(task.slots)  # more robots than slots
+        self._rank = bidders.index(own) if own in bidders else 0
 
     @property
     def slots(self) -> Array:
@@ -85,7 +90,7 @@ class Places:
     @property
     def taken(self) -> NDArray[np.intp]:
         """The slot of each robot, shape (n,); -1 if unknown."""
-        taken = np.full(self._briefing.count, -1)
+        taken = np.full(self._count, -1)
         if self._auction is not None:
             sold = np.flatnonzero(self._auction.bidders < len(taken))
             taken[self._auction.bidders[sold]] = sold
@@ -93,6 +98,8 @@ class Places:
 
     def trade(self, situation: Situation) -> bytes | None:
         """Merge tables, bid, and return the note to send: each tick until convergence, then rarely for late joiners."""
+        if situation.count > self._count:
+            self._enrol(situation.count)
         tables = [payload for _, payload in situation.notes] if self._is_plain else [*self._receive(situation)]
         auction = self._open(situation) if self._auction is None else self._auction
         before = auction.slot
