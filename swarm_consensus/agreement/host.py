@@ -12,7 +12,10 @@ from typing import TypeAlias
 from numpy.random import Generator
 
 from swarm_consensus.agreement.machines import Machines, pack, unpack
+from swarm_consensus.agreement.named_replica import NamedReplica, adopt
 from swarm_consensus.agreement.raft.messages import Message, Ready
+from swarm_consensus.agreement.raft.named_node import NamedNode
+from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.replica import LogStorage, Replica, ReplicaNews
@@ -51,16 +54,30 @@ class LogHost:
     """The log of member `own`. Call `start` once, then `begin` and `step` in each tick.
 
     `machines` are the state machines by name, each in its initial state and the same on all members. `alone_after` is
-    as in `swarm_consensus.agreement.raft.node.Node`. Raises `StorageError` if the stored log is unreadable.
+    as in `swarm_consensus.agreement.raft.node.Node`. With a `roster`, the log has an identity and stores its members by
+    name. Raises `StorageError` if the stored log is unreadable.
     """
 
+    named_node = NamedNode
+
     def __init__(
-        self, own: int, settings: Settings, storage: LogStorage, machines: Mapping[str, Machine], alone_after: int = 0
+        self,
+        own: int,
+        settings: Settings,
+        storage: LogStorage,
+        machines: Mapping[str, Machine],
+        alone_after: int = 0,
+        roster: Roster | None = None,
     ) -> None:
         self.clients: dict[str, LogClient] = {}  # by state machine, in the order in which they act
         self._own, self._settings, self._storage, self._alone_after = own, settings, storage, alone_after
         self._machines = Machines(machines)
-        Sessions(self._machines).restore(storage.load().snapshot.state)  # fail now rather than in flight
+        self.roster, sessions = roster, Sessions(self._machines)
+        self._initial = b"" if roster is None else sessions.snapshot()
+        sessions.restore(storage.load().snapshot.state)  # fail now rather than in flight
+        if roster is not None:
+            self._machines.first = adopt(storage, own, roster).roster
+            self._machines.show(roster.names)
         self._requests = Requests(own, again=retry_ticks(settings))
         self._replica: Replica | None = None
         self._begun = False
@@ -74,8 +91,13 @@ class LogHost:
 
     def start(self, rng: Generator) -> None:
         """Start the replica from storage. `rng` must be seeded differently on each member and at each start."""
-        sessions = self._sessions()
-        self._replica = Replica(self._own, self._settings, self._storage, sessions, rng, alone_after=self._alone_after)
+        parts = self._own, self._settings, self._storage, self._sessions(), rng
+        if self.roster is None:
+            self._replica = Replica(*parts, alone_after=self._alone_after)
+        else:
+            self._replica = NamedReplica(
+                *parts, self._machines, self.roster, self._initial, self._alone_after, self.named_node
+            )
 
     def begin(self, tick: int) -> None:
         """Advance to a tick."""
@@ -98,6 +120,8 @@ class LogHost:
         self._deliver(replica, received)
         self._propose(replica)
         output = replica.pump(self._save)
+        if output.anew:
+            self._begin_anew()
         for answer in self._match(output.outcomes):
             machine, command = unpack(answer.data) or ("", b"")
             if machine in self.clients:
@@ -108,6 +132,16 @@ class LogHost:
     def leads(self) -> bool:
         """Whether this member is the leader."""
         return self._replica is not None and self._replica.node.lead is not None
+
+    @property
+    def trouble(self) -> str:
+        """Why this log needs the user, with the repair: another log, or voters missing from the roster. Else ''."""
+        return self._replica.node.trouble if isinstance(self._replica, NamedReplica) else ""
+
+    @property
+    def notice(self) -> str:
+        """Says where this member has set a foreign log aside since its start, if it has."""
+        return self._replica.notice if isinstance(self._replica, NamedReplica) else ""
 
     @property
     def state(self) -> State:
@@ -124,6 +158,12 @@ class LogHost:
 
     def _sessions(self) -> Sessions:
         return Sessions(self._machines)
+
+    def _begin_anew(self) -> None:
+        """Forget the sessions and the clients' memory of a log that was set aside."""
+        self._requests = Requests(self._own, again=retry_ticks(self._settings))
+        for client in self.clients.values():
+            client.begin_anew()
 
     def _ask(self, command: bytes) -> bool:
         return self._requests.ask(command)

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import zlib
+from collections.abc import Iterable, Mapping, Sequence
 from hashlib import blake2b
 from typing import Protocol, runtime_checkable
 
 import msgspec
 
-from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.raft.messages import Count, Entry, Member
+from swarm_consensus.agreement.renumbering import Configured, Renumbered, Renumbering, is_prefix
+from swarm_consensus.agreement.roster_record import RosterRecord, pack_roster
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.errors import UNREADABLE
 
 # Names of the shipped state machines whose commands `swarm log` decodes. They are part of the stored format.
 REPORTS, LOCKS, PERMITS, JOBS = "reports", "locks", "permit", "job"
+_ROSTER = ""  # name of the roster among the states in a snapshot
 
 
 class _Addressed(msgspec.Struct, array_like=True, frozen=True):
@@ -35,6 +39,7 @@ _encoder = msgspec.msgpack.Encoder()
 _decoder = msgspec.msgpack.Decoder(_Addressed)
 _report_decoder = msgspec.msgpack.Decoder(Report)
 _reports_decoder = msgspec.msgpack.Decoder(dict[int, tuple[int, int]])
+_record_decoder = msgspec.msgpack.Decoder(RosterRecord)
 _state_decoder: msgspec.msgpack.Decoder[_State] = msgspec.msgpack.Decoder(_State)
 
 
@@ -85,15 +90,66 @@ class Machines:
     def __init__(self, machines: Mapping[str, Machine]) -> None:
         self.index = 0  # of the last applied command
         self.digest = b""  # hash chain over all applied commands and their indexes, to compare replicas
+        self.record = RosterRecord()
+        self.first: tuple[str, ...] = ()  # the roster of the entries before the first recorded one, if it is known
         self._machines = {name: machines[name] for name in sorted(machines)}
+        self._hidden: bytes | None = None  # the replicated state, while the machines show another roster
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a command and return its result."""
+        if self._hidden is not None:
+            self.restore(self._hidden)
         self.index = index
         self.digest = blake2b(self.digest + index.to_bytes(8, "big") + command, digest_size=8).digest()
         found = unpack(command)
         machine = self._machines.get(found[0]) if found else None
         return machine.apply(index, found[1]) if machine and found else b""
+
+    def note(self, index: int, data: bytes) -> None:
+        """Apply an entry that belongs to no session: a part of a roster. Any other is ignored."""
+        before, after = self.record, self.record.after(data)
+        if after is before:
+            return
+        if self._hidden is not None:
+            self.restore(self._hidden)
+        self.record = after
+        if after.names != before.names:
+            self._renumber(Renumbering(before.names or after.names, after.names))
+        if before.names and after.setup != before.setup:
+            for machine in self._machines.values():
+                if isinstance(machine, Configured):
+                    machine.reconfigure(index)
+
+    def opening(self, names: Sequence[str], pending: Iterable[Entry], most: int) -> list[bytes]:
+        """Return the commands of at most `most` bytes that record the roster `names` after the entries `pending`.
+
+        A recorded roster that only has more robots at its end stays: this member may not have heard of them yet.
+        """
+        record = self.record
+        for entry in pending:
+            record = record.after(entry.data)
+        setups = [machine.setup() for machine in self._machines.values() if isinstance(machine, Configured)]
+        setup = zlib.crc32(b"".join(setups))
+        recorded = record.names or self.first or tuple(names)
+        wanted = recorded if recorded[: len(names)] == tuple(names) else tuple(names)
+        rosters = [] if record.names else [recorded]
+        rosters += [wanted] if wanted != recorded or (record.names and record.setup != setup) else []
+        return [part for roster in rosters for part in pack_roster(roster, setup, most)]
+
+    def show(self, names: Sequence[str]) -> None:
+        """Make the state machines use the indexes of the roster `names`, until the next command is applied.
+
+        Clients compare the state with their own index, also while the log has not yet recorded today's roster.
+        """
+        recorded = self.record.names or self.first
+        if self._hidden is None and not is_prefix(recorded, names):
+            self._hidden = self.snapshot()
+            self._renumber(Renumbering(recorded, names))
+
+    def _renumber(self, change: Renumbering) -> None:
+        for machine in self._machines.values():
+            if isinstance(machine, Renumbered):
+                machine.renumber(change)
 
     def shorten(self, command: bytes, waiting: Iterable[bytes]) -> bytes:
         """Deduplicate a command against the pending entries, if its state machine is `Terse`."""
@@ -103,13 +159,18 @@ class Machines:
 
     def snapshot(self) -> bytes:
         """Serialise all state machines."""
-        return _encoder.encode(
-            (self.index, self.digest, {name: machine.snapshot() for name, machine in self._machines.items()})
-        )
+        if self._hidden is not None:
+            return self._hidden
+        states = {name: machine.snapshot() for name, machine in self._machines.items()}
+        if self.record != RosterRecord():
+            states[_ROSTER] = _encoder.encode(self.record)
+        return _encoder.encode((self.index, self.digest, states))
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
         self.index, self.digest, states = _state_decoder.decode(state)
+        self.record = _record_decoder.decode(states[_ROSTER]) if _ROSTER in states else RosterRecord()
+        self._hidden = None
         for name, each in states.items():
             if name in self._machines:
                 self._machines[name].restore(each)
@@ -129,6 +190,10 @@ class Reports:
         count, newest = self.of.get(report.robot, (0, 0))
         self.of[report.robot] = (count + 1, max(newest, report.tick))
         return _encoder.encode(count + 1)
+
+    def renumber(self, change: Renumbering) -> None:
+        """Follow a changed roster, and forget removed robots."""
+        self.of = {new: seen for old, seen in self.of.items() if (new := change.of(old)) is not None}
 
     def snapshot(self) -> bytes:
         """Serialise the counts."""

@@ -8,12 +8,17 @@ from typing import Literal
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Config, Entry, Ready, Saved, Snapshot, Vote
 
+REPLACED = 2**16  # added to the ID of a disk whose log is set aside
+
 
 class MemoryStorage:
     """A simulated disk. `config` is the initial membership; `disk` is the disk ID, or 0 if it is never lost."""
 
     def __init__(self, config: Config, disk: int = 0) -> None:
         self._disk = disk
+        self._identity = 0
+        self._roster: tuple[str, ...] = ()
+        self.aside: list[tuple[Saved, list[bytes]]] = []  # the logs and journals that were set aside
         self._vote = Vote(0)
         self._snapshot = Snapshot(0, 0, config)
         self._entries: list[Entry] = []
@@ -23,7 +28,29 @@ class MemoryStorage:
         self.power_cut: Literal["before", "after"] | None = None  # relative to the next sync
 
     def load(self) -> Saved:
-        return Saved(self._vote, self._snapshot, tuple(self._entries), self._disk)
+        return Saved(self._vote, self._snapshot, tuple(self._entries), self._disk, self._identity, self._roster)
+
+    def label(self, identity: int, roster: Sequence[str]) -> None:
+        """Store the log's identity and its first roster."""
+        if self.broken:
+            raise StorageError(self.broken)
+        self._identity, self._roster = identity, tuple(roster)
+        self.sync()
+
+    def keep_copy(self, suffix: str) -> str:
+        """Keep a copy of the log and the journal in `aside`."""
+        if self.broken:
+            raise StorageError(self.broken)
+        self.aside.append((self.load(), self.journal()))
+        return f"{suffix} in memory"
+
+    def set_aside(self, suffix: str, config: Config) -> str:
+        """Keep a copy, and start again with a new disk ID."""
+        where = self.keep_copy(suffix)
+        self._disk += REPLACED
+        self._vote, self._snapshot, self._entries, self._journal = Vote(0), Snapshot(0, 0, config), [], []
+        self.label(0, ())
+        return where
 
     def save(self, ready: Ready) -> None:
         """Write and sync."""

@@ -18,15 +18,23 @@ from swarm_consensus.agreement.machines import LOCKS, pack
 from swarm_consensus.agreement.named_locks import NamedLocks, PromptLocks
 from swarm_consensus.agreement.pipeline import BatchSessions, Pipeline
 from swarm_consensus.agreement.raft.leader import BACKLOG
-from swarm_consensus.agreement.raft.messages import Append, Forward, Message, Ready
+from swarm_consensus.agreement.raft.membership import members
+from swarm_consensus.agreement.raft.messages import Append, Config, Forward, Message, Ready
+from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.replica import LogStorage, Replica
 from swarm_consensus.agreement.requests import Answer
 from swarm_consensus.agreement.sessions import Outcome
 
 LINES, JOBS = "lines", "jobs"  # names of state machines
+VOTERS = 7  # the first members by name vote; the rest are learners
 FLIGHTS = 8  # batches in flight per session
 _encoder = msgspec.msgpack.Encoder()
+
+
+def founders(count: int) -> Config:
+    """Return the voters and learners among `count` members."""
+    return members(range(count)[:VOTERS], range(count)[VOTERS:])
 
 
 class LogParticipant(LogHost):
@@ -57,7 +65,8 @@ class LogParticipant(LogHost):
     ) -> None:
         lease.validate()
         self.ledger, self.locks, jobs = LineLedger(names), NamedLocks(places), NamedJobs(())
-        super().__init__(own, settings, storage, {LOCKS: self.locks, LINES: self.ledger, JOBS: jobs})
+        roster = Roster(names, founders(len(names)))
+        super().__init__(own, settings, storage, {LOCKS: self.locks, LINES: self.ledger, JOBS: jobs}, roster=roster)
         self._name, self._table = names[own], BatchSessions(self._machines)
         self._locks = self.lock_client(own, lease, self.locks)
         self.jobs = MemberJobs(own, jobs, rate, patience)
@@ -118,6 +127,11 @@ class LogParticipant(LogHost):
 
     def _sessions(self) -> BatchSessions:
         return self._table
+
+    def _begin_anew(self) -> None:
+        super()._begin_anew()
+        self._urgent.abandon()
+        self.results.update((answer.data, 0) for answer in self._bulk.abandon())
 
     def _ask(self, command: bytes) -> bool:
         return self._urgent.ask(command)

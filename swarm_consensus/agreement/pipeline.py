@@ -163,6 +163,14 @@ class Pipeline:
             flight.doubtful = True
         self.repeat()
 
+    def abandon(self) -> list[Answer]:
+        """Drop the session and all commands, and report them as unknown: the log was set aside."""
+        unknown = [Answer(data, b"", False) for data in self._pending]
+        for each in (self._pending, self._queued, self._flights):
+            each.clear()
+        self._session = self._nonce = self._repeat_at = 0
+        return unknown
+
     def match(self, outcomes: Iterable[Outcome], tick: int) -> list[Answer]:
         """Return the results of this session's commands among the applied outcomes, in order."""
         answers: list[Answer] = []

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol, runtime_checkable
 
+NOBODY = 255  # stands in for a removed robot whose lease or attempt must run out first
+
 
 class Renumbering:
     """The change from the roster `before` to the roster `after`. Robots are matched by name.
@@ -36,6 +38,20 @@ class Renumbered(Protocol):
 
     def renumber(self, change: Renumbering) -> None:
         """Replace each robot index in the state. Must be deterministic, and `restore` must undo it completely."""
+
+
+@runtime_checkable
+class Configured(Protocol):
+    """A state machine whose results depend on settings that the user may edit between two starts.
+
+    Replicas replay their entries from different snapshots, so under new settings their states would diverge.
+    """
+
+    def setup(self) -> bytes:
+        """Serialise those settings."""
+
+    def reconfigure(self, index: int) -> None:
+        """Make the state the same on all replicas, at the entry that records new settings."""
 
 
 def is_prefix(one: Sequence[str], other: Sequence[str]) -> bool:

@@ -9,7 +9,7 @@ import msgspec
 from numpy.random import Generator
 
 from swarm_consensus.agreement.errors import StorageError
-from swarm_consensus.agreement.raft.messages import COMMAND, Message, Ready, Saved
+from swarm_consensus.agreement.raft.messages import COMMAND, Config, Message, Ready, Saved
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.sessions import Outcome, Sessions
@@ -23,6 +23,15 @@ class LogStorage(Protocol):
 
     def save(self, ready: Ready) -> None:
         """Persist vote, snapshot and entries atomically, safe from power loss on return; else raise `StorageError`."""
+
+    def label(self, identity: int, roster: Sequence[str]) -> None:
+        """Persist these fields of `Saved`. Afterwards `load` returns the current state."""
+
+    def keep_copy(self, suffix: str) -> str:
+        """Copy the log and the journal to a new place whose name has this suffix, and return that place."""
+
+    def set_aside(self, suffix: str, config: Config) -> str:
+        """Move the log and the journal to such a place, and continue as a new disk with the members `config`."""
 
     def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
         """Append lines to the journal atomically. With `anew` they replace all earlier lines."""
@@ -40,6 +49,7 @@ class ReplicaNews(msgspec.Struct):
     messages: list[Message]
     outcomes: list[Outcome]
     reads: list[int]  # tokens of the reads that may be served from the state machine
+    anew: bool = False  # the log was set aside, and the state machine is in its initial state again
 
 
 class Replica:
@@ -71,7 +81,7 @@ class Replica:
         storage: LogStorage,
         sessions: Sessions,
         rng: Generator,
-        node: type[Node] = Node,
+        node: Callable[[int, Settings, Saved, Generator, int], Node] = Node,
         alone_after: int = 0,
     ) -> None:
         saved = storage.load()

@@ -16,6 +16,7 @@ import msgspec
 
 from swarm_consensus.agreement.errors import SettingsError
 from swarm_consensus.agreement.raft.messages import Count, Member
+from swarm_consensus.agreement.renumbering import NOBODY, Renumbering
 from swarm_consensus.errors import UNREADABLE
 
 
@@ -127,6 +128,7 @@ class Semaphores:
         if problems:
             raise SettingsError(problems)
         self.places = {name: Place(permits[name]) for name in sorted(permits)}
+        self._setup = _encoder.encode(sorted(permits.items()))
         self._last_token = 0
         self.shrunk = ""  # a resource whose restored snapshot had more permits than are configured
 
@@ -185,6 +187,32 @@ class Semaphores:
         """Clear a resource's grants and queue. Later grants get tokens above `token`."""
         self.places[place].grants, self.places[place].waiting = [], []
         self._last_token = max(self._last_token, token)
+
+    def setup(self) -> bytes:
+        """Serialise the configured permits."""
+        return self._setup
+
+    def reconfigure(self, index: int) -> None:
+        """Void all permits, because the resources have changed. Each grant needs an entry, so no token exceeds `index`.
+
+        `NOBODY` holds the slots for one lease, by which time their last holders have stopped.
+        """
+        for name, place in sorted(self.places.items()):
+            self.empty(name, index)
+            place.grants = [
+                PermitGrant(NOBODY, self._last_token + 1 + slot, slot=slot) for slot in range(place.permits)
+            ]
+            self._last_token += place.permits
+
+    def renumber(self, change: Renumbering) -> None:
+        """Follow a changed roster. A removed robot leaves the queues, but its permits last until they are reclaimed."""
+        for place in self.places.values():
+            holders = [change.of(grant.robot) for grant in place.grants]
+            place.grants = [
+                msgspec.structs.replace(grant, robot=NOBODY if holder is None else holder)
+                for grant, holder in zip(place.grants, holders, strict=True)
+            ]
+            place.waiting = [robot for robot in map(change.of, place.waiting) if robot is not None]
 
     def snapshot(self) -> bytes:
         """Serialise the grants and queues. The permit counts are configuration and are not included."""

@@ -6,7 +6,7 @@ a time. The session table, with each session's last result, is part of the repli
 
 from __future__ import annotations
 
-from typing import Literal, Protocol, TypeAlias
+from typing import Literal, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
@@ -28,6 +28,14 @@ class Machine(Protocol):
 
     def restore(self, state: bytes) -> None:
         """Restore a snapshot."""
+
+
+@runtime_checkable
+class Noting(Protocol):
+    """A state machine that also reads entries that belong to no session."""
+
+    def note(self, index: int, data: bytes) -> None:
+        """Apply such an entry. Must accept arbitrary bytes."""
 
 
 class Open(msgspec.Struct, array_like=True, frozen=True, tag=0):
@@ -101,6 +109,8 @@ class Sessions:
         """Apply an entry's command unless it has already been applied."""
         request = unpack(data)
         if request is None:
+            if isinstance(self._machine, Noting):
+                self._machine.note(index, data)
             return Outcome(0, 0, "unreadable")
         if isinstance(request, Open):
             return self._open(index, request)

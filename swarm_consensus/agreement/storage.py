@@ -14,8 +14,9 @@ from __future__ import annotations
 import secrets
 import sqlite3
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from hashlib import blake2b
+from itertools import count
 from pathlib import Path
 
 import msgspec
@@ -24,7 +25,8 @@ from swarm_consensus import __version__
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.raft.messages import Config, Entry, Ready, Saved, Snapshot, Vote
 
-FORMAT = 1
+FORMAT = 2  # 1 has no identity and no names; the first write migrates it
+SLACK = 256  # free pages of 4 KiB that may remain after a compaction, besides as many as are in use
 NUMBERED = 2**31  # lowest disk ID, so that all IDs have the same encoded length
 _TABLES = """
 CREATE TABLE about (format INTEGER NOT NULL, owner TEXT NOT NULL);
@@ -47,6 +49,8 @@ class _Head(msgspec.Struct, array_like=True, frozen=True):
     journal_sum: bytes = b""
     journal_size: int = 0
     disk: int = 0  # random ID set at creation; 0 in files of version 0.1.0
+    identity: int = 0
+    roster: tuple[str, ...] = ()
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -84,13 +88,16 @@ class Storage:
     """
 
     def __init__(self, path: Path, owner: str, config: Config, disk: int | None = None) -> None:
-        self._path = path
+        self._path, self._owner = path, owner
+        self._connect(config, disk)
+
+    def _connect(self, config: Config, disk: int | None) -> None:
         self._number = NUMBERED + secrets.randbits(31) if disk is None else disk
         with self._translate_errors():
             # Any thread may call, but the caller must serialise access.
-            self._base = sqlite3.connect(path, isolation_level=None, timeout=0.0, check_same_thread=False)
+            self._base = sqlite3.connect(self._path, isolation_level=None, timeout=0.0, check_same_thread=False)
             try:
-                self._open(owner, config)
+                self._open(self._owner, config)
             except BaseException:
                 self._base.close()  # release the lock on a rejected file
                 raise
@@ -99,6 +106,7 @@ class Storage:
         self._base.execute("PRAGMA locking_mode=EXCLUSIVE")
         self._base.execute("PRAGMA journal_mode=WAL")
         self._base.execute("PRAGMA synchronous=FULL")
+        self._base.execute("PRAGMA journal_size_limit=4500000")  # bytes; SQLite checkpoints after 1000 pages
         with self._transaction():
             if not self._base.execute("SELECT name FROM sqlite_master").fetchone():
                 self._make(owner, config)
@@ -110,7 +118,7 @@ class Storage:
             self._record_version()
 
     def load(self) -> Saved:
-        """Return the state that the file held when it was opened."""
+        """Return the state that the file held when it was opened or last labelled."""
         return self._saved
 
     def save(self, ready: Ready) -> None:
@@ -128,6 +136,53 @@ class Storage:
                 head, sums, base = self._store(ready)
                 self._write_head(head)
             self._head, self._sums, self._first = head, sums, base
+        if ready.snapshot:
+            self._shrink()
+
+    def label(self, identity: int, roster: Sequence[str]) -> None:
+        """Persist the log's identity and its first roster. Raises `StorageError` if the write fails."""
+        head = msgspec.structs.replace(self._head, identity=identity, roster=tuple(roster))
+        with self._translate_errors(), self._detect_corruption():
+            with self._transaction():
+                self._write_head(head)
+            self._head = head
+            self._saved = self._read()
+
+    def keep_copy(self, suffix: str) -> str:
+        """Copy the database to a new file beside it, and return its path. Raises `StorageError` if that fails."""
+        copy = self._unused(suffix)
+        with self._translate_errors():
+            self._base.execute("VACUUM INTO ?", (str(copy),))
+        return str(copy)
+
+    def set_aside(self, suffix: str, config: Config) -> str:
+        """Rename the database, create a new one with a new disk ID, and return the path of the old one.
+
+        After a crash in between, the next start creates the new one. Raises `StorageError` if a step fails.
+        """
+        aside = self._unused(suffix)
+        with self._translate_errors():
+            self._base.execute("PRAGMA wal_checkpoint(TRUNCATE)")  # unlike `close`, this reports a failure
+            self._base.close()
+        try:
+            self._path.rename(aside)
+        except OSError as error:
+            raise StorageError(f"{self._path} is a foreign log and can't be renamed: {error}; move it away") from error
+        self._connect(config, None)
+        return str(aside)
+
+    def _unused(self, suffix: str) -> Path:
+        """Return a path beside the database that does not exist. It does not end in ``.sqlite``."""
+        names = (f"{self._path.name}.{suffix}" + (f"-{number}" if number > 1 else "") for number in count(1))
+        return next(path for path in map(self._path.with_name, names) if not path.exists())
+
+    def _shrink(self) -> None:
+        """Return free pages to the file system if they make up most of the file. SQLite itself only reuses them."""
+        with suppress(sqlite3.OperationalError):  # it needs space for a copy, and changes nothing without
+            (free,), (pages,) = (self._base.execute(f"PRAGMA {each}_count").fetchone() for each in ("freelist", "page"))
+            if free > pages - free + SLACK:
+                self._base.execute("VACUUM")
+                self._base.execute("PRAGMA wal_checkpoint(TRUNCATE)")
 
     def append_journal(self, lines: Sequence[bytes], anew: bool = False) -> None:
         """Append lines to the journal atomically, and sync. With `anew` they replace all earlier lines.
@@ -182,6 +237,7 @@ class Storage:
 
     def _write_head(self, head: _Head) -> None:
         data = _encoder.encode(head)
+        self._base.execute("UPDATE about SET format = ?1 WHERE format < ?1", (FORMAT,))
         self._base.execute("DELETE FROM head")
         self._base.execute("INSERT INTO head VALUES (?, ?)", (data, _sum(data)))
 
@@ -207,15 +263,13 @@ class Storage:
                 data = _encoder.encode(entry)
                 sums.append(_chained(sums[-1], place, data))
                 self._base.execute("INSERT INTO log VALUES (?, ?, ?)", (place, data, sums[-1]))
-        head = _Head(
-            ready.vote or head.vote,
-            snapshot_sum,
-            sums[0],
-            sums[-1],
-            first + len(sums) - 1,
-            head.journal_sum,
-            head.journal_size,
-            head.disk,
+        head = msgspec.structs.replace(
+            head,
+            vote=ready.vote or head.vote,
+            snapshot_sum=snapshot_sum,
+            base_sum=sums[0],
+            last_sum=sums[-1],
+            last=first + len(sums) - 1,
         )
         return head, sums, first
 
@@ -266,7 +320,7 @@ class Storage:
             entries.append(_entry_decoder.decode(row))
         if (snapshot.index + len(entries), self._sums[-1]) != (head.last, head.last_sum):
             raise self._damaged("the end of the log")
-        return Saved(head.vote, snapshot, tuple(entries), head.disk)
+        return Saved(head.vote, snapshot, tuple(entries), head.disk, head.identity, head.roster)
 
     def _damaged(self, what: str) -> StorageError:
         return StorageError(

@@ -31,9 +31,8 @@ import numpy as np
 from swarm_consensus.agreement.errors import AgreementError, StorageError
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lines import Checkpoint, RolledOverError
-from swarm_consensus.agreement.participant import LogParticipant
+from swarm_consensus.agreement.participant import VOTERS, LogParticipant, founders
 from swarm_consensus.agreement.pipeline import PENDING
-from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Message
 from swarm_consensus.agreement.raft.quorum import has_majority
 from swarm_consensus.agreement.raft.settings import Settings
@@ -43,10 +42,9 @@ from swarm_consensus.member.doorbell import Doorbell
 from swarm_consensus.member.jobs import JobRunner
 from swarm_consensus.robot.folder_disk import open_disk
 
-__all__ = ["Checkpoint", "LockTurn", "Member", "MemberTransport", "RolledOverError", "SharedLines"]
+__all__ = ["VOTERS", "Checkpoint", "LockTurn", "Member", "MemberTransport", "RolledOverError", "SharedLines"]
 
 RATE = 20  # ticks per second
-VOTERS = 7  # the first members by name vote; the rest are learners
 SETTINGS = Settings(
     election_ticks=20, heartbeat_ticks=4, delay_ticks=2, message_bytes=900, snapshot_entries=1024, retained_entries=1024
 )
@@ -198,11 +196,9 @@ class Member:
             raise InputError(
                 f"peers: '{peer[:20]}...' is too long, must be at most {MEMBER_NAME} bytes" for peer in long
             )
-        indices = range(len(self.names))
-        config = members(indices[:VOTERS], indices[VOTERS:])
         key_folder = None if keys is None else Path(keys).expanduser()
         self._datagrams = MemberWire(name, self.names, group, key_folder, transport.send)
-        disk = open_disk(Path(folder), name, config)
+        disk = open_disk(Path(folder), name, founders(len(self.names)))
         lease, own = lease or LeaseSettings(), self.names.index(name)
         rng, job_timeout = np.random.default_rng(), JOB_S * max(RATE, settings.election_ticks)
         self._changed = threading.Condition()  # guards everything; notified after each step
@@ -218,6 +214,7 @@ class Member:
         self._own, self._transport = own, transport
         self._silence = settings.election_ticks  # after which a member counts as unreachable
         self._heard: dict[int, int] = {}  # by member: tick of its last message
+        self._warned: tuple[int, set[str]] = 0, set()  # a tick, and the warnings that held in it
         self._sync_began: int | None = None  # tick, during a write to disk
         self.log = SharedLines(self)
         self._clock_offset = time.time() - time.monotonic()  # immune to later steps of the wall clock
@@ -346,7 +343,8 @@ class Member:
                     raise TimeoutError(f"no commit within {timeout_s:g} s, and the line {what}: {why}")
         if not appender.number:
             raise AgreementError(
-                "the line may or may not be committed: this member was cut off until its session expired"
+                "the line may or may not be committed: this member was cut off until its session expired "
+                "or its log was set aside"
             )
         return appender.number
 
@@ -398,15 +396,20 @@ class Member:
             why = "was closed" if self._fault is None else f"has stopped after {self._fault!r}"
             raise AgreementError(f"{context}: this member {why}") from self._fault
 
+    def _name_of(self, member: int) -> str:
+        return self.names[member] if member < len(self.names) else "a former member"
+
     def _why_stalled(self) -> str:
         """Return why nothing can be committed, or '' if the leader and its quorum are reachable."""
         leader, voters, since = self._core.leader, self._core.state.members.current.voters, self._now() - self._silence
         heard = {self._own, *(member for member, tick in self._heard.items() if tick >= since)}
         if self._sync_began is not None and self._now() - self._sync_began >= self._silence // 2:
             return f"this member's disk has been syncing for {(self._now() - self._sync_began) / RATE:g} s"
+        if self._core.trouble and leader is None:
+            return self._core.trouble
         if leader in heard and (leader != self._own or has_majority(voters, heard)):
             return ""
-        silent = ", ".join(f"'{self.names[voter]}'" for voter in voters if voter not in heard)
+        silent = ", ".join(f"'{self._name_of(voter)}'" for voter in voters if voter not in heard)
         why = "no leader is elected yet" if has_majority(voters, heard) else "no quorum is responding"
         refusals = "".join(f"; this member refused {count} {text}" for text, count in self.refused.items())
         return why + (f" (no message from {silent})" if silent else "") + refusals
@@ -414,7 +417,7 @@ class Member:
     def _why_no_turn(self, name: str) -> str:
         place = self._core.locks.places.get(name)
         holders = (
-            [f"'{self.names[grant.robot]}'" for grant in place.grants if grant.robot != self._own] if place else []
+            [f"'{self._name_of(grant.robot)}'" for grant in place.grants if grant.robot != self._own] if place else []
         )
         if stalled := self._why_stalled():
             return stalled
@@ -472,6 +475,11 @@ class Member:
                     appender.done.release()
             core.results.clear()
             self._jobs.start_due()
+            if now > self._warned[0]:  # at most once per tick
+                texts = {core.trouble, core.notice} - {""}
+                for text in texts - self._warned[1]:
+                    _logger.warning("member '%s': %s", self.names[self._own], text)
+                self._warned = now, texts
             self._changed.notify_all()
             return core.is_due
 

@@ -121,8 +121,8 @@ def test_a_file_of_another_robot_is_refused(path: Path) -> None:
 
 def test_a_newer_format_is_refused(path: Path) -> None:
     filled(path)
-    altered(path, "UPDATE about SET format = 2")
-    with pytest.raises(StorageError, match="has format 2, this version reads up to 1"):
+    altered(path, "UPDATE about SET format = 3")
+    with pytest.raises(StorageError, match="has format 3, this version reads up to 2"):
         opened(path)
 
 

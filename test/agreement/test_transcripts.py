@@ -32,7 +32,7 @@ class Recorded(Stage):
         entries = fields.get("entries")
         if entries:
             fields["entries"] = [f"{entry.term}:{'-=*'[entry.kind]}" for entry in entries]
-        for name in ("disk", "disks", "stayed"):
+        for name in ("disk", "disks", "stayed", "log"):
             if not fields.get(name):
                 fields.pop(name, None)
         for name in ("data", "digest"):

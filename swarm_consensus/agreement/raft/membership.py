@@ -27,14 +27,14 @@ the swarm started, and after a timeout a majority of such members is enough. Any
 that never restarted and so has forgotten nothing. A robot that rejoins a running swarm must be started as such.
 
 Not guaranteed: a new log is created if a bootstrap quorum has lost its disks, or if a majority without a log starts as
-if for the first time and cannot reach any member that has one.
+if for the first time and cannot reach any member that has one. The two logs then never mix (`identity`).
 
 Disk ID 0 and configurations without IDs come from version 0.1.0, and match each other.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
@@ -79,6 +79,11 @@ def entry_of(config: Config, term: int) -> Entry:
     return Entry(term, MEMBERS, _encoder.encode(config))
 
 
+def config_of(entry: Entry) -> Config:
+    """Return the configuration in a validated entry of the kind `MEMBERS`."""
+    return _decoder.decode(entry.data)
+
+
 def is_sound(entry: Entry) -> bool:
     """Return False for a configuration entry that is unreadable, has no voter or lists a member twice."""
     if entry.kind != MEMBERS:
@@ -106,10 +111,13 @@ def check_step(old: Config, new: Config) -> None:
 
 
 class Members:
-    """The configurations in a log. The latest is in effect."""
+    """The configurations in a log. The latest is in effect. `local` translates each into today's indexes."""
 
-    def __init__(self, snapshot: Snapshot, entries: Iterable[Entry]) -> None:
-        self._history = [(snapshot.index, snapshot.config)]
+    def __init__(
+        self, snapshot: Snapshot, entries: Iterable[Entry], local: Callable[[Config], Config] = lambda config: config
+    ) -> None:
+        self._local = local
+        self._history = [(snapshot.index, local(snapshot.config))]
         self.index, self.current = self._history[0]
         self.append(snapshot.index + 1, entries)
 
@@ -117,7 +125,7 @@ class Members:
         """Record the configurations among validated entries appended from index `first`."""
         for offset, entry in enumerate(entries):
             if entry.kind == MEMBERS:
-                self._history.append((first + offset, _decoder.decode(entry.data)))
+                self._history.append((first + offset, self._local(config_of(entry))))
                 self.index, self.current = self._history[-1]
 
     def cut(self, first: int) -> None:
@@ -133,6 +141,11 @@ class Members:
     def compact(self, index: int) -> None:
         """Drop the configurations superseded at the snapshot's index."""
         self._history = [(index, self.at(index)), *(each for each in self._history if each[0] > index)]
+        self.index, self.current = self._history[-1]
+
+    def translate(self) -> None:
+        """Translate all configurations again, after the roster has grown."""
+        self._history = [(index, self._local(config)) for index, config in self._history]
         self.index, self.current = self._history[-1]
 
     def may_lead(self, member: int, committed: int) -> bool:

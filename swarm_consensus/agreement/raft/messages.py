@@ -27,6 +27,8 @@ class Config(msgspec.Struct, array_like=True, frozen=True):
     voters: tuple[Member, ...]
     learners: tuple[Member, ...] = ()
     disks: tuple[tuple[Member, Count], ...] = ()  # sorted; an unlisted member has disk ID 0
+    names: tuple[tuple[Member, str], ...] = ()  # of the voters and the members in `disks`; see `roster`
+    log: Count = 0  # the log's identity; 0 if it has none yet
 
     def disk_of(self, member: int) -> int:
         """Return a member's registered disk ID."""
@@ -50,7 +52,11 @@ class Snapshot(msgspec.Struct, array_like=True, frozen=True):
     state: bytes = b""
 
 
-class _RaftMessage(msgspec.Struct, array_like=True, frozen=True):
+class _Marked(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
+    log: Count = 0  # identity of the sender's log, 0 if it is not checked; encoded last, where 0.2.0 ignores it
+
+
+class _RaftMessage(_Marked, frozen=True):
     term: Count
     sender: Member
     to: Member
@@ -140,8 +146,27 @@ class ReadReply(_RaftMessage, frozen=True, tag="rr"):
     index: Count
 
 
+class Claim(_RaftMessage, frozen=True, tag="rl"):
+    """Describes the sender's log to a member that has another one, or none; see `identity`."""
+
+    fixed: bool  # the identity is committed
+    disks: tuple[Count, ...]  # IDs of the disks that the log registers
+    prevails: bool  # the sender leads this log, and most of the roster follows
+    asks: bool  # the recipient should reply with its own claim
+
+
 Message: TypeAlias = (
-    VoteRequest | VoteReply | Append | AppendReply | Chunk | ChunkReply | TimeoutNow | Forward | ReadRequest | ReadReply
+    VoteRequest
+    | VoteReply
+    | Append
+    | AppendReply
+    | Chunk
+    | ChunkReply
+    | TimeoutNow
+    | Forward
+    | ReadRequest
+    | ReadReply
+    | Claim
 )
 
 
@@ -159,6 +184,8 @@ class Saved(msgspec.Struct, frozen=True):
     snapshot: Snapshot
     entries: tuple[Entry, ...] = ()  # from snapshot.index + 1 on
     disk: Count = 0  # random ID given to the disk at creation, which reveals a replaced disk
+    identity: Count = 0  # of the log, once this member knows that it is committed
+    roster: tuple[str, ...] = ()  # the names behind the indexes of entries that were written without names
 
 
 class Read(msgspec.Struct, frozen=True):

@@ -26,6 +26,7 @@ from swarm_consensus.agreement.raft.messages import (
     AppendReply,
     Chunk,
     ChunkReply,
+    Claim,
     Config,
     Forward,
     Message,
@@ -73,7 +74,7 @@ class Node:
 
     def __init__(self, own: int, settings: Settings, saved: Saved, rng: Generator, alone_after: int = 0) -> None:
         settings.validate()
-        self.state = State(own, settings, saved)
+        self.state = self._load(own, settings, saved)
         self.lead: Leader | None = None
         self._ballot: ElectionBallot | None = None  # votes of the current term, however late they arrive
         self._pre_ballot: ElectionBallot | None = None  # pre-votes for the next term
@@ -84,6 +85,9 @@ class Node:
         self._handover = Handover(self.state, saved.vote)
         self._dirty = True  # an input has arrived since the last `ready`, so there may be output
         self._handlers = {kind: getattr(self, name) for kind, name in _HANDLERS.items()}
+
+    def _load(self, own: int, settings: Settings, saved: Saved) -> State:
+        return State(own, settings, saved)
 
     def propose(self, data: bytes) -> bool:
         """Propose a command, forwarding it to the leader if necessary.
@@ -377,6 +381,9 @@ class Node:
     def _on_read_reply(self, reply: ReadReply) -> None:
         self.state.reads.append(Read(reply.token, reply.index))
 
+    def _on_claim(self, claim: Claim) -> None:
+        """Ignore a claim: only a node with a roster checks the identity of logs."""
+
     def _leave_if_removed(self) -> None:
         if self.lead and self.lead.is_removed():
             self.lead.send()  # so that the others learn that the removal is committed
@@ -410,4 +417,5 @@ _HANDLERS = {
     Forward: "_on_forward",
     ReadRequest: "_on_read_request",
     ReadReply: "_on_read_reply",
+    Claim: "_on_claim",
 }

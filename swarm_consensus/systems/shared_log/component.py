@@ -59,6 +59,8 @@ class LogComponent(SystemComponent):
         self._guarded: list[GuardedMachine] = []
         self.reader: Reader | None = None
         self.journal: Callable[[], Sequence[bytes]] = tuple
+        self.anew: list[Callable[[], None]] = []  # called when the log and the journal have been set aside
+        self._revision = -1  # of the membership ledger
         self._relay, self._robot = relay_of(robot, orders.mesh), robot
         self.devices = Devices(config.trust)  # authenticates the devices that act on entries of the log
         self._tick = 0
@@ -101,20 +103,35 @@ class LogComponent(SystemComponent):
         config, orders, mesh = self._robot.config, self.orders, self._relay.mesh
         own, count = config.index, len(config.roster)
         node = partial(FleetLog, self._robot.fleet) if config.anywhere else LogNode
-        self.facts: LogNode = node(own, count, orders, config.rate, mesh, self.storage, self.machines, alone)
+        self.facts: LogNode = node(
+            own, count, orders, config.rate, mesh, self.storage, self.machines, alone, config.names
+        )
         for machine, client in self.clients.items():
             self.facts.attach(machine, client)
         self._relay.readers.append(self.facts.take_in)
 
     def begin(self, tick: int) -> None:
         self._tick = tick
+        fleet, roster = self._robot.fleet, self.facts.roster
+        if roster is not None and fleet.revision != self._revision:
+            self._revision, robots = fleet.revision, range(len(fleet.seats))
+            roster.retired, roster.gone = set(filter(fleet.is_retired, robots)), set(filter(fleet.is_gone, robots))
         self.facts.begin(tick)
+
+    def grow(self) -> None:
+        if self.facts.roster is not None:
+            self.facts.roster.names = tuple(self._robot.config.names)
 
     def act(self, position: Array | None) -> None:
         if self.reader is not None:
             self.facts.want(*self.reader.wanted(self._tick))
         self.facts.act()
+        if self.facts.anew:
+            for restart in self.anew:
+                restart()
         if self.reader is not None:
+            if self.facts.anew:
+                self.reader.begin_anew()
             self.reader.served(self.facts.reads)
 
     def leave(self) -> bool:

@@ -13,7 +13,7 @@ from swarm_consensus.network.mesh import MeshSettings
 from swarm_consensus.robot.equipment import Equipment
 from swarm_consensus.scenario import Agreement, Job, Permits, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
-from swarm_consensus.scenario.roster import members, robot_names
+from swarm_consensus.scenario.roster import members, names_of, robot_names
 from swarm_consensus.systems.shared_log.layout import layout_of
 from swarm_consensus.systems.shared_log.log_node import LogConfig
 
@@ -31,12 +31,12 @@ class LeaseTimes(Protocol):
     def delay_s(self) -> float: ...
 
 
-def voters_of(agreement: Agreement, names: list[str]) -> list[str]:
-    """Return the voters' names: those in the world file, or the first of the roster."""
+def voters_of(agreement: Agreement, names: list[str], added: int = 0) -> list[str]:
+    """Return the voters' names: those in the world file, or the first of the roster without its `added` last."""
     if agreement.voters is not None:
         named = {name for label in agreement.voters for name in members(label, names)}
         return [name for name in names if name in named]
-    most = min(VOTERS, len(names))
+    most = min(VOTERS, len(names) - added)
     return names[: most - (most % 2 == 0)]
 
 
@@ -86,8 +86,9 @@ def log_config_of(scenario: Scenario) -> LogConfig | None:
     if agreement is None:
         return None
     names, rate = robot_names(scenario), scenario.control.rate_hz
+    added = sum(len(names_of(entry)) for entry in scenario.robots if entry.added)
     return LogConfig(
-        voters=tuple(names.index(name) for name in voters_of(agreement, names)),
+        voters=tuple(names.index(name) for name in voters_of(agreement, names, added)),
         settings=settings_of(agreement, rate),
         mesh=mesh_of(scenario, agreement),
         replace=0 if agreement.replace_s is None else round(agreement.replace_s * rate),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from swarm_consensus.agreement.renumbering import Renumbered, Renumbering
 from swarm_consensus.agreement.sessions import Machine
 from swarm_consensus.plugins import where
 
@@ -29,6 +30,11 @@ class GuardedMachine:
         if not state:
             self.fault = f"state machine {self._name} failed before this snapshot of the log was taken"
         self._try(lambda: self._machine.restore(state[1:]) or b"")  # type: ignore[func-returns-value]
+
+    def renumber(self, change: Renumbering) -> None:
+        machine = self._machine
+        if isinstance(machine, Renumbered):
+            self._try(lambda: machine.renumber(change) or b"")  # type: ignore[func-returns-value]
 
     def _try(self, call: Callable[[], bytes]) -> bytes:
         if not self.fault:

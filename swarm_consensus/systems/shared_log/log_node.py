@@ -22,8 +22,10 @@ from swarm_consensus.agreement.lease_client import LockClient
 from swarm_consensus.agreement.machines import LOCKS, REPORTS, Report, Reports, pack, pack_report
 from swarm_consensus.agreement.memory_storage import MemoryStorage
 from swarm_consensus.agreement.quorum import founding_quorum
+from swarm_consensus.agreement.raft.identity import NamedState, identity_text
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import Config, Forward, Message
+from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 from swarm_consensus.agreement.replica import LogStorage, Replica
@@ -79,7 +81,8 @@ class LogNode(LogHost):
     """One robot's replica of the log. In each tick call `begin`, `take_in` for every message from the mesh, then `act`.
 
     `count` is the size of the roster, and the caller steps `mesh`. If `storage` is None the log is kept in memory, so
-    that a restart loses it. The node adds the state machines for reports and locks to `machines`. The other arguments
+    that a restart loses it. With the roster's `names`, the log has an identity and survives
+    edits of the roster. The node adds the state machines for reports and locks to `machines`. The other arguments
     and the errors are as for `LogHost`.
     """
 
@@ -93,21 +96,26 @@ class LogNode(LogHost):
         storage: LogStorage | None = None,
         machines: Mapping[str, Machine] = MappingProxyType({}),
         alone_after: int = 0,
+        names: Sequence[str] = (),
     ) -> None:
         locks = Semaphores(dict.fromkeys(orders.locks, 1))
         machines = {REPORTS: Reports(), **machines, **({LOCKS: locks} if orders.locks else {})}
         storage = MemoryStorage(orders.config(count)) if storage is None else storage
-        super().__init__(own, orders.settings, storage, self._fenced(machines), alone_after)
+        roster = Roster(names, orders.config(count)) if names else None
+        super().__init__(own, orders.settings, storage, self._fenced(machines), alone_after, roster)
         self.mesh, self._orders, self._rate = mesh, orders, rate
         self.faults = 0  # malformed or misattributed messages
         self.shed = 0  # forwarded commands dropped because the backlog was full
         self.reads: list[int] = []  # tokens of the reads served in this tick
         self.outcomes: list[Outcome] = []  # of the commands applied in this tick
+        self.anew = False  # the log was set aside in this tick
         self.locks = LockClient(own, orders.lock_lease, locks)
         if orders.locks:
             self.attach(LOCKS, self.locks)
             self.locks.submit = lambda command: self.ask(pack(LOCKS, command))  # refuses one that is too long
         self._succession = self._replacement(orders) if orders.replace else None
+        if roster is not None:
+            roster.elects = self._succession is None
         self._read: int | None = None
         self._received: list[Message] = []
         self._commands: list[Message] = []  # backlog of forwarded commands
@@ -153,12 +161,12 @@ class LogNode(LogHost):
     def act(self) -> None:
         """Step the replica, and send its messages."""
         replica, received = self._replica, self._received
-        self.reads, self.outcomes = [], []
+        self.reads, self.outcomes, self.anew = [], [], False
         if replica is not None and not replica.stopped:
             replica.node.state.crowded = self.mesh.lags
             with suppress(StorageError):  # `stopped` has the reason; the robot continues without the log
                 output = self.step(received)
-                self.reads, self.outcomes = output.reads, output.outcomes
+                self.reads, self.outcomes, self.anew = output.reads, output.outcomes, output.anew
                 self._post(output.messages)
         self._received = []
 
@@ -248,7 +256,9 @@ class LogNode(LogHost):
             index=self._machines.index,
             digest=self._machines.digest.hex(),
             stopped="" if stopped is None else str(stopped),
-            waits=_waits(state),
+            waits=self.trouble or _waits(state),
+            identity=identity_text(state.identity) if isinstance(state, NamedState) else "",
+            notice=self.notice,
         )
 
 

@@ -19,6 +19,8 @@ class LogStatus(StatusReport):
     digest: str  # hexadecimal hash of all commands up to that index
     stopped: str = ""  # why this replica has stopped
     waits: str = ""  # why it, or every replica, cannot vote yet
+    identity: str = ""  # of the log, in hexadecimal; empty until it has one
+    notice: str = ""  # says where a foreign log was set aside
 
     def entries(self) -> dict[str, str]:
         return {f"log_{name}": str(value) for name, value in asdict(self).items()}
@@ -31,7 +33,7 @@ def read(entries: Mapping[str, str]) -> Iterator[StatusReport]:
     """Yield the report whose keys are among the entries of a status, if there is one."""
     if any(key.startswith("log_") for key in entries):
         term, commit, index = (int(entries[f"log_{name}"]) for name in ("term", "commit", "index"))
-        waits = entries.get("log_waits", "")  # robots of 0.1.0 do not report it
+        later = (entries.get(f"log_{name}", "") for name in ("waits", "identity", "notice"))  # older robots lack them
         yield LogStatus(
-            entries["log_leader"], term, commit, index, entries["log_digest"], entries["log_stopped"], waits
+            entries["log_leader"], term, commit, index, entries["log_digest"], entries["log_stopped"], *later
         )
