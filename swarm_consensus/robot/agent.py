@@ -308,6 +308,7 @@ class Agent:
         self._link_security.grow(self.config.trust)
         self._radio.inbox.grow()
         self._safety.grow()
+        self._arbiter.grow()
         self._components.grow()
 
     def _scan(self, perception: Perception, context: TickContext, tick_input: TickInput) -> None:
@@ -372,6 +373,7 @@ class Agent:
             self.neighbours = Neighbours(self.config, boot=tick, site=self._planner.map, ledger=ledger)
             self._radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
         if self._membership is not None:
+            self._deadlock.follow(self.config, self._membership.ledger)
             if pose is not None and not self._membership.out and self._leaves is None:
                 self._place(self._membership, pose)
         elif not self._started and pose is not None:

@@ -23,6 +23,7 @@ from swarm_consensus.motion.deadlock.time_slicing import TimeSlicing
 from swarm_consensus.motion.safety.constraints import Constraints
 from swarm_consensus.motion.safety.limits import Limit
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.ledger import Ledger
 from swarm_consensus.robot.yield_requests import YieldRequests
 
 _STATIC: Final = frozenset({"obstacle", "scan", "unseen", "fence", "floor", "ceiling"})
@@ -39,10 +40,14 @@ class DeadlockResolver:
         self._right_hand = RightHandRule(config.index, config.period)
         longest = max(peer.silence for peer in config.roster)
         self._time_slicing = TimeSlicing(config.index, len(config.roster), config.rate, longest)
+        self._revision: int = -1  # of the ledger
 
-    def reschedule(self, config: AgentConfig, running: int) -> None:
-        """Divide the time slices among the robots that are running, a bitmap, so that none goes to one that left."""
-        robots = [robot for robot in range(len(config.roster)) if running >> robot & 1 or robot == config.index]
+    def follow(self, config: AgentConfig, fleet: Ledger) -> None:
+        """Divide the time slices among the robots that are running, so that none goes to one that has left."""
+        if fleet.revision == self._revision:
+            return
+        self._revision = fleet.revision
+        robots = [robot for robot in range(len(fleet.seats)) if robot == config.index or not fleet.is_gone(robot)]
         longest = max([config.roster[robot].silence for robot in robots])
         self._time_slicing.reschedule(robots.index(config.index), len(robots), longest)
 

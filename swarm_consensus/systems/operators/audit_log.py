@@ -21,7 +21,7 @@ from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.merkle import MerkleTree
 from swarm_consensus.robot.disk import Disk, MemoryDisk
 from swarm_consensus.systems.operators.commands import read_line
-from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Checkpoint, Head, JournalShelf
+from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Head, JournalCheckpoint, JournalShelf
 
 PURPOSE = b"swarm journal"
 SPAN = 1000  # rulings per segment
@@ -44,7 +44,7 @@ class Opening(msgspec.Struct, array_like=True, frozen=True, tag="opening"):
     number: Count  # of this segment
     oldest: Count  # the robot has deleted the segments before this one
     previous: Head  # of the whole previous segment
-    before: Checkpoint  # of all rulings before this segment, also those that the robot has missed
+    before: JournalCheckpoint  # of all rulings before this segment, also those that the robot has missed
 
 
 _encoder = msgspec.msgpack.Encoder()
@@ -82,7 +82,7 @@ def segment_name(chain: bytes, number: int) -> str:
     return f"journal-{chain.hex()}-{number:06d}"
 
 
-def checkpoint_after(lines: Sequence[bytes]) -> Checkpoint:
+def checkpoint_after(lines: Sequence[bytes]) -> JournalCheckpoint:
     """Return the checkpoint at the end of a segment."""
     opening = read_opening(lines)
     return (ORIGIN if opening is None else opening.before).after(line for line in lines if read_line(line) is not None)
@@ -119,7 +119,7 @@ class AuditLog:
                 self._write([], {})
 
     def keep(
-        self, lines: Sequence[bytes], before: Checkpoint = ORIGIN, proposer: Callable[[int], str] = lambda _: ""
+        self, lines: Sequence[bytes], before: JournalCheckpoint = ORIGIN, proposer: Callable[[int], str] = lambda _: ""
     ) -> None:
         """Store the rulings that are new, given the end of the replicated journal and the checkpoint before it.
 
@@ -142,7 +142,7 @@ class AuditLog:
         except StorageError as error:
             self.stopped = str(error)
 
-    def _continues(self, lines: Sequence[bytes], before: Checkpoint) -> bool:
+    def _continues(self, lines: Sequence[bytes], before: JournalCheckpoint) -> bool:
         """Return False if this robot has missed more rulings than the log retains, or the log has lost stored ones."""
         stored = self._stored.count
         if before.count >= stored:
@@ -152,7 +152,7 @@ class AuditLog:
         place = len(self._rulings) - 1 - (stored - common)
         return place < 0 or common == before.count or self._rulings[place] == lines[common - before.count - 1]
 
-    def _roll(self, before: Checkpoint) -> None:
+    def _roll(self, before: JournalCheckpoint) -> None:
         """Close the open segment and open the next. After a crash at any point, the next call repeats this."""
         head, last = Head(len(self.lines), MerkleTree(self.lines).root()), read_opening(self.lines)
         chain, number = (head.root[:4], 0) if last is None else (last.chain, last.number)

@@ -28,8 +28,8 @@ from swarm_consensus.agreement.raft.messages import Count, Member
 from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.robot.identity import Person
-from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Checkpoint
-from swarm_consensus.systems.operators.order_syntax import Fleet, OrderValidator, renumbered
+from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
+from swarm_consensus.systems.operators.order_syntax import FleetFacts, OrderValidator, renumbered
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     Order,
@@ -82,7 +82,7 @@ class Brought(msgspec.Struct, array_like=True, frozen=True):
 class BroughtWithFleet(Brought, array_like=True, frozen=True):
     """The same with the proposer's roster, if the log has another. Orders are judged by the one stated last."""
 
-    fleet: Fleet | None = None
+    fleet: FleetFacts | None = None
 
 
 class JournalLine(msgspec.Struct, array_like=True, frozen=True):
@@ -109,17 +109,17 @@ _Rulings = dict[bytes, tuple[_Ruled, ...]]
 class _Summary(msgspec.Struct, array_like=True):
     """What versions up to 0.2.0 derived from the complete journal, and what they lacked."""
 
-    before: Checkpoint
+    before: JournalCheckpoint
     proposers: list[int | None]
     newest: dict[str, JournalLine]
     began: int
     arrived: dict[int, int]
     written: list[str]
     day: int
-    fleet: Fleet | None
+    fleet: FleetFacts | None
 
 
-class _State(msgspec.Struct, array_like=True):
+class _CommandsState(msgspec.Struct, array_like=True):
     roles: bytes
     ruled: _Rulings
     standing: dict[str, StandingOrder]
@@ -133,7 +133,7 @@ _encoder = msgspec.msgpack.Encoder()
 _brought_decoder = msgspec.msgpack.Decoder(BroughtWithFleet)
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _line_decoder = msgspec.msgpack.Decoder(JournalLine)
-_state_decoder = msgspec.msgpack.Decoder(_State)
+_state_decoder = msgspec.msgpack.Decoder(_CommandsState)
 
 
 def _key(about: str, order: Order) -> str:
@@ -155,7 +155,7 @@ def _in_force(orders: Sequence[StandingOrder]) -> list[StandingOrder]:
     return found[::-1]
 
 
-def bring(robot: int, tick: int, request: bytes, fleet: Fleet | None = None) -> bytes:
+def bring(robot: int, tick: int, request: bytes, fleet: FleetFacts | None = None) -> bytes:
     """Encode a request as a state machine command."""
     return _encoder.encode(BroughtWithFleet(robot, tick, request, fleet) if fleet else Brought(robot, tick, request))
 
@@ -224,7 +224,7 @@ class Commands:
         self.roles.expired, self.roles.outdated = self._expired, self._outdated
         self.clocks = Clocks(count)
         self._count, self._rate = count, rate
-        self.fleet: Fleet | None = None  # as last stated; None in a log that only older versions have written to
+        self.fleet: FleetFacts | None = None  # as last stated; None in a log that only older versions have written to
         self._stated: int | None = None  # Unix time of the request being ruled on, s
         self._brought = 0  # tick at which a robot first received it
         self._received = 0  # the same, or the tick of signing if that is earlier
@@ -279,7 +279,7 @@ class Commands:
         self._sense.fleet = self.fleet or self._first_fleet
         return self._sense(order, self.standing)
 
-    def _set_fleet(self, fleet: Fleet | None, clocks: tuple[dict[int, int], int | None]) -> None:
+    def _set_fleet(self, fleet: FleetFacts | None, clocks: tuple[dict[int, int], int | None]) -> None:
         self.fleet, self.clocks = fleet, Clocks(self._count if fleet is None else fleet.count)
         self.clocks.restore(clocks)
 
@@ -511,7 +511,9 @@ class Commands:
         newest, written = dict(sorted(self._newest.items())), sorted(self._written)
         summary = _Summary(self.before, self.proposers, newest, self._began, arrived, written, self._day, self.fleet)
         return _encoder.encode(
-            _State(self.roles.snapshot(), ruled, standing, self.lines, self.strangers, self.clocks.snapshot(), summary)
+            _CommandsState(
+                self.roles.snapshot(), ruled, standing, self.lines, self.strangers, self.clocks.snapshot(), summary
+            )
         )
 
     def restore(self, state: bytes) -> None:

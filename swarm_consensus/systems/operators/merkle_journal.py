@@ -33,21 +33,21 @@ class Head(msgspec.Struct, array_like=True, frozen=True):
     root: bytes
 
 
-class Checkpoint(msgspec.Struct, array_like=True, frozen=True):
+class JournalCheckpoint(msgspec.Struct, array_like=True, frozen=True):
     """The number of rulings since a log began, and their hash chain. It is the same on all robots."""
 
     count: int = 0
     link: bytes = b""
 
-    def after(self, rulings: Iterable[bytes]) -> Checkpoint:
+    def after(self, rulings: Iterable[bytes]) -> JournalCheckpoint:
         """Return the checkpoint after further rulings."""
         count, link = self.count, self.link
         for line in rulings:
             count, link = count + 1, sha256(link + leaf_hash(line)).digest()
-        return Checkpoint(count, link)
+        return JournalCheckpoint(count, link)
 
 
-ORIGIN = Checkpoint()
+ORIGIN = JournalCheckpoint()
 
 
 class Journal:

@@ -60,7 +60,7 @@ class Fence(msgspec.Struct, array_like=True, frozen=True):
     altitude: tuple[Metres, Metres] | None = None
 
 
-class Fleet(msgspec.Struct, array_like=True, frozen=True):
+class FleetFacts(msgspec.Struct, array_like=True, frozen=True):
     """What the validity of an order depends on in the roster. Robots differ in when they learn of a change of it."""
 
     count: Annotated[int, Meta(ge=0, le=256)]  # robots in the roster
@@ -70,11 +70,11 @@ class Fleet(msgspec.Struct, array_like=True, frozen=True):
     area: float  # m^2, that the running robots need
 
 
-def fleet_of(config: AgentConfig, is_gone: Callable[[int], bool] = lambda _: False) -> Fleet:
+def fleet_of(config: AgentConfig, is_gone: Callable[[int], bool] = lambda _: False) -> FleetFacts:
     sizes = [float(peer.radius + peer.reach + peer.localisation[0]) for peer in config.roster]
     running = [size for robot, size in enumerate(sizes) if not is_gone(robot)]
     area = sum([(2.0 * size) ** 2 for size in running], 0.0)
-    return Fleet(len(sizes), len(running), config.task.base, max(sizes) + CLEARANCE, area)
+    return FleetFacts(len(sizes), len(running), config.task.base, max(sizes) + CLEARANCE, area)
 
 
 def renumbered(given: Order, change: Renumbering) -> Order:

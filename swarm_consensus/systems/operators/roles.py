@@ -116,7 +116,7 @@ class StandingOrder(msgspec.Struct, array_like=True, frozen=True):
     order: Order | OrderToSome
 
 
-class _State(msgspec.Struct, array_like=True):
+class _RolesState(msgspec.Struct, array_like=True):
     people: dict[bytes, Person]
     numbers: dict[bytes, int]
     standing: StandingOrder | None
@@ -128,7 +128,7 @@ _encoder = msgspec.msgpack.Encoder()
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _body_decoder: msgspec.msgpack.Decoder[Body] = msgspec.msgpack.Decoder(Body)
 _ruling_decoder = msgspec.msgpack.Decoder(Ruling)
-_state_decoder = msgspec.msgpack.Decoder(_State)
+_state_decoder = msgspec.msgpack.Decoder(_RolesState)
 
 
 def sign(key: PrivateKey, number: int, body: Body, swarm: bytes) -> bytes:
@@ -315,7 +315,7 @@ class Roles:
     def snapshot(self) -> bytes:
         """Serialise the operators, request numbers, latest order and names of revoked operators."""
         numbers, former = dict(sorted(self.numbers.items())), dict(sorted(self._former.items()))
-        return _encoder.encode(_State(self.people, numbers, self.standing, former, self._floor))
+        return _encoder.encode(_RolesState(self.people, numbers, self.standing, former, self._floor))
 
     def restore(self, state: bytes) -> None:
         """Load a snapshot."""

@@ -26,7 +26,7 @@ from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.operators import roles
 from swarm_consensus.systems.operators.audit_log import AuditLog, checkpoint_after, fault, read_segment
 from swarm_consensus.systems.operators.commands import DAY, FULL, STRANGERS, Commands, bring
-from swarm_consensus.systems.operators.merkle_journal import ORIGIN, Checkpoint
+from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
 from swarm_consensus.systems.operators.order_syntax import Behave, Fence, OrderValidator, fleet_of, order
 from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, Ruling, ruling_of, sign
 from swarm_consensus.systems.operators.segments import chain_of
@@ -66,7 +66,7 @@ class Rulings:
                 log.keep(self.machine.lines, self.machine.before, lambda _: "gone_1")
 
     @property
-    def tip(self) -> Checkpoint:
+    def tip(self) -> JournalCheckpoint:
         return self.machine.before.after(self.machine.lines)
 
 
