@@ -97,8 +97,7 @@ class Machines:
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Apply a command and return its result."""
-        if self._hidden is not None:
-            self.restore(self._hidden)
+        self.reveal()
         self.index = index
         self.digest = blake2b(self.digest + index.to_bytes(8, "big") + command, digest_size=8).digest()
         found = unpack(command)
@@ -110,8 +109,7 @@ class Machines:
         before, after = self.record, self.record.after(data)
         if after is before:
             return
-        if self._hidden is not None:
-            self.restore(self._hidden)
+        self.reveal()
         self.record = after
         if after.names != before.names:
             self._renumber(Renumbering(before.names or after.names, after.names))
@@ -145,6 +143,11 @@ class Machines:
         if self._hidden is None and not is_prefix(recorded, names):
             self._hidden = self.snapshot()
             self._renumber(Renumbering(recorded, names))
+
+    def reveal(self) -> None:
+        """Undo `show`. Call this before changing a state machine directly."""
+        if self._hidden is not None:
+            self.restore(self._hidden)
 
     def _renumber(self, change: Renumbering) -> None:
         for machine in self._machines.values():
