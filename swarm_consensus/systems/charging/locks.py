@@ -66,6 +66,13 @@ class _Watched(Semaphores):
         super().empty(place, token)
         self.look(0, "other squad's")
 
+    def reconfigure(self, index: int) -> None:
+        for place in self.places.values():
+            place.grants = []
+        self.look(index, "docks changed")
+        super().reconfigure(index)
+        self.look(index, "")
+
     def look(self, index: int, how: str) -> None:
         """Update the tenures from the permits that are outstanding now."""
         out = {(name, grant.token): grant for name, place in self.shown.items() for grant in place.grants}
@@ -170,7 +177,7 @@ def tenures_table(locks: Locks) -> Table:
             str(each.token),
             escape(each.queue),
             escape(locks.places[each.queue][each.slot]) if each.queue in locks.places else "",
-            escape(name_of(locks.log.names, each.robot)),
+            escape(name_of(locks.log.roster_at(each.index or locks.since - 1), each.robot)),
             *times,
             each.ended or "held",
             f"{begun} to {each.end}" if each.end else f"from {begun}",

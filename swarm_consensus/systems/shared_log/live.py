@@ -118,7 +118,7 @@ def log_of(done: Call) -> SharedLog:
     asker = done.asker
     assert asker.known is not None
     rate, commit = done.scenario.control.rate_hz, asker.known.commit
-    return SharedLog(done.names, rate, {done.robot: asker.saved}, {done.robot: commit}, layout_of(done.scenario))
+    return SharedLog.shared(done.names, rate, {done.robot: asker.saved}, {done.robot: commit}, layout_of(done.scenario))
 
 
 def standing(done: Call) -> str:

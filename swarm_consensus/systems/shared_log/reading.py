@@ -5,7 +5,7 @@ Nothing is locked or written, so the swarm may still be running.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from pathlib import Path
@@ -15,10 +15,14 @@ from rich.markup import escape
 from rich.table import Table
 
 from swarm_consensus.agreement import semaphore, trigger
-from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS, read_report, unpack
+from swarm_consensus.agreement.machines import JOBS, LOCKS, PERMITS, REPORTS, Machines, read_report, unpack
 from swarm_consensus.agreement.quorum import majority
+from swarm_consensus.agreement.raft.identity import identity_text
+from swarm_consensus.agreement.raft.membership import Members, config_of
 from swarm_consensus.agreement.raft.messages import COMMAND, MEMBERS, Config, Entry, Saved
-from swarm_consensus.agreement.sessions import Command, Open
+from swarm_consensus.agreement.renumbering import NOBODY
+from swarm_consensus.agreement.roster_record import read_part
+from swarm_consensus.agreement.sessions import Command, Open, Sessions
 from swarm_consensus.errors import UNREADABLE, InputError, nearest
 from swarm_consensus.robot.folder_disk import FOLDER
 from swarm_consensus.scenario.reading.find import load
@@ -28,18 +32,43 @@ from swarm_consensus.systems.shared_log.layout import ONE, LogLayout, layout_of
 
 REAL = 1_000_000_000  # s; a larger value is Unix time rather than simulation time
 _request_decoder: msgspec.msgpack.Decoder[Open | Command] = msgspec.msgpack.Decoder(Open | Command)
-_config_decoder = msgspec.msgpack.Decoder(Config)
 
 
 @dataclass(frozen=True, slots=True)
 class SharedLog:
     """The stored logs of the robots of a run."""
 
-    names: tuple[str, ...]  # the roster
+    names: tuple[str, ...]  # the roster; `shared` replaces it by the latest one that the log records
     rate: int  # ticks per second
     saved: dict[str, Saved]  # by robot
     commits: Mapping[str, int] = field(default_factory=dict)  # by robot: its commit index
     layout: LogLayout = ONE
+    foreign: Mapping[str, Saved] = field(default_factory=dict)  # by robot: a log with another identity
+    rosters: tuple[tuple[int, tuple[str, ...]], ...] = ()  # the recorded rosters, each with its first index
+
+    @classmethod
+    def shared(
+        cls,
+        names: tuple[str, ...],
+        rate: int,
+        saved: Mapping[str, Saved],
+        commits: Mapping[str, int],
+        layout: LogLayout,
+        robot: str | None = None,
+    ) -> SharedLog:
+        """Return the log of `robot`, or else the one that most of `saved` have, with the names that it records."""
+        identities = {name: identity_of(each) for name, each in saved.items()}
+        known = [identity for identity in identities.values() if identity]
+        ours = identities.get(robot or "") or max(known, key=known.count, default=0)
+        foreign = {name: saved[name] for name, identity in identities.items() if identity not in (0, ours)}
+        copies = {name: each for name, each in saved.items() if name not in foreign}
+        rosters = tuple(sorted({found for each in copies.values() for found in _rosters(each)}))
+        return cls(rosters[-1][1] if rosters else names, rate, copies, commits, layout, foreign, rosters)
+
+    def roster_at(self, index: int) -> tuple[str, ...]:
+        """Return the names behind the robot indexes in an entry."""
+        earlier = [names for first, names in self.rosters if first <= index]
+        return earlier[-1] if earlier else self.rosters[0][1] if self.rosters else self.names
 
     def entry(self, robot: str, index: int) -> Entry | None:
         """Return a robot's entry at an index; None if it is missing or compacted."""
@@ -55,9 +84,7 @@ class SharedLog:
     def voters(self) -> set[str]:
         """Names of the voters in the newest configuration."""
         newest = max(self.saved.values(), key=lambda saved: saved.vote.term)
-        configs = [_config_decoder.decode(entry.data) for entry in newest.entries if entry.kind == MEMBERS]
-        config = configs[-1] if configs else newest.snapshot.config
-        return {name_of(self.names, voter) for voter in config.voters}
+        return set(_voter_names(_config_of(newest), self.roster_at(0)))
 
     def is_committed(self, index: int, holders: Collection[str]) -> bool:
         """Return whether an entry is committed.
@@ -76,6 +103,32 @@ class SharedLog:
             if entry is not None:
                 found.setdefault(entry, []).append(robot)
         return sorted(found.items(), key=lambda pair: -len(pair[1]))
+
+
+def identity_of(saved: Saved) -> int:
+    """Return the identity of a stored log, or 0 if it has none."""
+    return saved.identity or _config_of(saved).log
+
+
+def _config_of(saved: Saved) -> Config:
+    return Members(saved.snapshot, saved.entries).current
+
+
+def _voter_names(config: Config, names: Sequence[str]) -> list[str]:
+    return [dict(config.names).get(voter) or name_of(names, voter) for voter in config.voters]
+
+
+def _rosters(saved: Saved) -> Iterator[tuple[int, tuple[str, ...]]]:
+    """Yield the rosters that a stored log records, each with the index from which it is known to hold."""
+    machines = Machines({})
+    Sessions(machines).restore(saved.snapshot.state)
+    record = machines.record
+    if record.names:
+        yield saved.snapshot.index, record.names
+    for index, entry in enumerate(saved.entries, saved.snapshot.index + 1):
+        before, record = record, record.after(entry.data)
+        if record.names != before.names:
+            yield index, record.names
 
 
 def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
@@ -103,17 +156,20 @@ def read_log(folder: str | Path, robot: str | None = None) -> SharedLog:
     if not saved:
         why = "robots that share one process write it when the run ends"
         raise InputError([f"{folder}: no robot has written its log yet; {why}"])
-    return SharedLog(names, scenario.control.rate_hz, saved, layout=layout)
+    return SharedLog.shared(names, scenario.control.rate_hz, saved, {}, layout, robot)
 
 
 def robots_table(log: SharedLog) -> Table:
-    """Return one row per robot, with its role, term and last index."""
-    shown = Table("robot", "", "term", "entries", "snapshot up to")
+    """Return one row per robot, with its role, term, last index and the identity of its log."""
+    shown = Table("robot", "", "term", "entries", "snapshot up to", "log")
+    if log.rosters:
+        shown.caption = escape(f"members: {', '.join(log.names)}")
     voters = log.voters
-    for robot, saved in log.saved.items():
-        role = "votes" if robot in voters else "learns"
-        snapshot = str(saved.snapshot.index) if saved.snapshot.index else "none"
-        shown.add_row(escape(robot), role, str(saved.vote.term), str(log.last(robot)), snapshot)
+    for robot, saved in (*log.saved.items(), *log.foreign.items()):
+        role = "has another log" if robot in log.foreign else "votes" if robot in voters else "learns"
+        first, identity = saved.snapshot.index, identity_text(identity_of(saved)) or "no identity"
+        last = first + len(saved.entries)
+        shown.add_row(escape(robot), role, str(saved.vote.term), str(last), str(first or "none"), identity)
     return shown
 
 
@@ -130,13 +186,17 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
     if robot is not None and robot not in log.saved:
         raise InputError([f"no robot '{robot}' in this run{nearest(robot, log.saved)}"])
     shown = Table("index", "term", "what", "held by")
-    for index in range(1, max(map(log.last, log.saved)) + 1):
+    stored = {index for name, each in log.saved.items() for index in range(each.snapshot.index, log.last(name) + 1)}
+    for index in sorted(stored):
         for entry, holders in log.holders(index):
             if robot is None or robot in holders:
                 by = "all" if 1 < len(log.saved) == len(holders) else ", ".join(holders)
                 held = by if log.is_committed(index, holders) else f"{by}: not committed"
                 shown.add_row(
-                    str(index), str(entry.term), escape(describe(entry, log.names, log.rate, log.layout)), escape(held)
+                    str(index),
+                    str(entry.term),
+                    escape(describe(entry, log.roster_at(index), log.rate, log.layout)),
+                    escape(held),
                 )
     return shown
 
@@ -144,10 +204,11 @@ def entries_table(log: SharedLog, robot: str | None = None) -> Table:
 def describe(entry: Entry, names: Sequence[str], rate: int, layout: LogLayout = ONE) -> str:
     """Describe an entry."""
     if entry.kind == MEMBERS:
-        config = _config_decoder.decode(entry.data)
-        return f"voters {', '.join(name_of(names, voter) for voter in config.voters)}"
+        return f"voters {', '.join(_voter_names(config_of(entry), names))}"
     if entry.kind != COMMAND:
         return "no-op of a new leader"
+    if part := read_part(entry.data):
+        return f"roster{', continued:' if part.first else ''} {', '.join(part.names)}"
     try:
         request = _request_decoder.decode(entry.data)
     except UNREADABLE:
@@ -210,4 +271,4 @@ def _describe_permit(request: semaphore.Request, names: Sequence[str], rate: int
 
 def name_of(names: Sequence[str], robot: int) -> str:
     """Return the name for a robot index."""
-    return names[robot] if robot < len(names) else f"robot {robot}"
+    return names[robot] if robot < len(names) else "a former robot" if robot == NOBODY else f"robot {robot}"
