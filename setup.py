@@ -87,6 +87,7 @@ COMPILED = (
     "robot/tick_context.py",
     "robot/tick_decision.py",
     "robot/vehicle_monitor.py",
+    "robot/world_check.py",
     "robot/yield_requests.py",
     "simulation/measuring.py",
     "systems/right_of_way/plan_field.py",

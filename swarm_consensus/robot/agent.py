@@ -52,6 +52,7 @@ from swarm_consensus.robot.roll_call import RollCall
 from swarm_consensus.robot.safety import Safety
 from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
+from swarm_consensus.robot.start_check import StartCheck
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone, out_of_contact
@@ -137,6 +138,7 @@ class Agent:
         self._handed_over = False  # the components are ready for a shutdown
         self._now = -1  # tick
         self._misplaced: Hold | None = None  # set while its odometry contradicts its start pose
+        self._start_check = StartCheck(config) if config.anywhere else None
         self._started = False  # that check has passed
         self._reserves = False  # the setpoint is below the hovering vehicle, to reserve the landing column
         self._cut_off: Hold | None = None
@@ -255,6 +257,8 @@ class Agent:
         odometry = self.sensed = None if pose is None else pose.odometry
         neighbours = self._wake(tick, pose)
         notes = self._radio.receive(neighbours, tick_input.frames, tick, self._arbiter.topic)
+        if self._membership is not None and pose is not None and not self._membership.out and self._leaves is None:
+            self._place(self._membership, neighbours, pose)  # after the frames that can admit it in this tick
         self._components.act(self._reference.array if self._started and self._reference is not None else None)
         if self._active_orders.take_change():
             self._geofence.order(self._active_orders.area)
@@ -374,8 +378,6 @@ class Agent:
             self._radio.sequence = tick  # one frame per tick, so no sequence number from before a restart is reused
         if self._membership is not None:
             self._deadlock.follow(self.config, self._membership.ledger)
-            if pose is not None and not self._membership.out and self._leaves is None:
-                self._place(self._membership, pose)
         elif not self._started and pose is not None:
             fault, self._reference = astray(pose.odometry, self.config), self._body.begin(pose)
             if not fault and self._misplaced is not None:
@@ -384,9 +386,11 @@ class Agent:
             self._began = None if self.config.start is None else self._reference
         return self.neighbours
 
-    def _place(self, membership: Membership, pose: VehiclePose) -> None:
+    def _place(self, membership: Membership, neighbours: Neighbours, pose: VehiclePose) -> None:
         """Take the start from the odometry, which may still be corrected, until the others have acknowledged it."""
-        fault, known, vehicle = astray(pose.odometry, self.config), self._announced, self.config.vehicle
+        check, known, vehicle = self._start_check, self._announced, self.config.vehicle
+        assert check is not None
+        fault = check.fault(pose, neighbours, () if self._context is None else self._context.scans)
         tolerance = start_tolerance(vehicle.reach, vehicle.localisation[0])
         if known is not None and self._started and not fault and math.dist(known, pose.position) <= tolerance:
             return
@@ -394,7 +398,9 @@ class Agent:
         if known is not None and (self._started or not fault):
             membership.announce(self._now)
             self._sortie.forget_start()
-        self._started, self._misplaced = not fault, Hold(Reason.MISPLACED, fault) if fault else None
+        self._started, self._misplaced = not fault, Hold(check.reason, fault) if fault else None
+        if check.reason is Reason.NO_SCAN and self._no_scan is not None:  # it says what is wrong with the scanner
+            self._misplaced = self._no_scan
 
     def _check_vehicle(self, pose: VehiclePose | None, neighbours: Neighbours) -> None:
         """Check that the vehicle is under control and within its tracking error bound: the others rely on both."""
@@ -434,6 +440,7 @@ class Agent:
         else:
             self._cut_off = membership.hold or out_of_contact(neighbours, self.names, context.tick)
             unfit = RETIRED if membership.is_retired else unfit
+        self._cut_off = self._radio.world.stop(self._cut_off)
         sortie.observe(context, unfit, self._cut_off, unheard)
         if self._reserves and not sortie.reserves and not self._body.away:
             self._reference = self._body.retract(self._reference)
@@ -747,7 +754,17 @@ class Agent:
             reason, detail = self._progress.report()
             if reason is not Reason.ARRIVED or not status.errand:  # a dock is not the goal of its mission
                 status.reason, status.detail = reason, detail
+            if neighbours.parking_closed:
+                self._report_closed_goal(status)
         return status
+
+    def _report_closed_goal(self, status: Status) -> None:
+        aim = self._components.aim()
+        goal = self._active_orders.task.goal if aim is None else aim
+        area = "" if goal is None else self._planner.closed_at(float(goal[0]), float(goal[1]))
+        if area:
+            status.reason, status.detail = Reason.BLOCKED, area
+            status.errand = f"its goal is in {area}, which is closed while a robot is missing"
 
     def _beacon(self, tick: int, neighbours: Neighbours, decision: TickDecision) -> bytes:
         """Build this tick's frame."""

@@ -218,7 +218,7 @@ class BehaviourArbiter:
             clearance=planner.clearance,
             fence=self._geofence.corners,
             obstacles=config.obstacles,
-            guidance=planner.guidance,
+            guidance=planner.lasting_guidance,
             way=planner.ahead,
             rise=planner.rise,
             speeds=tuple([peer.speed for peer in config.roster]),

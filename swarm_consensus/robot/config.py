@@ -10,6 +10,7 @@ from swarm_consensus.motion.behaviour import Task
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.network.frame import ROOM
 from swarm_consensus.robot.equipment import Equipment
+from swarm_consensus.robot.fingerprint import Fingerprint
 from swarm_consensus.robot.identity import Trust
 from swarm_consensus.robot.vehicle import VehicleModel
 
@@ -93,6 +94,7 @@ class AgentConfig:
     begins: bool = False  # with `anywhere`: this start is not a restart after a crash
     parking: tuple[Prism, ...] = ()  # where robots are that are switched off and not heard of
     additions: tuple[bytes, ...] = ()  # the notices that added the last robots of the roster
+    fingerprint: Fingerprint | None = None  # of the world file; None: it is neither sent nor compared
 
     @property
     def restarted(self) -> bool:

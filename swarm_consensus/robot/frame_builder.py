@@ -119,10 +119,12 @@ def build(
     relay: StateRelay,
     parts: Components,
     room: int,
+    spare: tuple[Raw, ...] = (),
 ) -> bytes:
     """Return this tick's frame, at most `room` bytes.
 
-    `own` are messages about the robot itself, which always fit. `behaviour` is the behaviour's message.
+    `own` are messages about the robot itself, which always fit. `behaviour` is the behaviour's message. `spare`
+    are sent only if they displace nothing.
     """
     frame, odd = FrameBuilder(beacon, room), beacon.sequence % 2 == 1
     frame.add(own)
@@ -144,6 +146,7 @@ def build(
     frame.offer(sightings, spare=parts.reserved_bytes() if odd else 0)
     for messages in parts.say(_REST, frame.left):
         frame.add(messages)
+    frame.offer(spare)
     return frame.frame()
 
 

@@ -78,10 +78,10 @@ class LandingSite:
         return None
 
     def is_open(self, place: tuple[float, float], ordered: bool = False) -> bool:
-        """Return whether a point, m, is clear of obstacles and inside the world's geofence, or the `ordered` one."""
+        """Return whether a point, m, is clear of obstacles and closed areas, and inside the fence or `ordered` one."""
         point, least = shapely.Point(place), self._clearance - NOISE
         corners = self._geofence.corners if ordered else self._config.fence
-        if len(self._walls.query(point, predicate="dwithin", distance=least)):
+        if len(self._walls.query(point, predicate="dwithin", distance=least)) or self._planner.closed_at(*place):
             return False
         if not len(corners):
             return True

@@ -29,11 +29,15 @@ class Mapper:
         self.site = SiteMap((), config.fence, clearance + error)
         self._back: list[SensedPaths] = []
 
-    def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array) -> SensedPaths:
-        """Return the paths at an altitude, m, inside a fence; `known` are those among the known walls."""
+    def reconfigure(self, known: ShortestPaths, altitude: float, fence: Array, closed: Sequence[Prism]) -> SensedPaths:
+        """Return the paths at an altitude, m, inside a fence; `known` are those among the known walls.
+
+        `closed` areas bound the paths, but are not on the map.
+        """
         self._walls = [wall.polygon for wall in blocking_walls(self._config.obstacles, altitude, self._clearance)]
         self.site.set_static(self._walls, fence)
-        self.paths = SensedPaths(self.site, self.site.static, known)
+        self._walls = [*self._walls, *[area.polygon for area in closed]]
+        self.paths = SensedPaths(self.site, StaticLayer(self._walls, fence) if closed else self.site.static, known)
         return self.paths
 
     def way_back(self, known: ShortestPaths) -> SensedPaths:

@@ -1,4 +1,4 @@
-"""One robot's path planning: around or over walls, and around sensed obstacles and lost robots.
+"""One robot's path planning: around or over walls, and around sensed obstacles, closed areas and lost robots.
 
 The position of a lost robot is uncertain, so the safety filter keeps a wide distance from it. In the open, other robots
 slide past. Between walls it can block a passage, so the planner treats it as a wall wherever a path around it exists.
@@ -19,17 +19,18 @@ import shapely
 from swarm_consensus.arrays import Array
 from swarm_consensus.motion.behaviour import Aside, Rise, Task, Way, level, straight
 from swarm_consensus.motion.deadlock.homotopy import HomotopyAlignment
+from swarm_consensus.motion.planning.guidance import PathGuide, forwarding
 from swarm_consensus.motion.planning.overflight import NOBODY, Overflight
 from swarm_consensus.motion.planning.path_planner import ShortestPaths, planner_for, planner_with_walls
 from swarm_consensus.motion.safety.obstacles import Prism, blocking_walls, convex_pieces
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.known_places import View
 from swarm_consensus.robot.neighbours import Neighbours
+from swarm_consensus.robot.safety import parking_clearance
 from swarm_consensus.robot.tick_context import TickContext
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.site_map import SiteMap
-    from swarm_consensus.motion.planning.guidance import PathGuide
     from swarm_consensus.robot.mapper import Mapper
 
 GRAIN: Final = 0.05  # m; positions of lost robots are rounded to this, so that robots of one process share a map
@@ -39,7 +40,7 @@ SLACK: Final = 0.1  # m of extra distance, for the rounding, and because a path 
 class PathsAroundFailed:
     """Paths in a map that changes only when robots are lost.
 
-    `closed` are areas that operators have closed, as walls. The other arguments are those of `Overflight`.
+    `closed` are parking areas and what operators have closed, as walls. The other arguments are those of `Overflight`.
     """
 
     def __init__(
@@ -61,7 +62,7 @@ class PathsAroundFailed:
 
     def mind(self, neighbours: Neighbours, view: View) -> None:
         """Update the positions of the lost robots."""
-        lost = list(neighbours.lost)
+        lost = [robot for robot in neighbours.lost if robot in neighbours.placed]  # one that is away has no position
         if not lost and not self._dead:
             return
         distance = (neighbours.separation + view.rho)[lost, None]
@@ -113,6 +114,9 @@ class PathPlanner:
         self._goes_alone = self._dims == 2 or not config.blocking  # it needs no line of sight over walls
         self._back: PathGuide | None = None
         self.asked: Array | None = None  # (d,) m, the last goal given to `ahead`: where a behaviour may be heading
+        self._parking_clearance = 0.0  # m, from the parking areas; 0 while they are open
+        self._parking: tuple[Prism, ...] = ()  # the closed ones as walls
+        self._areas = [shapely.Polygon(area.polygon) for area in config.parking]
         self.map: SiteMap | None = None  # None if no robot has a scanner
         self._mapper: Mapper | None = None
         if any(peer.sees for peer in config.roster):
@@ -125,9 +129,11 @@ class PathPlanner:
         """Reconfigure for a task, a fence (m, 2) m and a ceiling, m."""
         config, altitude = self._config, _altitude(self._config, task)
         mapper, ordered = self._mapper, fence
+        self._settings = task, fence, ceiling
         fence, closed = self._changes(fence)
+        closed = (*closed, *self._parking)
         known = self._guidance(task, fence, closed)
-        sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered)
+        sensed = None if mapper is None else mapper.reconfigure(known, altitude, ordered, self._parking)
         self.guidance: PathGuide = known if sensed is None else sensed
         highest = ceiling - config.vehicle.headroom if self._dims == 3 else 0.0
         walled = config.obstacles or not known.open  # concave corners of a fence are walls too
@@ -137,6 +143,31 @@ class PathPlanner:
         self._paths = self._among_dead() if walled else None
         blocks = bool(config.blocking) or (sensed is not None and config.walls_block)
         self._company = HomotopyAlignment(config.index, known, config.obstacles, not blocks, sensed)
+
+    @property
+    def lasting_guidance(self) -> PathGuide:
+        """`guidance` for a behaviour, which keeps it while parking areas close and open."""
+        return forwarding(self, "guidance") if self._areas else self.guidance
+
+    def _mind_parking(self, is_closed: bool) -> None:
+        """Plan around the parking areas while they are closed, as far from them as the safety filter stays."""
+        clearance = parking_clearance(self._config) if is_closed else 0.0
+        if clearance == self._parking_clearance:
+            return
+        wider = [area.buffer(clearance - self.clearance + GRAIN, quad_segs=4) for area in self._areas if is_closed]
+        self._parking = tuple([Prism(shapely.get_coordinates(area.exterior)[:-1], math.inf) for area in wider])
+        self._parking_clearance, self._back = clearance, None
+        task, fence, ceiling = self._settings
+        self.reconfigure(task, fence, ceiling)
+
+    def closed_at(self, x: float, y: float) -> str:
+        """Name the closed parking area that keeps the robot from a point, m; '' if there is none."""
+        if self._parking:
+            point = shapely.Point(x, y)
+            for number, area in enumerate(self._areas):
+                if area.distance(point) < self._parking_clearance - GRAIN:
+                    return f"parking area {number + 1}"
+        return ""
 
     def _changes(self, fence: Array) -> tuple[Array, tuple[Prism, ...]]:
         """Return the world's fence, and what an ordered geofence closes of it as walls, so that the map is reused."""
@@ -161,6 +192,8 @@ class PathPlanner:
 
         In the open a robot slides past one lost robot, but it can get stuck between several.
         """
+        if self._areas:
+            self._mind_parking(context.neighbours.parking_closed)
         if self._mapper is not None:
             self._mapper.update(context, self.dead)
         self._company.held_back.update(
@@ -220,7 +253,7 @@ class PathPlanner:
     def back_inside(self, aim: Array) -> Way:
         """Return the waypoint function from outside an ordered geofence to a point inside, (3,) m."""
         if self._back is None:
-            known = self._guidance(Task("go_to", goal=aim), self._config.fence)
+            known = self._guidance(Task("go_to", goal=aim), self._config.fence, self._parking)
             self._back = known if self._mapper is None else self._mapper.way_back(known)
         return self._back.waypoint
 

@@ -19,6 +19,8 @@ from swarm_consensus.robot.membership import Membership
 from swarm_consensus.robot.neighbours import Neighbours
 from swarm_consensus.robot.roll_call import TOPIC as HERE
 from swarm_consensus.robot.roll_call import RollCall
+from swarm_consensus.robot.world_check import TOPIC as WORLD
+from swarm_consensus.robot.world_check import WorldCheck
 from swarm_consensus.robot.yield_requests import TOPIC as COME
 from swarm_consensus.robot.yield_requests import YieldRequests
 
@@ -46,6 +48,7 @@ class Transceiver:
             future_ticks=2,  # the end of the sender's period, and one tick of clock error
             oldest_ticks=config.lost_after,
         )
+        self.world = WorldCheck(config)
         self._relay = StateRelay()
         self.sequence = 0  # of the last frame
         self._refused = 0
@@ -60,10 +63,16 @@ class Transceiver:
         if membership is not None:
             packets = _without_notices(membership, neighbours, packets, tick)
         opened, senders = self._security.open(packets, tick // self._rate)
+        if len(opened) < len(packets):
+            self.world.overhear(packets, tick)
         for number, data in enumerate(opened):
-            decoded = self.inbox.take(data, tick, None if senders is None else senders[number])
-            if decoded is not None and self._is_usable(decoded, neighbours, tick):
+            sender = None if senders is None else senders[number]
+            decoded = self.inbox.take(data, tick, sender)
+            if decoded is None:
+                self.world.refused(data, sender, tick)
+            elif self.world.accepts(decoded, tick) and self._is_usable(decoded, neighbours, tick):
                 self._read(decoded, neighbours, tick, topic, notes)
+        self.world.update(tick)
         return tuple(notes)
 
     def _is_usable(self, frame: DecodedFrame, neighbours: Neighbours, tick: int) -> bool:
@@ -98,7 +107,7 @@ class Transceiver:
                 self._requests.note_request(sender, words, tick)
             elif received.topic == BOUNDS:
                 bounds = (*bounds, words)
-            elif received.topic != MEMBERS:
+            elif received.topic not in (MEMBERS, WORLD):
                 parts.hear(sender, frame.tick, received.message())
         if bounds or neighbours.bounds.reports:
             neighbours.hear_bounds(sender, frame.tick, bounds)
@@ -116,10 +125,14 @@ class Transceiver:
         beacon.sequence = self.sequence
         beacon.held, beacon.anchor = neighbours.links.bitmap, neighbours.links.anchor
         here = note(HERE, self._roll_call.words(tick)) if membership is None else membership.notes(tick)
-        own = (*tail, *here, *note(COME, self._requests.words))
+        is_out = self._roll_call.out if membership is None else membership.out
+        own = (*tail, *here, *note(COME, self._requests.words), *self.world.urgent(is_out))
         if neighbours.bounds.reports:
             own = (*own, *neighbours.bounds.note((self._own,)))
-        return self._security.seal(build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room))
+        spare = self.world.spare(tick)
+        return self._security.seal(
+            build(beacon, own, behaviour, neighbours, self._relay, self._components, self._room, spare)
+        )
 
     def refused(self) -> tuple[tuple[str, int], ...]:
         """Return the number of packets refused since the start, by cause."""

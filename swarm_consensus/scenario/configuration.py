@@ -15,6 +15,7 @@ from swarm_consensus.robot.config import AgentConfig, BatteryModel, Peer, People
 from swarm_consensus.robot.notices import Addition, roster_digest
 from swarm_consensus.scenario import Mission, Scenario
 from swarm_consensus.scenario.basics import Point
+from swarm_consensus.scenario.fingerprint import fingerprint_of
 from swarm_consensus.scenario.identities import simulated_notice, trust_of
 from swarm_consensus.scenario.placement import PlacedRobot, blocking, prisms, solids, start_links, unlocated
 from swarm_consensus.scenario.roster import goal_named, is_external, is_listed, led_by, names_of
@@ -39,7 +40,7 @@ def agent_configs(
     obstacles = tuple(prisms(scenario))
     walls = tuple(solids(scenario, known_only=True))
     fence = fence_corners(scenario.bounds_m)
-    trust = trust_of(scenario)
+    trust, fingerprint = trust_of(scenario), fingerprint_of(scenario, robots)
     systems = systems_of(scenario) if equipped else ()
     configs = tuple(
         AgentConfig(
@@ -73,6 +74,7 @@ def agent_configs(
             battery=battery_of(scenario),
             systems=tuple(filter(None, [system.equipment(scenario, robot, robots) for system in systems])),
             anywhere=anywhere,
+            fingerprint=fingerprint,
             begins=anywhere and not rejoin,
             parking=tuple(Prism(_points(corners), math.inf) for corners in scenario.parking_m),
         )

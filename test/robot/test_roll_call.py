@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import numpy as np
 import pytest
@@ -162,7 +162,7 @@ def drive(agents: list[Agent], ticks: int):
 
 
 def test_a_robot_whose_frames_the_others_refuse_stays_at_its_start():
-    *others, fifth = drive([*map(Agent, row(4)), Agent(row(5)[4])], 300)
+    *others, fifth = drive([*map(Agent, row(4)), Agent(replace(row(5)[4], fingerprint=None))], 300)
     assert min(status.reference[0] for status in others) > 10.0
     assert fifth.reference[0] <= 0.5  # the first steps: 0.5 s at 1 m/s
     assert fifth.reason.value == "not_acknowledged"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Protocol
+from typing import Any, Protocol, cast
 
 import shapely
 
@@ -31,3 +31,18 @@ class PathGuide(Protocol):
     def prepare(self, goal: Array) -> None: ...
 
     def nearest_free_point(self, place: Array) -> Array: ...
+
+
+class _Forwarding:
+    def __init__(self, owner: object, attribute: str) -> None:
+        self._owner, self._attribute = owner, attribute
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return getattr(getattr(self._owner, self._attribute), name)
+
+
+def forwarding(owner: object, attribute: str) -> PathGuide:
+    """Return a guide that always asks the one that an attribute of `owner` holds at that time."""
+    return cast(PathGuide, _Forwarding(owner, attribute))

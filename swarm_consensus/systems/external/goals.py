@@ -59,8 +59,9 @@ def unreachable(goal: Goal, position: Array, robot: RobotContext) -> str:
         low, high = robot.geofence.level(-math.inf), robot.geofence.level(math.inf)
         return f"the goal's altitude is {goal.altitude:g} m, must be between {low:.2f} and {high:.2f} m"
     if math.dist(place[:2], (goal.x, goal.y)) > TOLERANCE:
-        least = robot.clearance - TOLERANCE
-        return f"{where} is inside an obstacle, or less than {least:.2f} m from one or from the geofence"
+        least, area = robot.clearance - TOLERANCE, robot.planner.closed_at(float(goal.x), float(goal.y))
+        walled = f"inside an obstacle, or less than {least:.2f} m from one or from the geofence"
+        return f"{where} is {f'in {area}, which is closed while a robot is missing' if area else walled}"
     if not robot.planner.leads(position[:dims], place[:dims]):
         return f"no path to {where} keeps {robot.clearance:.2f} m from all obstacles"
     return ""

@@ -32,7 +32,8 @@ class RouteComponent(SystemComponent):
         if position is None or not self._is_in_force(active_orders.task):
             return
         stop = places[self._next].copy()
-        stop[:2] = self._planner.guidance.nearest_free_point(stop)  # the waypoint may be too near a wall
+        if not self._planner.closed_at(float(stop[0]), float(stop[1])):  # else it waits until the area opens
+            stop[:2] = self._planner.guidance.nearest_free_point(stop)  # the waypoint may be too near a wall
         if length((position - stop)[: self._dims]) < THERE:
             self._stayed += 1
             is_last = self._next == len(places) - 1 and not self._route.repeats

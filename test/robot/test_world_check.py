@@ -1,0 +1,124 @@
+"""Robots whose world files differ stop and name the difference. Unauthenticated frames stop no robot."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+from yard_rig import Yard, yard
+
+from swarm_consensus.network.frame import Note, decode, messages_of, packed
+from swarm_consensus.network.frame_reader import decode_frame
+from swarm_consensus.network.seal import inside
+from swarm_consensus.robot.frame_builder import FrameBuilder
+from swarm_consensus.robot.states import Reason
+
+STARTS = pytest.mark.parametrize("starts", ["file", "anywhere"])
+SEALS = pytest.mark.parametrize("security", [None, {"seal": "group"}], ids=["open", "sealed"])
+QUICK = {"max_age_s": 0.5, "lost_after_s": 1.5, "absent_after_s": 2}
+SETTLES = 0.101  # m; a rover first backs up by its look-ahead, until that point is on its start
+FOUR = ("r0", "r1", "r2", "r3")
+
+
+def world(count: int, security: dict | None = None, **control: object) -> dict:
+    return yard(count, security=security, control=QUICK | control)
+
+
+@STARTS
+@SEALS
+def test_both_sides_stay_and_name_the_robot_and_the_setting_until_the_file_is_corrected(starts, security):
+    site, usual = Yard(), world(3, security, starts=starts)
+    first, _ = site.start(usual, "r0", "r1")
+    (odd,) = site.start(world(3, security, starts=starts, margin_m=0.3), "r2")
+    assert max(site.travel(3).values()) < SETTLES
+    assert first.status.mode == "the world file of r2 differs in control.margin_m: give all robots the same file"
+    assert (first.status.reason, first.status.detail) == (Reason.WORLD_DIFFERS, "r2")
+    assert (odd.status.reason, odd.status.detail) == (Reason.WORLD_DIFFERS, "r0")
+    assert first.agent.neighbours.newest(2) < 0
+    site.start(usual, "r2")
+    assert min(site.travel(5).values()) > 0.5
+
+
+def test_without_fingerprints_the_same_robots_drive():
+    site = Yard()
+    site.start(world(2), "r0", fingerprint=None)
+    site.start(world(2, margin_m=0.3), "r1", fingerprint=None)
+    assert min(site.travel(2).values()) > 0.5
+
+
+@SEALS
+@pytest.mark.parametrize("control", [{"gain_1_s": 2}, {"rate_hz": 10}], ids=["gain", "rate"])
+def test_running_robots_stop_for_one_that_restarts_with_another_file_until_it_is_silent(security, control):
+    site = Yard()
+    first, *_ = site.start(world(3, security))
+    site.run(1)
+    (odd,) = site.start(world(3, security, **control), "r2", rejoin=True)
+    site.run(1)
+    assert max(site.travel(2).values()) < 0.01
+    assert all(f"differs in control.{next(iter(control))}:" in each.status.mode for each in (first, odd))
+    del site.rovers["r2"]
+    assert max(site.travel(1.4).values()) < 0.01
+    assert min(site.travel(3).values()) > 0.3
+
+
+@STARTS
+@SEALS
+@pytest.mark.parametrize(("control", "named"), [({}, "robots"), ({"rate_hz": 10}, "control.rate_hz, robots")])
+def test_a_fifth_robot_with_a_five_robot_file_stays_and_says_that_the_files_differ(starts, security, control, named):
+    site = Yard()
+    site.start(world(4, security, starts=starts))
+    site.run(1.3)
+    (fifth,) = site.start(world(5, security, starts=starts, **control), "r4")
+    travel = site.travel(3)
+    assert travel["r4"] < SETTLES
+    assert min(travel[name] for name in FOUR) > 1.0  # to them it is a stranger, which may stop no robot
+    assert fifth.status.reason is Reason.WORLD_DIFFERS
+    assert f"the world file of r0 differs in {named}:" in fifth.status.mode
+
+
+def test_with_another_order_of_the_roster_frames_are_forged_and_only_explain_the_wait():
+    site, usual = Yard(), world(2, {})
+    (first,) = site.start(usual, "r0")
+    site.start(usual | {"robots": usual["robots"][::-1]}, "r1")
+    assert max(site.travel(1).values()) < SETTLES
+    assert first.status.reason is Reason.WAITING_FOR_ROBOT
+    assert first.status.mode.startswith("waiting for r1; by unverified frames, the world file of r1 differs in robots:")
+
+
+def test_a_robot_that_matches_does_not_speak_for_another_one_with_its_index():
+    site, other = Yard(), world(3)
+    site.start(world(3))
+    site.run(0.5)
+    other["robots"][2] |= {"name": "spare", "position_m": [1, 6]}
+    site.start(other | {"mission": {}}, "spare")
+    site.run(1)
+    assert site.travel(3)["r0"] < 0.01
+
+
+def test_robots_that_send_no_fingerprint_work_with_those_that_do():
+    site = Yard()
+    site.start(world(3), "r0", "r1")
+    site.start(world(3), "r2", fingerprint=None)
+    assert min(site.travel(2).values()) > 0.5
+
+
+def test_a_running_robot_sends_its_fingerprint_once_a_second():
+    site, count = Yard(), 0
+    first, _ = site.start(world(2))
+    site.run(1)
+    for _ in range(40):
+        site.run(0.05)
+        count += any(getattr(each, "topic", "") == "world" for each in messages_of(decode(inside(first.frame))))
+    assert count == 2
+
+
+@pytest.mark.parametrize(
+    "report", [None, [], [7], [b"other", "a\nb"], [b"other", "r1", {"a": 1}], [b"other", "x" * 65]]
+)
+def test_a_malformed_fingerprint_is_ignored(report):
+    site = Yard()
+    _, second = site.start(world(2))
+    site.run(0.5)
+    frame = FrameBuilder(decode_frame(second.frame))
+    frame.add((packed(Note("world", msgspec.Raw(msgspec.msgpack.encode(report)))),))
+    site.extra = (frame.frame(), frame.frame()[:-3])
+    assert min(site.travel(1).values()) > 0.3
