@@ -19,7 +19,7 @@ from swarm_consensus.robot.folder_disk import FolderDisk
 
 FINISH_S = 3.0  # for which `close` waits for a running job
 REPORT_S = 2.0  # and then for the log to record that it is handed over
-NAME_BYTES = 500
+NUMBERS = 8  # bytes by which the commands of a job exceed those of a lock
 _decoder = msgspec.msgpack.Decoder(dict[str, tuple[int, int]])
 
 
@@ -62,7 +62,8 @@ class JobRunner:
     """The threads of a member's jobs.
 
     `changed` guards `client`, `wake` makes the protocol thread take a step, and `now` returns the tick. `record` is the
-    file of finished attempts. Raises `StorageError` if that cannot be read.
+    file of finished attempts, and `longest_name` the limit on a lock's name in bytes. Raises `StorageError` if the file
+    cannot be read.
     """
 
     def __init__(
@@ -72,11 +73,12 @@ class JobRunner:
         wake: Callable[[], object],
         record: Path,
         now: Callable[[], int],
+        longest_name: int,
     ) -> None:
         self._client, self._changed, self._wake, self._now = client, changed, wake, now
         self._disk, self._file = FolderDisk(record.parent), record.name
         self._work: dict[str, Callable[[int], object]] = {}
-        self._is_closed = False
+        self._longest, self._is_closed = longest_name - NUMBERS, False
         client.wall = lambda: time.time()  # noqa: PLW0108 - looked up at each call, so that it can be replaced
         try:
             client.finished = _decoder.decode(self._disk.load(self._file) or b"\x80")
@@ -88,9 +90,9 @@ class JobRunner:
         self, name: str, do: Callable[[int], object], every_s: int, missed: str, expires_s: int, timeout_s: float | None
     ) -> None:
         """Register a job; see `Member.job`."""
-        fits = isinstance(name, str) and len(name.encode()) <= NAME_BYTES
+        fits = isinstance(name, str) and len(name.encode()) <= self._longest
         checks = (
-            ("name", name, fits, f"text of at most {NAME_BYTES} bytes"),
+            ("name", name, fits, f"text of at most {self._longest} bytes"),
             ("do", do, callable(do), "a function that takes the due second"),
             ("every_s", every_s, _at_least(every_s, 1) and every_s % 1 == 0, "a whole number, at least 1"),
             ("missed", missed, missed in ("each", "latest"), "'each' or 'latest'"),

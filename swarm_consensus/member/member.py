@@ -205,7 +205,9 @@ class Member:
         self._bell, record = Doorbell(), Path(folder) / f"{name}.jobs"
         try:
             self._core = LogParticipant(own, self.names, disk, rng, settings, lease, places, RATE, job_timeout)
-            self._jobs = JobRunner(self._core.jobs, self._changed, self._bell.ring, record, self._now)
+            self._jobs = JobRunner(
+                self._core.jobs, self._changed, self._bell.ring, record, self._now, self._core.longest_name
+            )
         except BaseException:
             disk.close()
             self._bell.close()

@@ -74,7 +74,8 @@ class Crew:
     def start(self, *numbers: int) -> None:
         for number in numbers:
             rng = np.random.default_rng([number, self.tick])
-            member = LogParticipant(number, self.disks[number], rng, SETTINGS, LeaseSettings(), {}, RATE, LEASE)
+            names, disk = "abcde"[: len(self.off)], self.disks[number]
+            member = LogParticipant(number, names, disk, rng, SETTINGS, LeaseSettings(), {}, RATE, LEASE)
             member.jobs.wall = lambda number=number: self.time + self.off[number]  # type: ignore[misc]
             member.jobs.finished = dict(self.records[number])
             member.jobs.keep(JOB, EVERY, self.rule, self.timeout_s)

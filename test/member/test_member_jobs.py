@@ -104,7 +104,7 @@ def test_there_is_no_current_job_outside_a_job() -> None:
 @pytest.mark.parametrize(
     ("key", "value"),
     [
-        ("name", "x" * 501),
+        ("name", "x" * 1000),
         ("do", None),
         ("every_s", 0),
         ("every_s", 1.5),
@@ -119,6 +119,13 @@ def test_a_bad_argument_is_refused(tmp_path: Path, key: str, value: object) -> N
     arguments: dict[str, Any] = {"name": "tea", "do": print, "every_s": 60, key: value}
     with alone(tmp_path) as member, pytest.raises(InputError, match=f"job: {key} is .*, must be"):
         member.job(**arguments)
+
+
+def test_a_job_with_the_longest_name_runs(tmp_path: Path) -> None:
+    seconds: queue.SimpleQueue[int] = queue.SimpleQueue()
+    with alone(tmp_path) as member:
+        member.job("x" * member._jobs._longest, seconds.put, every_s=60)
+        assert seconds.get(timeout=AT_MOST_S) == SECOND
 
 
 def test_the_example_of_the_manual_has_one_effect_per_occurrence() -> None:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
 
 import msgspec
 import numpy as np
 import pytest
+from changing_fleet import ChangingFleet, world
 
 from swarm_consensus.agreement.machines import JOBS
 from swarm_consensus.agreement.memory_storage import MemoryStorage
@@ -24,6 +26,11 @@ from swarm_consensus.agreement.trigger import (
     pack_ruling,
     second_of,
 )
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.devices import EXECUTOR
+from swarm_consensus.scenario.identities import verifier_of, voice_of
+from swarm_consensus.systems.jobs.device import Effect, JobExecutor
 from swarm_consensus.systems.jobs.worker import HAND_OVER_S, Effort, JobClient, JobConfig
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
 
@@ -211,3 +218,58 @@ def test_a_schedule_that_cannot_move_back_stops(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(Triggers, "_move", lambda *words: move(*words) if words[3].second >= words[2].done else 0)
     with pytest.raises(AssertionError, match="jobs have stopped"):
         weeks(0)
+
+
+class JobFleet(ChangingFleet):
+    """Whole robots, whose logs and files are kept by name from one day to the next."""
+
+    def __init__(self, names: list[str], added: int = 0, yesterday: JobFleet | None = None) -> None:
+        described = world(len(names) - added, added)
+        for robot, name in zip(described["robots"], names, strict=True):
+            robot["name"] = name
+        described["agreement"] = {"voters": names[:3], "jobs": [{"name": JOB, "every_s": 2, "missed": "latest"}]}
+        super().__init__(described, make_agent=self._agent)
+        self.logs: dict[str, MemoryStorage] = {}
+        self.device = JobExecutor(verifier_of(self.scenario), self.rng, 0.0, voice_of(self.scenario, EXECUTOR))
+        self.effects: list[Effect] = []
+        if yesterday is not None:
+            files = {robot.name: disk for robot, disk in zip(yesterday.robots, yesterday.disks, strict=True)}
+            self.disks = [files.get(name, disk) for name, disk in zip(names, self.disks, strict=True)]
+            self.logs, self.device.executor = yesterday.logs, yesterday.device.executor
+            self.tick, self.effects = yesterday.tick + DAY * RATE, yesterday.effects
+
+    def _agent(self, config: AgentConfig, **parts: Any) -> Agent:
+        assert config.founders is not None
+        blank = MemoryStorage(config.founders, 1 + len(self.logs))
+        return Agent(config, self.logs.setdefault(config.roster[config.index].name, blank), **parts)
+
+    def step(self) -> None:
+        super().step()
+        effects = self.device.execute([self.sent.get(robot) for robot in range(len(self.robots))])
+        self.effects += [effect for effect in effects if effect.verdict == "go"]
+        for robot, answers in enumerate(self.device.answers(len(self.robots))):
+            for answer in answers:
+                self.send(answer, robot)
+
+    def worker(self, seconds: float) -> int:
+        """Run on, and return the robot that then runs the job on time."""
+        self.run(seconds)
+        assert self.effects[-1].number >= self.tick // RATE - 3, "jobs have stopped"
+        return self.effects[-1].robot
+
+
+@pytest.mark.slow
+def test_jobs_go_on_with_an_added_robot_through_shutdowns_and_with_an_edited_roster() -> None:
+    fleet = JobFleet(["ada", "bea", "cid", "dan"], added=1).switch_on(0, 1, 2)
+    fleet.worker(8)
+    fleet.switch_on(3).worker(8)
+    for _ in range(3):  # until only the added robot is left
+        fleet.shut_down(min(set(fleet.agents) - {3}, key=lambda robot: robot != fleet.effects[-1].robot)).worker(8)
+    assert fleet.worker(2) == 3
+    numbers = [effect.number for effect in fleet.effects]
+    assert numbers == list(range(numbers[0], numbers[-1] + 1, 2))
+    fleet.shut_down(3).run(4)
+    fleet = JobFleet(["eve", "dan", "cid", "ada"], yesterday=fleet).switch_on(0, 1, 2, 3)
+    fleet.worker(12)
+    tokens = [effect.token for effect in fleet.effects]
+    assert tokens == sorted(set(tokens))
