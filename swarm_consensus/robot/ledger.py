@@ -34,14 +34,16 @@ class Seat(msgspec.Struct, array_like=True, frozen=True, omit_defaults=True, gc=
     since: _Second = 0  # of the last change of `stage`, on the swarm's clock; it orders the changes
     stage: Stage = Stage.MEMBER
     boot: _Second = 0  # when it last announced its start position
-    seated: bool = True  # it has been a member since it was last away
+    seated: bool = True  # it has ever been a member
     place: Place | None = None  # its setpoint when it LEFT; None if it is elsewhere
     forced: bool = False  # an operator has removed it with ``force``
     retired: bool = False  # it never joins again
+    pending: bool = False  # an operator has removed it, and no quorum has acknowledged that yet
 
     def merged(self, other: Seat) -> Seat:
-        newest = max(self, other, key=lambda seat: (seat.since, seat.stage, seat.forced, seat.seated, seat.place or ()))
-        return replace(newest, boot=max(self.boot, other.boot), retired=self.retired or other.retired)
+        newest = max(self, other, key=lambda it: (it.since, it.stage, it.forced, not it.pending, it.place or ()))
+        seated, retired = self.seated or other.seated, self.retired or other.retired
+        return replace(newest, boot=max(self.boot, other.boot), seated=seated, retired=retired)
 
 
 NEWCOMER: Final = Seat(stage=Stage.AWAY, seated=False)
@@ -53,7 +55,8 @@ class Ledger:
     def __init__(self, seats: Sequence[Seat]) -> None:
         self.seats: list[Seat] = []
         self.revision = 0  # increases with every change
-        self.members = self.joiners = self._seated = 0
+        self.members = self.joiners = 0
+        self._pending = self._seated = self._retired = 0
         for robot, seat in enumerate(seats):
             self.put(robot, seat)
 
@@ -80,7 +83,10 @@ class Ledger:
         others = ~(1 << robot)
         self.members = self.members & others | (seat.stage is Stage.MEMBER) << robot
         self.joiners = self.joiners & others | (seat.stage is Stage.JOINING) << robot
-        self._seated = self._seated & others | seat.seated << robot
+        self._pending = self._pending & others | seat.pending << robot
+        self._retired = self._retired & others | seat.retired << robot
+        stays_away = seat.forced or (seat.retired and seat.stage is Stage.AWAY)
+        self._seated = self._seated & others | (seat.seated and not stays_away) << robot
 
     def merge(self, seats: Sequence[Seat]) -> None:
         """Take in a whole copy, whose roster may be shorter. Part of a copy could show a departure without its past."""
@@ -88,11 +94,20 @@ class Ledger:
             if seat != self.seats[robot]:
                 self.put(robot, self.seats[robot].merged(seat))
 
-    def change(self, robot: int, stage: Stage, second: int, place: Place | None = None, forced: bool = False) -> None:
-        """Record that a robot joins, leaves or is away. The entry is newer than the last even if the clock is not."""
+    def change(self, robot: int, stage: Stage, second: int, place: Place | None = None) -> None:
+        """Record a robot's own change. The entry is newer than the last even if the clock is not."""
         seat = self.seats[robot]
-        since, seated = max(second, seat.since + 1), seat.seated and stage is not Stage.AWAY
-        self.put(robot, replace(seat, since=since, stage=stage, seated=seated, place=place, forced=forced))
+        since = max(second, seat.since + 1)
+        self.put(robot, replace(seat, since=since, stage=stage, place=place, forced=False, pending=False))
+
+    def remove(self, robot: int, stage: Stage, second: int, forced: bool = False) -> None:
+        """Record an operator's word that a robot is parked (LEFT) or AWAY.
+
+        A member's disk still says that it is one. Unless `forced`, it therefore counts until a quorum knows better.
+        """
+        counts = self.seats[robot].pending or not self.is_gone(robot)
+        self.change(robot, stage, second)
+        self.put(robot, replace(self.seats[robot], forced=forced, pending=counts and not forced))
 
     def announce(self, robot: int, second: int) -> None:
         """Record a robot's start, so that no earlier acknowledgement counts for it."""
@@ -104,28 +119,31 @@ class Ledger:
         self.put(robot, replace(self.seats[robot], retired=True))
 
     def admit(self, robots: int) -> None:
-        """Make members of the joiners among these robots. A quorum must have acknowledged this copy."""
-        for robot, seat in enumerate(self.seats):
-            if (robots & self.joiners) >> robot & 1 and not seat.retired:
+        """Make members of the joiners among these robots, and complete removals. `may_admit` must hold for them."""
+        admitted = robots & self.joiners & ~self._retired
+        for robot, seat in enumerate(self.seats if admitted | self._pending else ()):
+            if admitted >> robot & 1:
                 self.put(robot, replace(seat, stage=Stage.MEMBER, seated=True))
+            elif seat.pending:
+                self.put(robot, replace(seat, pending=False))
 
     def is_quorum(self, present: int) -> bool:
-        """Return whether the members among these robots outnumber the members and joiners that are missing.
+        """Return whether the members among these robots outnumber the missing robots that may be members elsewhere.
 
-        A missing joiner counts against them because it may have been admitted elsewhere. The first robot breaks a tie.
+        The first robot breaks a tie.
         """
-        running = self.members | self.joiners
-        votes, missing = self.members & present, running & ~present
-        return 2 * votes.bit_count() + bool(votes & running & -running) > 2 * missing.bit_count()
+        counted = self.members | self.joiners | self._pending
+        votes, missing = self.members & present, counted & ~present
+        return 2 * votes.bit_count() + bool(votes & counted & -counted) > 2 * missing.bit_count()
 
     def may_admit(self, present: int) -> bool:
-        """Return whether these robots are a quorum or, if all members have left, a majority of those on the site."""
+        """Return whether these robots are a quorum or, if all members have left, a majority of the former members."""
         if self.members:
             return self.is_quorum(present)
-        votes, seated = self._seated & present, self._seated
+        votes, seated = self._seated & ~self._retired & present, self._seated
         is_majority = 2 * votes.bit_count() + bool(votes & seated & -seated) > seated.bit_count()
-        return is_majority and not self.joiners & ~present
+        return is_majority and not (self.joiners | self._pending) & ~present
 
     def missing(self, present: int) -> int:
         """Return the robots that would count towards `may_admit` if they were present too."""
-        return (self.members | self.joiners | (0 if self.members else self._seated)) & ~present
+        return (self.members | self.joiners | self._pending | (0 if self.members else self._seated)) & ~present

@@ -29,11 +29,11 @@ class StoredLedger(msgspec.Struct):
 
 def load_ledger(config: AgentConfig, disk: Disk) -> Ledger:
     """Return the stored ledger, or that of the first day. Stored additions that still fit extend `config`."""
-    data, unseated = disk.load(FILE), Seat(stage=Stage.JOINING, seated=False)
+    data, joining = disk.load(FILE), Seat(stage=Stage.JOINING)
     try:
         stored = StoredLedger(1, {}, ()) if data is None else msgspec.json.decode(data, type=StoredLedger)
     except UNREADABLE:  # the file may have said that this robot has left
-        stored = StoredLedger(1, {config.names[config.index]: unseated}, ())
+        stored = StoredLedger(1, {config.names[config.index]: joining}, ())
     for packet in stored.additions:
         extend_roster(config, packet)
     founders = len(config.roster) - len(config.additions)

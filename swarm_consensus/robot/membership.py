@@ -135,18 +135,25 @@ class Membership:
         if word.robot not in names:
             return NoticeOutcome.UNKNOWN
         robot = names.index(word.robot)
-        seat, stage = ledger.seats[robot], Stage.AWAY if word.kind == "away" else Stage.LEFT
         if word.kind == "retire":
             ledger.retire(robot)
-        elif (seat.stage, seat.place) != (stage, None) or word.force > seat.forced:
-            if robot == self._own or robot in self._awaited or robot not in neighbours.lost:
-                is_heard = robot == self._own or (robot not in neighbours.lost and neighbours.newest(robot) >= 0)
-                return NoticeOutcome.RUNNING if is_heard else None
-            present = neighbours.liveness.present
-            if not word.force and not (ledger.stage(self._own) is Stage.MEMBER and ledger.is_quorum(present)):
-                return None if ledger.may_admit(present) else NoticeOutcome.NO_QUORUM
-            ledger.change(robot, stage, second, forced=word.force)
+        elif robot == self._own or robot in self._awaited or robot not in neighbours.lost:
+            is_heard = robot == self._own or (robot not in neighbours.lost and neighbours.newest(robot) >= 0)
+            return NoticeOutcome.RUNNING if is_heard else None
+        elif (outcome := self._remove(robot, word, neighbours.liveness.present)) is not NoticeOutcome.DONE:
+            return outcome
         return NoticeOutcome.DONE if self._store() else None
+
+    def _remove(self, robot: int, word: Word, present: int) -> NoticeOutcome | None:
+        """Record that a silent robot is away or parked. Only a member with a quorum knows who else is a member."""
+        ledger, stage = self.ledger, Stage.AWAY if word.kind == "away" else Stage.LEFT
+        seat = ledger.seats[robot]
+        is_new = (seat.stage, seat.place) != (stage, None) or word.force > seat.forced
+        if is_new and (word.force or (ledger.stage(self._own) is Stage.MEMBER and ledger.is_quorum(present))):
+            ledger.remove(robot, stage, word.second, word.force)
+        elif is_new or seat.pending:
+            return None if ledger.may_admit(present) else NoticeOutcome.NO_QUORUM
+        return None if ledger.seats[robot].pending else NoticeOutcome.DONE
 
     def apply(self, neighbours: Neighbours, tick: int) -> None:
         """Pass changes of the ledger on to the table of neighbours. Call it before that is updated."""
