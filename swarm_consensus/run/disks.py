@@ -79,6 +79,7 @@ class Disks:
             snapshot = saved.snapshot if saved.snapshot.index else None
             restore, first = snapshot is not None, saved.snapshot.index + 1
             file.save(Ready(saved.vote, snapshot, restore, first, saved.entries, [], [], []))
+            file.label(saved.identity, saved.roster)
             if disk.journal():
                 file.append_journal(disk.journal())
             file.close()

@@ -211,3 +211,37 @@ def test_scans_over_dds_match_in_memory_runner(tmp_path: Path) -> None:
     metrics = verdict(tmp_path / "run")["metrics"]
     assert metrics["trajectory_sha256"] == Simulation(world).run().metrics["trajectory_sha256"]
     assert metrics["path_length_m"]["a"] > 0.5
+
+
+CHANGING = """
+file_version: 1
+name: changing
+bounds_m: [[-6, -6], [6, 6]]
+radio: {range_m: 12, loss: 0.1}
+control: {starts: anywhere, rate_hz: 10}
+security: {seal: identity}
+agreement: {report_s: 1}
+robots:
+  - {name: a, vehicle: rover, position_m: [-4, 0]}
+  - {name: b, vehicle: rover, position_m: [4, 0]}
+  - {name: c, vehicle: rover, position_m: [0, 4]}
+  - {name: d, vehicle: rover, position_m: [0, -4], added: true, joins_s: 2}
+faults: [{robot: b, shutdown_s: 3, restart_s: 7, position_m: [4, 4], new_computer: true}]
+notices: [{at_s: 8, robot: c, word: retire}]
+expect: {contacts: 0, one_log: true}
+duration_s: 13
+"""
+
+
+@pytest.mark.slow
+def test_a_changing_fleet_matches_the_in_memory_runner(tmp_path: Path) -> None:
+    (world := tmp_path / "changing.yaml").write_text(CHANGING)
+    found = []
+    for transport in ("memory", "dds"):
+        options = ("--physics", "kinematic", "--transport", transport, "--out", str(tmp_path / transport))
+        result = swarm("run", str(world), *options)
+        assert result.returncode == 0, result.stdout + result.stderr
+        judged = verdict(tmp_path / transport)
+        assert [each["what"] for each in judged["events"] if "has left" in each["what"]] == ["b has left", "c has left"]
+        found.append((judged["metrics"]["trajectory_sha256"], judged["notes"]))
+    assert found[0] == found[1]

@@ -176,3 +176,24 @@ def test_an_added_robot_is_off_the_site_until_it_joins_and_carrying_is_no_travel
     assert [each.what for each in verdict.events if each.time == 1.0][:2] == ["c joins", "c is put down at [4.0, 0.0]"]
     placed = as_placed(sim.scenario, sim._engine.robots)
     assert replay(placed, verdict, series)["carried"] == [[0.0, 2, 1], [1.0, 2, 0]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("autopilot", "vehicle"), [("ardupilot", "copter_450"), ("px4", "px4_quad")])
+def test_a_drone_of_a_sortie_is_carried_with_its_autopilot_off_and_then_flies(autopilot: str, vehicle: str) -> None:
+    world = small_world(
+        robots=[{"name": "drone", "vehicle": vehicle, "position_m": [-5, 0, 4]}],
+        altitude_m=[1.5, 10],
+        control=ANYWHERE | {"margin_m": 0.2},
+        sortie={"autopilot": autopilot},
+        faults=[{"robot": "drone", "shutdown_s": 16, "removed_s": 20, "restart_s": 22, "position_m": [5, 5]}],
+        mission={"behaviour": "go_to", "goal_m": [0, 0]},
+        expect={"contacts": 0, "arrived_within_m": 1},
+        duration_s=48,
+    )
+    sim = Simulation(world)
+    assert sim.run().held, str(sim.verdict())
+    path = sim.series()["path"][:, 0]
+    assert path[159, 2] > 1.5
+    assert path[200:221, 2].max() < 0.5
+    assert path[220, :2] == pytest.approx([5, 5])

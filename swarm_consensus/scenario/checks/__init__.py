@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from itertools import islice
 
 from swarm_consensus.scenario import Expect, Scenario
+from swarm_consensus.scenario.checks.additions import addition_problems
 from swarm_consensus.scenario.checks.base import chain_problems
 from swarm_consensus.scenario.checks.fleet import fleet_problems
 from swarm_consensus.scenario.checks.formations import formation_problems
@@ -36,6 +37,7 @@ _PARTS = (
     namesake_problems,
     relation_problems,
     fleet_problems,
+    addition_problems,
     reference_problems,
     mission_problems,
     formation_problems,
