@@ -1,22 +1,29 @@
-"""``swarm fleet``: create and check one deployment folder per robot."""
+"""``swarm fleet``: create and check one deployment folder per robot, and change the fleet while it runs."""
 
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 import time
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, whole
-from swarm_consensus.fleet.starter import SETUPS
+from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, seconds, whole
+from swarm_consensus.fleet.starter import HOME, SETUPS
 
+if TYPE_CHECKING:
+    from swarm_consensus.fleet.folders import Made
+    from swarm_consensus.robot.notices import WordKind
+
+WAIT_S = 15.0
 _DOMAIN = 231  # highest ROS_DOMAIN_ID with enough DDS ports for a swarm
 
 
 def add_fleet(subcommands: Any) -> None:
     """Add the ``fleet`` subcommand."""
-    parser = subcommands.add_parser("fleet", help="create and check a deployment folder for each robot")
+    parser = subcommands.add_parser("fleet", help="create the robots' deployment folders; add and retire robots")
     actions = parser.add_subparsers(metavar="ACTION", required=True, parser_class=Parser)
     new = actions.add_parser("make", help="create or update the folders; existing keys are kept")
     new.add_argument("world", metavar="WORLD", help="world file, or the name of a world")
@@ -35,12 +42,30 @@ def add_fleet(subcommands: Any) -> None:
         "folder", nargs="?", default="fleet", metavar="DIR", help="fleet or robot folder (default: fleet)"
     )
     checker.set_defaults(command=_check)
+    adder = actions.add_parser("add", help="create the folder of a new robot; the others keep running")
+    vehicles = "a preset, a vehicle of the world, or a file with its description, as 'swarm calibrate' prints it"
+    adder.add_argument("--vehicle", required=True, metavar="V", help=vehicles)
+    adder.add_argument("--keys", metavar="DIR", help="folder with NAME.pub, if the key was generated on the robot")
+    adder.set_defaults(command=_add)
+    retire = actions.add_parser("retire", help="tell the running robots that a robot never joins again")
+    retire.add_argument("--away", action="store_true", help="the robot is also off the site already")
+    retire.set_defaults(command=_retire)
+    away = actions.add_parser("away", help="tell the running robots that a switched-off robot is off the site")
+    away.add_argument("--parked", action="store_true", help="it is not off the site, but in a parking area")
+    away.set_defaults(command=_away)
+    for each in (adder, retire, away):
+        each.add_argument("name", metavar="NAME", help="the robot")
+        each.add_argument("--fleet", default="fleet", metavar="DIR", help="the fleet's folder (default: fleet)")
+    for each in (retire, away):
+        force = "without a quorum: you have made sure that no robot is running out of radio range"
+        each.add_argument("--force", action="store_true", help=force)
+        each.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
 
 
 def _make(args: argparse.Namespace) -> int:
     from swarm_consensus.errors import InputError  # noqa: PLC0415 - lazy imports keep --help fast
     from swarm_consensus.fleet.folders import GROUND, make  # noqa: PLC0415
-    from swarm_consensus.fleet.starter import HOME, Starting  # noqa: PLC0415
+    from swarm_consensus.fleet.starter import Starting  # noqa: PLC0415
 
     if args.domain is not None and args.domain > _DOMAIN:
         raise InputError([f"--domain is {args.domain}, must be from 0 to {_DOMAIN}"])
@@ -49,25 +74,77 @@ def _make(args: argparse.Namespace) -> int:
     made = make(args.world, Path(args.out), startup, known, args.seed)
     for robot in made.robots:
         start = ", ".join(f"{value:g}" for value in robot.position[: robot.model.dims].round(3).tolist())
-        sys.stdout.write(f"{made.folder / robot.name}: starts at {start} m, faces {robot.heading:.2f} rad\n")
+        where = "anywhere" if made.anywhere else f"at {start} m, faces {robot.heading:.2f} rad"
+        sys.stdout.write(f"{made.folder / robot.name}: starts {where}\n")
     for name in made.devices:
         sys.stdout.write(f"{made.folder / name}: key of a device (dock or job executor)\n")
     with_keys = f", with the keys of {', '.join(made.people)}" if made.people else ""
     sys.stdout.write(f"{made.folder / GROUND}: ground station{with_keys}\n")
-    first = made.robots[0].name
-    sys.stdout.write(f"Copy each to its robot: rsync -a {made.folder / first}/ {args.user}@{first}:{HOME}\n")
-    for name in made.elsewhere:
-        sys.stderr.write(f"swarm: note: the private key of {name} was made elsewhere; copy it into {HOME}/keys there\n")
+    for robot in made.robots[:1]:
+        _say_copy(made, "each to its robot", robot.name, args.user, made.elsewhere)
     for name in made.strays:
         sys.stderr.write(f"swarm: note: {made.folder / name} belongs to no robot of this world\n")
     sys.stderr.writelines(f"swarm: warning: {text}\n" for text in made.warnings)
     return SUCCESS
 
 
+def _say_copy(made: Made, what: str, robot: str, user: str, elsewhere: Sequence[str]) -> None:
+    sys.stdout.write(f"Copy {what}: rsync -a {made.folder / robot}/ {user}@{robot}:{HOME}\n")
+    for name in elsewhere:
+        sys.stderr.write(f"swarm: note: the private key of {name} was made elsewhere; copy it into {HOME}/keys there\n")
+
+
+def _add(args: argparse.Namespace) -> int:
+    from swarm_consensus.fleet.changes import add, open_fleet  # noqa: PLC0415
+
+    made = add(Path(args.fleet), args.name, args.vehicle, None if args.keys is None else Path(args.keys))
+    sys.stdout.write(f"{made.folder / args.name}: added; the other robots learn of it when it starts\n")
+    user = open_fleet(made.folder)[0].starting.user
+    _say_copy(made, "it to the robot", args.name, user, [name for name in made.elsewhere if name == args.name])
+    return SUCCESS
+
+
+def _retire(args: argparse.Namespace) -> int:
+    from swarm_consensus.errors import InputError  # noqa: PLC0415
+
+    if args.force and not args.away:
+        raise InputError(["--force applies only with --away: a retirement needs no quorum"])
+    # `away` goes first: it is refused for a robot that is running, which cannot be off the site.
+    return _tell(args, ("away", "retire") if args.away else ("retire",))
+
+
+def _away(args: argparse.Namespace) -> int:
+    return _tell(args, ("parked",) if args.parked else ("away",))
+
+
+def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
+    from swarm_consensus.fleet.changes import note_retired  # noqa: PLC0415
+    from swarm_consensus.fleet.courier import Courier  # noqa: PLC0415
+    from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
+
+    courier = Courier(Path(args.fleet), args.name, kinds, args.force)
+    check_ros("swarm fleet " + ("retire" if "retire" in kinds else "away"))
+    from swarm_consensus.ros.station.courier_node import deliver  # noqa: PLC0415 - ROS is optional
+
+    if courier.domain is not None:
+        os.environ["ROS_DOMAIN_ID"] = str(courier.domain)
+    try:
+        deliver(courier, args.wait)
+    finally:
+        if "retire" in courier.accepted:
+            note_retired(Path(args.fleet), args.name)
+        sys.stdout.writelines(f"{line}\n" for line in courier.confirmations())
+    failure = courier.failure(args.wait, os.environ.get("ROS_DOMAIN_ID") or "0")
+    if failure:
+        sys.stderr.write(f"swarm: {failure}\n")
+    return FAILED if failure else SUCCESS
+
+
 def _check(args: argparse.Namespace) -> int:
-    from swarm_consensus.fleet.check import check  # noqa: PLC0415
+    from swarm_consensus.fleet.check import check, retired_in  # noqa: PLC0415
 
     found = check(Path(args.folder), int(time.time()))
     for folder, problems in found.items():
         sys.stdout.write("".join(f"{folder}: {text}\n" for text in problems or ["complete"]))
+    sys.stdout.writelines(f"{name}: retired\n" for name in retired_in(Path(args.folder)))
     return FAILED if any(found.values()) else SUCCESS

@@ -10,12 +10,17 @@ from pathlib import Path
 import numpy as np
 
 from swarm_consensus.errors import InputError, nearest
-from swarm_consensus.fleet.folders import GROUND, KEYS, WORLD, operators_of
+from swarm_consensus.fleet.additions import load_additions
+from swarm_consensus.fleet.folders import operators_of
+from swarm_consensus.fleet.record import GROUND, KEYS, WORLD, read_record, version_of
 from swarm_consensus.fleet.starter import robot_of
 from swarm_consensus.network import key_files
 from swarm_consensus.network.key_files import EPOCH, PRIVATE, PUBLIC
 from swarm_consensus.network.keys import KeyFault, PublicKey
-from swarm_consensus.scenario.identities import devices_of
+from swarm_consensus.robot.identity import Trust
+from swarm_consensus.robot.notices import FLEET
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.identities import devices_of, swarm_of
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.scenario.text_file import read_text
@@ -33,26 +38,33 @@ def check(where: Path, now: int) -> dict[str, list[str]]:
     folders = sorted(path.parent for path in where.glob(f"*/{WORLD}")) if where.is_dir() else []
     if not folders:
         raise InputError([f"{where}: no {WORLD} in it or its subfolders; run 'swarm fleet make WORLD'"])
+    retired = retired_in(where)
+    folders = [folder for folder in folders if folder.name not in retired]
     found = {folder.name: [*_check_folder(folder, now)] for folder in folders}
     for folder, problem in _mismatches(folders):
         found[folder.name].append(problem)
-    for name in _absent(folders):
-        found[name] = [f"has no folder: {MAKE}"]
-    return found
+    return found | {name: [f"has no folder: {MAKE}"] for name in _absent(folders) if name not in retired}
+
+
+def retired_in(fleet: Path) -> tuple[str, ...]:
+    """Return the retired robots of a fleet, whose folders are not checked. Raises `InputError` as `read_record`."""
+    record = read_record(fleet)
+    return () if record is None else record.retired
 
 
 @lru_cache(maxsize=8)
-def _members(text: str) -> tuple[list[str], tuple[str, ...], list[str]]:
-    """Return the robots, operators and devices of a world file, or raise `InputError`."""
+def _members(text: str) -> tuple[Scenario, list[str], tuple[str, ...], list[str]]:
+    """Return a world file with its robots, operators and devices, or raise `InputError`."""
     scenario = parse(text, WORLD)
     robots = [robot.name for robot in place(scenario, np.random.default_rng(0))]
-    return robots, operators_of(scenario), devices_of(scenario)
+    return scenario, robots, operators_of(scenario), devices_of(scenario)
 
 
 def _check_folder(folder: Path, now: int) -> Iterator[str]:
     """Yield the problems of one folder, without comparing it to the others."""
     try:
-        robots, operators, devices = _members(read_text(folder / WORLD))
+        version_of(folder)
+        scenario, robots, operators, devices = _members(read_text(folder / WORLD))
     except InputError as error:
         yield from error.problems
         return
@@ -66,8 +78,17 @@ def _check_folder(folder: Path, now: int) -> Iterator[str]:
         yield f"start is missing: {MAKE}"
     for owner in owners:
         yield from _private(keys, owner)
-    for each in (*robots, *operators, *devices):
-        yield from _public(keys, each, now)
+    fleet = [FLEET] if scenario.control.starts == "anywhere" else []
+    if fleet and folder.name == GROUND:
+        yield from _private(keys, FLEET)
+    unusable = [problem for each in (*robots, *operators, *devices, *fleet) for problem in _public(keys, each, now)]
+    yield from unusable
+    if not unusable:
+        ring = tuple(key_files.identity(keys, each) for each in robots)
+        try:
+            load_additions(keys, scenario, Trust(swarm_of(scenario), "identity", ring))
+        except KeyFault as fault:
+            yield str(fault)
 
 
 def _private(keys: Path, name: str) -> Iterator[str]:
@@ -89,7 +110,8 @@ def _private(keys: Path, name: str) -> Iterator[str]:
 def _public(keys: Path, name: str, now: int) -> Iterator[str]:
     file = f"{KEYS}/{name}{PUBLIC}"
     if not (keys / (name + PUBLIC)).exists():
-        yield f"{file} is missing: copy it from the folder of {name}, or any other that has it"
+        owner = GROUND if name == FLEET else name
+        yield f"{file} is missing: copy it from the folder of {owner}, or any other that has it"
         return
     try:
         expires = key_files.identity(keys, name).expires
@@ -134,6 +156,6 @@ def _absent(folders: Sequence[Path]) -> list[str]:
     there = {folder.name for folder in folders}
     for folder in folders:
         with suppress(InputError):
-            robots, _, devices = _members(read_text(folder / WORLD))
+            _, robots, _, devices = _members(read_text(folder / WORLD))
             return [name for name in (*robots, *devices, GROUND) if name not in there]
     return []

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Sequence
 from dataclasses import dataclass
 
 from swarm_consensus.errors import InputError
@@ -63,8 +62,8 @@ WantedBy=multi-user.target
 class Starting:
     """Start settings shared by all robots of a fleet."""
 
-    arguments: Sequence[str] = ()  # for robot.launch.py: ``name:=value``
-    setups: Sequence[str] = SETUPS  # shell files that set up ROS and this package; sourced if they exist
+    arguments: tuple[str, ...] = ()  # for robot.launch.py: ``name:=value``
+    setups: tuple[str, ...] = SETUPS  # shell files that set up ROS and this package; sourced if they exist
     domain: int | None = None  # ROS_DOMAIN_ID; None: keep the robot's setting
     user: str = "robot"  # account on the robots' computers
 

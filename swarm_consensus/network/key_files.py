@@ -18,7 +18,7 @@ from swarm_consensus.network.keys import SEED, KeyFault, PrivateKey, PublicKey
 from swarm_consensus.network.replay import Mark
 from swarm_consensus.network.seal import LARGEST_EPOCH, Identity
 
-PRIVATE, PUBLIC, GROUP, EPOCH, MARKS = ".key", ".pub", ".group", ".epoch", ".marks"
+PRIVATE, PUBLIC, GROUP, EPOCH, MARKS, ADDED = ".key", ".pub", ".group", ".epoch", ".marks", ".added"
 LARGEST = 1_000_000  # bytes; 10,000 marks
 _LAST_DATED = LARGEST_EPOCH - 2**24  # cap on clock-derived epochs: a wrong clock still leaves millions of starts
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{0,63}")
@@ -89,6 +89,20 @@ def identity(folder: Path, name: str) -> Identity:
     return Identity(PublicKey(_hex(path, fields, "key", SEED)), _integer(path, fields, "expires"))
 
 
+def addition_file(name: str, packet: bytes) -> bytes:
+    """Return the content of `name.added`, for the signed notice that adds a robot to its fleet."""
+    return _text("addition", {"name": name, "packet": packet.hex()})
+
+
+def addition(folder: Path, name: str) -> bytes:
+    """Read the notice in `name.added`; raise `KeyFault` if the file is missing or corrupt."""
+    path = folder / (_checked(name) + ADDED)
+    if not path.exists():
+        raise KeyFault(f"{path}: does not exist; 'swarm fleet make' signs it for each robot with added: true")
+    fields = _read(path, "addition", secret=False)
+    return _hex(path, fields, "packet", len(fields.get("packet", "")) // 2)
+
+
 def listed(folder: Path) -> list[Listed]:
     """Return the keys in a folder, sorted by name."""
     names = sorted(path.name.removesuffix(PUBLIC) for path in folder.glob("*" + PUBLIC))
@@ -118,7 +132,7 @@ def next_epoch(folder: Path, name: str, now: int = 0) -> int:
     epoch = max(stored + 1, min(now, _LAST_DATED))
     if epoch > LARGEST_EPOCH:
         raise KeyFault(f"{path}: no epoch is left after {epoch - 1}; make a new key")
-    _replace(path, _text("epoch", {"name": name, "epoch": str(epoch)}))
+    replace_file(path, _text("epoch", {"name": name, "epoch": str(epoch)}))
     return epoch
 
 
@@ -144,7 +158,7 @@ class MarkFile:
     def save(self, marks: Mapping[bytes, Mark]) -> None:
         """Store the marks atomically."""
         fields = {sender.hex(): f"{epoch} {counter}" for sender, (epoch, counter) in sorted(marks.items())}
-        _replace(self._path, _text("replay marks", fields))
+        replace_file(self._path, _text("replay marks", fields))
 
 
 def leaks(folder: Path, secrets: Iterable[bytes]) -> list[str]:
@@ -195,7 +209,7 @@ def _create(path: Path, what: str, fields: Mapping[str, str], mode: int) -> None
     _sync_directory(path.parent)
 
 
-def _replace(path: Path, data: bytes) -> None:
+def replace_file(path: Path, data: bytes) -> None:
     """Replace a file atomically: after a crash it has either the old or the new content."""
     new = path.with_name(path.name + ".new")
     try:

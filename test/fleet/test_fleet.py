@@ -56,10 +56,16 @@ def test_each_robot_has_its_own_private_key_and_the_public_ones_of_all(fleet: Pa
     owners = {folder: [path.stem for path in (fleet / folder / "keys").glob("*.key")] for folder in ALL}
     assert {folder: sorted(names) for folder, names in owners.items()} == {
         **{name: [name] for name in (*ROBOTS, "executor")},
-        GROUND: ["ada", "bob"],
+        GROUND: ["ada", "bob", "fleet"],
     }
     for folder in ALL:
-        assert {each.name for each in key_files.listed(fleet / folder / "keys")} == {*ROBOTS, "executor", "ada", "bob"}
+        assert {each.name for each in key_files.listed(fleet / folder / "keys")} == {
+            *ROBOTS,
+            "executor",
+            "ada",
+            "bob",
+            "fleet",
+        }
         assert (fleet / folder / "world.yaml").read_text() == WORLD
     assert stat.S_IMODE(fleet.stat().st_mode) == 0o700
     assert check(fleet, NOW) == {name: [] for name in ALL}

@@ -13,6 +13,7 @@ import numpy as np
 from msgspec import structs
 
 from swarm_consensus.errors import SwarmError, nearest
+from swarm_consensus.fleet.additions import load_additions
 from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
 from swarm_consensus.network.keys import KeyFault
@@ -22,6 +23,7 @@ from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.folder_disk import FOLDER, FolderDisk, open_disk
 from swarm_consensus.robot.identity import Person, Secrets, Trust
 from swarm_consensus.robot.local_orders import may_rejoin
+from swarm_consensus.robot.notices import FLEET
 from swarm_consensus.scenario import Scenario, Security
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.identities import devices_of, freshness_of, open_secrets
@@ -51,6 +53,7 @@ class RobotParameters:
     swarm: str = ""
     goals: bool = True
     scan_frames: str = ""
+    disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
 
 
 PARAMETERS = {
@@ -130,7 +133,7 @@ def values_in_force(orders: RobotParameters, config: AgentConfig) -> dict[str, A
         "scenario": str(orders.scenario.absolute()),
         "cmd_vel_frame": orders.cmd_vel_frame or f"{orders.robot}/base_link",
         "storage": str((orders.storage or orders.scenario.parent / FOLDER).absolute()),
-        "keys": str(key_files.folder(None if orders.keys is None else str(orders.keys)).absolute()),
+        "keys": str(_key_folder(orders).absolute()),
         "swarm": orders.swarm if config.trust is None else config.trust.swarm.decode(),
     }
 
@@ -178,7 +181,10 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
     if orders.robot not in names:
         raise SwarmError(f"{orders.scenario}: no robot is named '{orders.robot}'{nearest(orders.robot, names)}")
     folder = orders.storage or orders.scenario.parent / FOLDER
-    config = agent_configs(scenario, robots, rejoin=orders.rejoin)[names.index(orders.robot)]
+    configs = agent_configs(scenario, robots, rejoin=orders.rejoin)
+    config = configs[names.index(orders.robot)]
+    if orders.seal != "simulated":  # the world file counts for more than the additions that the robot has stored
+        config = replace(config, roster=configs[-1].roster, additions=configs[-1].additions)
     named, count = len(scan_frames(orders)), len(config.vehicle.scanners)
     if named > count:
         raise SwarmError(
@@ -186,12 +192,15 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
             f" that {orders.scenario} gives the vehicle of {orders.robot}"
         )
     trust, secrets = _trusted(orders, scenario, names, config.trust, folder)
+    if trust is not None and orders.seal != "simulated":
+        config = replace(config, additions=load_additions(_key_folder(orders), scenario, trust))
     config = replace(config, trust=trust, room=room_in(orders.mtu))
     storage = None
     if config.founders is not None:
         from swarm_consensus.agreement.storage import NUMBERED  # noqa: PLC0415 - not all robots share a log
 
-        number = NUMBERED + config.index if orders.pace == "lockstep" else None  # keeps simulations reproducible
+        # keeps simulations reproducible
+        number = NUMBERED + config.index + orders.disk if orders.pace == "lockstep" else None
         storage = open_disk(folder, orders.robot, config.founders, number)
     return Agent(config, storage, secrets, FolderDisk(folder / orders.robot))
 
@@ -202,6 +211,10 @@ def warning(orders: RobotParameters) -> str:
         return "seal is simulated: this robot's keys are not secret; use it only in simulation"
     words = WEAKNESS[orders.seal]
     return f"seal is {orders.seal}: {words}" if words else ""
+
+
+def _key_folder(orders: RobotParameters) -> Path:
+    return key_files.folder(None if orders.keys is None else str(orders.keys))
 
 
 def _trusted(
@@ -215,7 +228,7 @@ def _trusted(
         return simulated, None if simulated is None else open_secrets(folder, orders.robot, simulated)
     if orders.seal == "none" and simulated is None:
         return None, None
-    where, swarm = key_files.folder(None if orders.keys is None else str(orders.keys)), orders.swarm or scenario.name
+    where, swarm = _key_folder(orders), orders.swarm or scenario.name
     try:
         key = key_files.private_key(where, orders.robot)
         ring = tuple(key_files.identity(where, name) for name in names)
@@ -227,6 +240,8 @@ def _trusted(
         )
         answering = devices_of(scenario) if orders.seal != "none" else []
         devices = tuple((name, key_files.identity(where, name)) for name in answering)
+        has_fleet = scenario.control.starts == "anywhere" and (where / (FLEET + key_files.PUBLIC)).exists()
+        fleet = key_files.identity(where, FLEET) if has_fleet else None
         group = key_files.group_secret(where, swarm) if orders.seal == "group" else b""
         marks = key_files.MarkFile(where / (orders.robot + key_files.MARKS))
         secrets = Secrets(key, key_files.next_epoch(where, orders.robot, int(time.time())), marks, group)
@@ -235,7 +250,7 @@ def _trusted(
         if orders.seal == "none":
             why = "The world file has a security section, so orders and votes are signed regardless of seal"
         raise SwarmError(f"{fault}. {why}") from fault
-    return Trust(swarm.encode(), orders.seal, ring, people, freshness_of(scenario), devices), secrets
+    return Trust(swarm.encode(), orders.seal, ring, people, freshness_of(scenario), devices, fleet), secrets
 
 
 Orders = RobotParameters  # its name in version 0.1
