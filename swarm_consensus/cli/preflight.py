@@ -27,7 +27,7 @@ def add_preflight(subcommands: Any) -> None:
 def _preflight(args: argparse.Namespace) -> int:
     import numpy as np  # noqa: PLC0415 - lazy imports keep --help fast
 
-    from swarm_consensus.preflight.checks import digest  # noqa: PLC0415
+    from swarm_consensus.preflight.checks import digest, settings_digest  # noqa: PLC0415
     from swarm_consensus.preflight.report import page  # noqa: PLC0415
     from swarm_consensus.preflight.swarm_checks import swarm_problems  # noqa: PLC0415
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
@@ -42,14 +42,15 @@ def _preflight(args: argparse.Namespace) -> int:
     check_ros("swarm preflight")
     from swarm_consensus.ros.station.preflight import listen  # noqa: PLC0415 - ROS is optional
 
-    reports, modes = listen(configs[0].names, args.wait, args.sim_time)
+    reports, statuses = listen(configs[-1].names, args.wait, args.sim_time)
     domain = os.environ.get("ROS_DOMAIN_ID") or "0"
     silent = (
         f"no reply within {args.wait:g} s: start its node in ROS_DOMAIN_ID {domain}; if the node has exited, its"
         " log says why ('journalctl -u swarm.service' on it)"
     )
-    found = swarm_problems(reports, configs, digest(path.read_bytes()), silent)
-    table, sentences = page(reports, found, modes)
+    settings = settings_digest(load(path, judged=False))
+    found = swarm_problems(reports, configs, digest(path.read_bytes()), silent, settings, statuses.values())
+    table, sentences = page(reports, found, {name: status.text for name, status in statuses.items()})
     console = terminal(highlight=False)
     console.print(table)
     for sentence in sentences:

@@ -57,7 +57,7 @@ class OrderBook:
     """
 
     def __init__(self, operator: str, count: int) -> None:
-        self._operator, self._count = operator, count
+        self._operator, self.count = operator, count
         self._given: deque[GivenOrder] = deque(maxlen=KEPT)
         self._waiting: deque[_QueuedRequest] = deque()
         self._sent: _QueuedRequest | None = None
@@ -98,7 +98,7 @@ class OrderBook:
                 first.orders = [*request.orders, *first.orders][-KEPT:]
                 continue
             if ABOUT[body.action] == ABOUT[ALWAYS]:  # sent after the halt, it would lift the halt of the same robots
-                remaining = addressed(body) & ~addressed(halt) & ((1 << self._count) - 1)
+                remaining = addressed(body) & ~addressed(halt) & ((1 << self.count) - 1)
                 if not remaining:
                     continue
                 request.body = request.orders[0].body = self._for(body.action, remaining)
@@ -106,7 +106,7 @@ class OrderBook:
 
     def _for(self, action: str, robots: int) -> Order:
         """Return an order without arguments for the robots of a bitmap."""
-        chosen = None if robots == ALL else [robot for robot in range(self._count) if robots >> robot & 1]
+        chosen = None if robots == ALL else [robot for robot in range(self.count) if robots >> robot & 1]
         return make_order(action, robots=chosen)
 
     def due(self) -> Body | None:
@@ -140,7 +140,7 @@ class OrderBook:
         self, order: GivenOrder, names: Sequence[str], status: Mapping[int, Status], now: float
     ) -> dict[str, Any]:
         ruling, body = order.ruling, order.body
-        recipients = [robot for robot in range(self._count) if isinstance(body, Order) and concerns(body, robot)]
+        recipients = [robot for robot in range(self.count) if isinstance(body, Order) and concerns(body, robot)]
         denied = f"{self._operator}: {body.action if isinstance(body, Order) else ''}: "
         refused = {
             robot

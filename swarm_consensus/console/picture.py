@@ -26,16 +26,28 @@ class SwarmPicture:
     """
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        count = len(robots)
-        self.names = tuple(robot.name for robot in robots)
-        self.map = map_of(scenario, robots)
-        self._place: list[tuple[float, float, float] | None] = [None] * count  # m
-        self._heading = [0.0] * count  # rad, direction of the last observed motion
-        self._received = [-math.inf] * count  # s, arrival of each robot's last frame
-        self._maintained: list[frozenset[int]] = [frozenset()] * count
+        self.names: tuple[str, ...] = ()
+        self.map: dict[str, Any] = {}
+        self._place: list[tuple[float, float, float] | None] = []  # m
+        self._heading: list[float] = []  # rad, direction of the last observed motion
+        self._received: list[float] = []  # s, arrival of each robot's last frame
+        self._maintained: list[frozenset[int]] = []
         self._parts: tuple[tuple[int, ...], list[int]] = ((), [])
         self.status: dict[int, Status] = {}
         self._status_at: dict[int, float] = {}  # s, arrival of each robot's last status
+        self._stages: dict[str, str] = {}  # of the robots that are not members, from the latest status
+        self.grow(scenario, robots)
+
+    def grow(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
+        """Adopt a roster that extends the present one. `map` is updated in place."""
+        more = len(robots) - len(self.names)
+        self.names = tuple(robot.name for robot in robots)
+        self.map.update(map_of(scenario, robots))
+        self._place += [None] * more
+        self._heading += [0.0] * more
+        self._received += [-math.inf] * more
+        self._maintained += [frozenset()] * more
+        self._parts = ((), [])
 
     def take_frame(self, frame: Frame, now: float) -> None:
         """Update from an authenticated frame."""
@@ -52,6 +64,15 @@ class SwarmPicture:
         if name in self.names:
             robot = self.names.index(name)
             self.status[robot], self._status_at[robot] = status, now
+            self._stages = dict(status.members)
+
+    def gone(self, now: float) -> list[str]:
+        """Return 'left', 'away' or 'retired' for each robot that is silent for that reason, and '' for the others."""
+        stages = (self._stages.get(name, "") for name in self.names)
+        return [
+            stage if stage != "joining" and now - at > SILENT_S else ""
+            for stage, at in zip(stages, self._received, strict=True)
+        ]
 
     def is_silent(self, now: float) -> bool:
         """Return whether no frame has arrived for `SILENT_S`."""
@@ -65,7 +86,7 @@ class SwarmPicture:
         """Return the positions and links that the page draws several times a second.
 
         Each robot has x, y, z in m, heading in rad, data age in s and the index of its connected component, or None if
-        no frame of it has arrived. ``links`` lists the pairs in which both robots report the link as maintained.
+        it is away or has not been heard. ``links`` lists the pairs in which both robots report the link as maintained.
         """
         links = [
             (one, other)
@@ -75,12 +96,13 @@ class SwarmPicture:
         ]
         in_range = [robot for robot, at in enumerate(self._received) if now - at <= SILENT_S]
         parts = self._components_of(links, in_range)
+        places = [None if stage == "away" else place for stage, place in zip(self.gone(now), self._place, strict=True)]
         return {
             "robots": [
                 None
                 if place is None
                 else [*(round(each, 2) for each in place), round(heading, 2), round(now - at, 1), part]
-                for place, heading, at, part in zip(self._place, self._heading, self._received, parts, strict=True)
+                for place, heading, at, part in zip(places, self._heading, self._received, parts, strict=True)
             ],
             "links": links,
         }

@@ -67,7 +67,7 @@ class ConsoleServer:
     Parameters
     ----------
     plan
-        The static map.
+        The static map. Pages receive it again when its list of robots has grown.
     station
         Provides the live state and accepts orders; None for a replay.
     code
@@ -84,7 +84,7 @@ class ConsoleServer:
         run: Mapping[str, Any] | None = None,
     ) -> None:
         self._plan, self._station, self._code, self._run = plan, station, code, run
-        self._pages: set[web.WebSocketResponse] = set()
+        self._pages: dict[web.WebSocketResponse, int] = {}  # each with the number of robots in its plan
 
     def app(self) -> web.Application:
         """Return the web application, which sends updates to all pages while it runs."""
@@ -111,12 +111,13 @@ class ConsoleServer:
         page = web.WebSocketResponse(max_msg_size=LONGEST, heartbeat=10.0)
         await page.prepare(request)
         played = {} if self._run is None else {"run": self._run}
+        count = len(self._plan.get("robots", ()))
         await page.send_json({"plan": self._plan, "commands": bool(self._code), **played})
-        self._pages.add(page)
+        self._pages[page] = count
         try:
             await self._listen(page)
         finally:
-            self._pages.discard(page)
+            del self._pages[page]
         return page
 
     async def _listen(self, page: web.WebSocketResponse) -> None:
@@ -172,7 +173,11 @@ class ConsoleServer:
             free = [page for page in self._pages if page not in sending]
             if free:
                 lists_due = station.lists() if number % (PICTURES_S // LISTS_S) == 0 else {}
-                text = json.dumps({"moment": station.moment(), **lists_due}, separators=(",", ":"))
+                update, count = {"moment": station.moment(), **lists_due}, len(self._plan.get("robots", ()))
+                if any(self._pages[page] != count for page in free):
+                    update |= {"plan": self._plan, "commands": bool(self._code)}
+                    self._pages |= dict.fromkeys(free, count)
+                text = json.dumps(update, separators=(",", ":"))
                 sending |= {page: asyncio.create_task(_send(page, text)) for page in free}
             number += 1
 

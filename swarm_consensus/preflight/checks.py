@@ -8,12 +8,17 @@ from dataclasses import dataclass
 from hashlib import blake2b
 
 import numpy as np
+from msgspec import structs
 
 from swarm_consensus.motion.sensing.scan import ScannerModel
 from swarm_consensus.preflight.readiness import LinkStats, Readiness, ScanStats
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.following import VehiclePose
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED, astray
+from swarm_consensus.robot.start_check import StartCheck
 from swarm_consensus.robot.state import Odometry
+from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario.reading.loading import dump
 from swarm_consensus.vehicles.scanners import scan_topic
 
 SLOWEST_HZ = 2.0 / DEADMAN_S  # lowest odometry rate at which one lost message does not make it stale
@@ -78,9 +83,11 @@ def _odometry(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
     if measured.place is not None and not measured.set_out:
         turn = np.array([0.0, 0.0, math.sin(measured.heading / 2.0), math.cos(measured.heading / 2.0)])
         still = np.zeros(3)
-        elsewhere = astray(Odometry(0, np.array(measured.place), turn, still, still), config)
+        pose = VehiclePose(Odometry(0, np.array(measured.place), turn, still, still))
+        elsewhere = StartCheck(config).place_fault(pose) if config.anywhere else astray(pose.odometry, config)
         if elsewhere:
-            yield Problem("odometry", f"{elsewhere}: move the robot there, or publish odometry in the world frame")
+            repair = "" if config.anywhere else ": move the robot there, or publish odometry in the world frame"
+            yield Problem("odometry", elsewhere + repair)
 
 
 def _scanner(measured: Readiness, config: AgentConfig) -> Iterator[Problem]:
@@ -235,14 +242,11 @@ CHECKS: dict[str, Callable[[Readiness, AgentConfig], Iterator[Problem]]] = {
 BLOCKING = ("odometry", "commands", "clock", "disk", "scanner")
 
 
-def agreed(config: AgentConfig) -> str:
-    """Return a digest of the settings that separation depends on. It is the same for all robots of a world."""
-    roster = [(peer.name, peer.radius, peer.reach, peer.speed, peer.home) for peer in config.roster]
-    walls = [(prism.polygon.tolist(), prism.height) for prism in config.obstacles]
-    numbers = config.rate, config.radio_range, config.margin, config.max_age, config.lost_after, config.altitude
-    # if empty, the digest matches 0.2.0
-    errors = [peer.localisation for peer in config.roster if any(peer.localisation)]
-    return digest(repr((roster, walls, numbers, config.fence.tolist(), *errors)).encode())
+def settings_digest(scenario: Scenario) -> str:
+    """Return a digest of all that robots read from a world file. Comments and added robots do not change it."""
+    founders = [entry for entry in scenario.robots if not entry.added]
+    # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
+    return digest(dump(structs.replace(scenario, robots=founders, vehicles={}, security=None)).encode())
 
 
 def digest(data: bytes) -> str:

@@ -70,6 +70,11 @@ class RadioMeter:
         self._own, self._names, self._rate = own, names, rate
         self._received: list[deque[tuple[float, int, float]]] = [deque() for _ in names]  # arrival, sequence, sent
 
+    def grow(self, names: Sequence[str]) -> None:
+        """Adopt a roster that may have grown at its end."""
+        self._received += [deque() for _ in names[len(self._names) :]]
+        self._names = names
+
     def take(self, data: bytes, arrived: float) -> None:
         """Add a received packet with its Unix arrival time in s. Anything that is not a frame is ignored."""
         try:

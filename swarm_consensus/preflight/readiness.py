@@ -42,7 +42,7 @@ class Readiness(msgspec.Struct, frozen=True):
     robot: str
     version: str  # package version
     text: str  # digest of the world file
-    world: str  # digest of the settings that separation depends on
+    world: str  # fingerprint of the safety-relevant settings
     set_out: bool = False  # it has been ready before, or has rejoined a running swarm, so it may be anywhere
     odometer: OdometryStats | None = None  # None: no messages received
     blind: str = ""  # why the robot has no valid position
@@ -62,6 +62,8 @@ class Readiness(msgspec.Struct, frozen=True):
     synchronised: bool | None = None  # clock state according to the kernel; None: unknown
     battery_pending: bool = False  # `battery` has a publisher, whose first message is not overdue yet
     scanners: tuple[ScanStats | None, ...] = ()  # None: no messages received
+    sections: dict[int, bytes] = {}  # of the fingerprint, to name a difference
+    settings: str = ""  # `checks.settings_digest` of the world file
 
 
 encode = msgspec.json.Encoder().encode

@@ -2,33 +2,42 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from statistics import median
 
-from swarm_consensus.preflight.checks import Problem, agreed, allowed_offset, problems
+from swarm_consensus.preflight.checks import Problem, allowed_offset, problems
 from swarm_consensus.preflight.readiness import Readiness
 from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import Reason
 
 
 def swarm_problems(
-    reports: Mapping[str, Readiness], configs: Sequence[AgentConfig], text: str, silent: str
+    reports: Mapping[str, Readiness],
+    configs: Sequence[AgentConfig],
+    text: str,
+    silent: str,
+    settings: str = "",
+    statuses: Collection[Status] = (),
 ) -> dict[str, list[Problem]]:
     """Return the problems of every robot.
 
     `reports` holds the measurements received. `configs` comes from the local world file, and `text` is its digest.
-    `silent` is the message for a robot that did not report.
+    `silent` is the message for a robot that did not report. `settings` is the file's `settings_digest`, and `statuses`
+    are those of the running robots, which know who has left.
     """
     found: dict[str, list[Problem]] = {}
     offsets, versions = clock_offsets(reports), Counter(each.version for each in reports.values())
     for config in configs:
         name = config.names[config.index]
         if name not in reports:
-            found[name] = [Problem("node", silent)]
+            found[name] = [_absence(name, statuses) or Problem("node", silent)]
             continue
         mine = reports[name]
         found[name] = [
-            *_world(mine, config, text),
+            *_world(mine, config, text, settings),
             *_offset(offsets.get(name, 0.0), allowed_offset(config)),
             *problems(mine, config),
         ]
@@ -39,13 +48,37 @@ def swarm_problems(
     return found
 
 
-def _world(mine: Readiness, config: AgentConfig, text: str) -> Iterator[Problem]:
+def gone(statuses: Collection[Status]) -> dict[str, str]:
+    """Return the robots that are 'left', 'away' or 'retired' according to the robots that report."""
+    return {name: stage for status in statuses for name, stage in status.members if stage != "joining"}
+
+
+def _absence(name: str, statuses: Collection[Status]) -> Problem | None:
+    """Explain the silence of a robot that is not expected to run. It is an error only if a robot waits for it."""
+    stage = gone(statuses).get(name)
+    if stage is None:
+        return None
+    waits = (Reason.WAITING_FOR_ROBOT, Reason.NO_QUORUM)
+    if any(
+        status.reason in waits and name in re.findall(r"\w+", f"{status.detail} {status.text}") for status in statuses
+    ):
+        return Problem(
+            "node", f"the others wait for it: start it, or run 'swarm fleet away {name}' if it is off the site"
+        )
+    return Problem("node", {"left": "is shut down", "away": "is away"}.get(stage, f"is {stage}"), red=False)
+
+
+def _world(mine: Readiness, config: AgentConfig, text: str, settings: str) -> Iterator[Problem]:
     if mine.text == text:
         return
-    if mine.world != agreed(config):
-        yield Problem("world", "world file differs from the local one: copy one to all robots and restart them")
-    else:
-        message = "world file differs from the local one, perhaps in a comment or the mission: copy one to all robots"
+    local = config.fingerprint
+    assert local is not None
+    if mine.world != local.digest.hex():
+        names = ", ".join(local.differences(mine.sections)) if mine.sections else ""  # version 0.2 reports none
+        where = f" in {names}" if names else ""
+        yield Problem("world", f"world file differs from the local one{where}: copy one to all robots and restart them")
+    elif mine.settings != settings:
+        message = "world file differs from the local one, perhaps in the mission: copy one to all robots"
         yield Problem("world", message, red=False)
 
 

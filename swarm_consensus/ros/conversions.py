@@ -157,6 +157,8 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     }
     if status.charge is not None:
         values["charge"] = repr(float(status.charge))
+    if status.members:
+        values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     values |= _body_values(status)
     values |= {f"{_SYSTEM}{name}": json.dumps(entries) for name, entries in status.systems.items()}
     if status.text != status.mode:
@@ -200,6 +202,9 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             velocity=_vector(values["velocity_m_s"]),
             held=tuple(values["held"].split()),
             lost=tuple(values["lost"].split()),
+            members=tuple(
+                (robot, stage) for robot, stage in map(str.split, filter(None, values.get("members", "").split("; ")))
+            ),
             active=tuple(filter(None, values["active"].split("; "))),
             dropped=int(values["frames_dropped"]),
             lambda2=None if values["lambda2"] == UNKNOWN else float(values["lambda2"]),

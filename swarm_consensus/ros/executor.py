@@ -9,6 +9,7 @@ from __future__ import annotations
 import signal
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from types import FrameType
@@ -27,6 +28,7 @@ Visitor = TypeVar("Visitor", bound=Node)
 INTERRUPTED = 130  # exit status
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the terminal or the ssh connection was closed
 SLICE_S = 0.25  # s, maximum delay before an idle executor handles a signal
+ECHO_S = 0.5  # signals this close count as one: a signal to a process group also arrives through `ros2 launch`
 
 
 @contextmanager
@@ -63,6 +65,7 @@ class EventLoop:
         self._pause = Future()
         self._ended = False
         self.signal: int | None = None  # the signal that ended the loop
+        self._signalled = 0.0  # s, when the first signal arrived
 
     def add(self, node: Node) -> None:
         """Start running a node's callbacks."""
@@ -82,27 +85,38 @@ class EventLoop:
         self._ended = True
         self._pause.set_result(None)
 
-    def run(self) -> None:
-        """Run callbacks until `end` is called or one of `STOP_SIGNALS` arrives. Exceptions from callbacks propagate."""
-        with self._signals():
+    def run(self, wind_down: Callable[[], None] | None = None) -> None:
+        """Run callbacks until `end` is called or one of `STOP_SIGNALS` arrives. Exceptions from callbacks propagate.
+
+        With `wind_down`, the first signal only calls that function, between two callbacks.
+        """
+        with self._signals(patient=wind_down is not None):
             while not self._ended and rclpy.ok():
                 # Use a new future each time: the executor adds a callback to every future that it is given.
                 self._pause = Future()
-                self._executor.spin_until_future_complete(self._pause, timeout_sec=SLICE_S)
+                if wind_down is not None and self.signal is not None:
+                    wind_down()
+                    wind_down = None
+                else:
+                    self._executor.spin_until_future_complete(self._pause, timeout_sec=SLICE_S)
 
     def close(self) -> None:
         """Shut the executor down and release all nodes."""
         self._executor.shutdown()
 
     @contextmanager
-    def _signals(self) -> Iterator[None]:
+    def _signals(self, patient: bool) -> Iterator[None]:
         if threading.current_thread() is not threading.main_thread():
             yield
             return
 
         def note(number: int, _: FrameType | None) -> None:
-            self.signal = number
-            self.end()
+            is_first, self.signal = self.signal is None, number
+            if patient and is_first:
+                self._signalled = time.monotonic()
+                self._pause.set_result(None)
+            elif not patient or time.monotonic() - self._signalled >= ECHO_S:
+                self.end()
 
         detached = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN  # started with nohup
         handled = STOP_SIGNALS[:-1] if detached else STOP_SIGNALS

@@ -55,6 +55,23 @@ def test_a_robot_that_never_reported_has_no_status(picture: SwarmPicture) -> Non
     assert (told[1]["mode"], told[1]["why"], told[1]["charge"], told[1]["age"]) == ("halted by alice",) * 2 + (0.5, 1.5)
 
 
+def test_the_roster_grows_and_a_robot_that_is_away_leaves_the_map() -> None:
+    scenario, nothing = load(WORLDS / "swap.yaml"), np.zeros(3)
+    robots = place(scenario, np.random.default_rng(0))[:3]
+    picture = SwarmPicture(scenario, robots[:2])
+    plan = picture.map
+    picture.take_frame(said(0, (2,)), 0.0)
+    picture.grow(scenario, robots)
+    picture.take_frame(said(2, (0,)), 0.0)
+    assert (len(plan["robots"]), picture.moment(0.0)["links"]) == (3, [(0, 2)])
+    members = ((robots[0].name, "away"), (robots[2].name, "left"))
+    picture.take_status(
+        robots[1].name, Status("moving", nothing, nothing, nothing, (), (), (), 0, members=members), 9.0
+    )
+    assert picture.gone(9.0) == ["away", "", "left"]
+    assert [robot is None for robot in picture.moment(9.0)["robots"]] == [True, True, False]
+
+
 @pytest.mark.parametrize("world", ["docks", "maze", "commanded"])
 def test_the_map_of_each_kind_of_world_can_be_sent(world: str) -> None:
     scenario = load(WORLDS / f"{world}.yaml")

@@ -12,7 +12,7 @@ import pytest
 from rich.console import Console
 
 from swarm_consensus.network.frame import Frame, encode
-from swarm_consensus.preflight.checks import BLOCKING, agreed, allowed_offset, problems, reason_to_wait
+from swarm_consensus.preflight.checks import BLOCKING, allowed_offset, problems, reason_to_wait, settings_digest
 from swarm_consensus.preflight.computer import free_bytes, store_time
 from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.readiness import LinkStats, OdometryStats, Readiness, decode
@@ -21,10 +21,12 @@ from swarm_consensus.preflight.report import page
 from swarm_consensus.preflight.swarm_checks import clock_offsets, swarm_problems
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.state import Odometry, TickInput
+from swarm_consensus.robot.state import Odometry, Status, TickInput
+from swarm_consensus.robot.states import Reason
 from swarm_consensus.scenario import Battery, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
+from swarm_consensus.scenario.reading.find import load
 
 NAMES = ("a", "b", "c")
 LEVEL = (0.0, 0.0, 0.0, 1.0)
@@ -56,7 +58,7 @@ def healthy(index: int = 0, **changes: Any) -> Readiness:
         robot=NAMES[index],
         version="1",
         text="t",
-        world=agreed(orders()[index]),
+        world=orders()[index].fingerprint.digest.hex(),
         odometer=OdometryStats(rate=20.0, age=0.01),
         place=(1.5 * index, 0.0, 0.0),
         commands=TWIST,
@@ -231,10 +233,39 @@ def test_report_names_the_worst_link() -> None:
     assert "Worst: b -> a, data age 0.40 s, loss 25%, latency 40 ms" in str(sentences[-1])
 
 
-def test_only_a_differing_world_is_reported() -> None:
-    """A comment or another goal does not change the digest; another robot position does."""
-    assert len({agreed(config) for config in orders()}) == 1
-    assert agreed(orders(altitude_m=[0.4, 3.0])[0]) != agreed(orders()[0])
+def test_a_differing_world_is_named_and_an_added_robot_is_no_difference() -> None:
+    other = orders(altitude_m=(0.4, 3.0))[0].fingerprint
+    assert other is not None
+    measured = {
+        "a": healthy(text="other", world=other.digest.hex(), sections=dict(other.sections)),
+        "b": healthy(1, text="other", settings="same"),
+        "c": healthy(2, text="other", settings="other"),
+    }
+    received = {name: decode(told(each)) for name, each in measured.items()}
+    found = swarm_problems(received, orders(), "t", "", "same")
+    assert "differs from the local one in altitude_m:" in found["a"][0].words
+    assert [[each.red for each in found[name]] for name in NAMES] == [[True], [], [False]]
+    world = load(Path(__file__).parents[2] / "worlds" / "swap.yaml")
+    grown = msgspec.structs.replace(world, robots=[*world.robots, Robot(vehicle="rover", name="new", added=True)])
+    elsewhere = msgspec.structs.replace(world, mission=Mission(behaviour="rendezvous"))
+    assert settings_digest(grown) == settings_digest(world) != settings_digest(elsewhere)
+
+
+@pytest.mark.parametrize(
+    ("stage", "mode", "red", "words"),
+    [
+        ("away", "moving", False, "is away"),
+        ("left", "moving", False, "is shut down"),
+        ("left", "waiting for b, c: position unknown", True, "run 'swarm fleet away c'"),
+        ("joining", "moving", True, "silent"),
+    ],
+)
+def test_a_robot_that_has_left_fails_only_if_others_wait(stage: str, mode: str, red: bool, words: str) -> None:
+    still, reason = np.zeros(3), Reason.NONE if mode == "moving" else Reason.WAITING_FOR_ROBOT
+    status = Status(mode, still, still, still, (), (), (), 0, reason=reason, members=(("c", stage),))
+    (problem,) = swarm_problems({"a": healthy()}, orders(), "t", "silent", statuses=[status])["c"]
+    assert problem.red == red
+    assert words in problem.words
 
 
 def test_unready_robot_stops_and_reports_why() -> None:

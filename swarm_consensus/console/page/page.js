@@ -11,6 +11,7 @@ const ALARM_STATES = ["pilot", "failsafe"], ALARM_REASONS = ["low_battery", "gns
 const PARKED = ["ready", "landed"], UNREADY = ["booting", "preflight"];
 const MISSION_REASONS = ["arrived", "waiting", "no_input"];
 const ROUTINE_REASONS = ["", "ordered_down", "disarmed", "vehicle"]; // expected during take-off, return and landing
+const GONE = { left: "shut down", away: "away from the site", retired: "retired" };
 const get = (id) => document.getElementById(id);
 const make = (name, text, kind) => {
   const made = document.createElement(name);
@@ -21,7 +22,7 @@ const make = (name, text, kind) => {
 
 const map = new GroundMap(get("map"), touched);
 const histories = { "lambda2 of maintained links": [], "smallest separation, m": [], "lowest battery, %": [] };
-let socket = null, code = "", known = false, plan = null, last = 0, mode = "", statuses = [], confirmed = null, proposed = null, ended = false;
+let socket = null, code = "", known = false, plan = null, last = 0, mode = "", statuses = [], gone = [], confirmed = null, proposed = null, ended = false;
 
 // connection to the ground station
 
@@ -44,6 +45,7 @@ function receive(update) {
     map.show(plan);
   }
   if (update.moment) (last = performance.now()), map.take(update.moment);
+  if (update.gone) gone = update.gone;
   if (update.status) (statuses = update.status), list(), recordHistories();
   if (update.orders) orders(update.orders);
   if (update.journal) journal(update.journal);
@@ -174,6 +176,7 @@ function fence() {
 // Return [rank in the list, text, CSS class] for a robot's status.
 function condition(robot, i) {
   const heard = map.moment.robots[i];
+  if (gone[i]) return [-1, GONE[gone[i]], ""];
   if (!robot || !heard) return [4, "no data received", "bad"];
   if (heard[4] > 3) return [4, `no data for ${Math.round(heard[4])} s`, "bad"];
   const { state, reason } = robot, moving = robot.mode === "moving";
@@ -194,7 +197,7 @@ function list() {
     const row = make("tr"), charge = robot && robot.charge !== null ? `${Math.round(100 * robot.charge)} %` : "";
     row.className = map.chosen.has(i) ? "chosen" : "";
     const does = make("td", ill[1], ill[2]);
-    if (robot) does.append(make("small", robot.reason ? `${robot.state}: ${robot.reason}` : robot.state));
+    if (robot && !gone[i]) does.append(make("small", robot.reason ? `${robot.state}: ${robot.reason}` : robot.state));
     row.append(make("td", about.name), make("td", charge), does);
     row.addEventListener("click", (event) => pick(i, event.ctrlKey || event.shiftKey || event.metaKey));
     return row;
@@ -202,12 +205,13 @@ function list() {
 }
 
 function orders(given) {
+  const isExpected = (name) => !gone[plan.robots.findIndex((robot) => robot.name === name)];
   const allowed = given.filter((each) => each.state === "allowed" && each.places.length);
   map.aims = allowed.filter((each) => each.places.length === 1).map((each) => each.places[0]);
   map.ordered = (allowed.find((each) => each.places.length > 1) || { places: [] }).places;
   get("given").replaceChildren(...given.slice(0, 6).map((each) => {
     const item = make("li", `${each.words}: ${each.state}`, { allowed: "good", denied: "bad" }[each.state]);
-    const words = [["obeyed by", each.obeyed], ["refused by", each.refused], ["no reply from", each.silent]];
+    const words = [["obeyed by", each.obeyed], ["refused by", each.refused], ["no reply from", each.silent.filter(isExpected)]];
     const responses = words.filter(([, names]) => names.length).map(([what, names]) => `${what} ${names.length > 6 ? names.length : names.join(", ")}`);
     item.append(make("small", [each.why, ...responses].filter(Boolean).join("; ")));
     return item;
@@ -273,10 +277,11 @@ setInterval(() => {
   if (ended) return (get("state").textContent = "replay of a finished run");
   const age = (performance.now() - last) / 1000, heard = map.moment.robots.filter((robot) => robot && robot[4] < 3);
   const parts = new Set(heard.map((robot) => robot[5])).size, late = !last || age > LATE;
-  const oldest = Math.max(0, ...map.moment.robots.filter(Boolean).map((robot) => robot[4]));
-  get("state").className = late || parts > 1 || heard.length < plan.robots.length ? "late" : "";
+  const oldest = Math.max(0, ...map.moment.robots.filter((robot, i) => robot && !gone[i]).map((robot) => robot[4]));
+  const expected = (plan ? plan.robots.length : 0) - gone.filter(Boolean).length;
+  get("state").className = late || parts > 1 || heard.length < expected ? "late" : "";
   get("state").textContent = late
     ? last ? `this picture is ${Math.round(age)} s old: no data from the station` : "not connected"
-    : `${heard.length} of ${plan.robots.length} robots heard${parts > 1 ? `, in ${parts} parts` : ""}${oldest > LATE ? `, oldest news ${Math.round(oldest)} s` : ""}`;
+    : `${heard.length} of ${expected} robots heard${parts > 1 ? `, in ${parts} parts` : ""}${oldest > LATE ? `, oldest news ${Math.round(oldest)} s` : ""}`;
 }, 250);
 connect();

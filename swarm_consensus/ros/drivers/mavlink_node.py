@@ -122,7 +122,9 @@ def load_task(given: Mapping[str, Any], namespace: str) -> tuple[str, FlightTask
     if not 0 <= system <= 255:
         raise SwarmError(f"parameter system is {system}, must be from 1 to 255, or 0 for the first autopilot detected")
     origin = scenario.origin
-    farthest = max(math.dist(corner, own.position[:2]) for corner in fence_corners(scenario.bounds_m))
+    corners = fence_corners(scenario.bounds_m)
+    starts = corners if scenario.control.starts == "anywhere" else [own.position[:2]]
+    farthest = max(math.dist(corner, start) for corner in corners for start in starts)
     task = FlightTask(
         model=own.model,
         speed=own.speed,

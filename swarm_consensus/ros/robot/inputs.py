@@ -54,6 +54,7 @@ class DriverSettings:
     bound: float = math.inf  # m, assumed bound on the distance between the body and its odometry
     simulated: bool = False  # a lockstep simulation provides a simulated driver
     scan_frames: tuple[str, ...] = ()  # by scanner: a frame that is at the world file's mounting pose
+    needs_frame: bool = False  # odometry must name its frame, since no start position reveals a wrong one
 
 
 DEFAULT_DRIVERS = DriverSettings()
@@ -211,6 +212,7 @@ class FromClock:
         self._steady = steady
         self._clock, self._logger = node.get_clock(), node.get_logger()
         self._reader = OdometryReader(rate, steady, partial(listen, node), drivers.world_frame, drivers.bound)
+        self._reader.needs_frame = drivers.needs_frame
         self.frames = self._reader.frames
         self.scans: ScanInput | None = None  # set by the node if the vehicle has a scanner
         self._batteries = BatteryReader(drivers.battery_full)

@@ -19,7 +19,7 @@ from swarm_consensus.robot.state import Odometry
 from swarm_consensus.ros.conversions import UNIT_TOLERANCE, odometry_from_ros
 from swarm_consensus.ros.robot.transforms import Pose, Transforms, WorldFrames
 from swarm_consensus.ros.ticks import tick_at
-from swarm_consensus.ros.wire import ODOMETRY, first_text, read_numbers
+from swarm_consensus.ros.wire import ODOMETRY, WORLDS, first_text, read_numbers
 
 
 class OdometryReader:
@@ -46,6 +46,7 @@ class OdometryReader:
         self._rate, self._bound = rate, bound
         self.frames = WorldFrames(steady, listen, world)
         self.stamped = False  # whether the last message had a stamp
+        self.needs_frame = False  # whether an empty ``frame_id`` is refused, instead of read as the world frame
 
     def untimely(self, data: bytes, now: int) -> str:
         """Return an error if a message's stamp is too far from the robot's time `now` in ns, otherwise ''.
@@ -65,7 +66,10 @@ class OdometryReader:
         odometry = odometry_from_ros(data, self._rate)[1]
         if odometry is None:
             return _fault(read_numbers(data, ODOMETRY)[1])
-        pose = self.frames.place(first_text(data))
+        frame = first_text(data)
+        if self.needs_frame and not frame.lstrip("/"):
+            return f"its frame_id is empty, must be '{WORLDS[0]}' or a frame that tf connects to it"
+        pose = self.frames.place(frame)
         if not isinstance(pose, Pose):
             return odometry if pose is None else pose
         moved = pose.of(Pose(odometry.position, odometry.orientation))

@@ -25,7 +25,7 @@ from sensor_msgs.msg import BatteryState
 from std_msgs.msg import UInt8MultiArray
 
 from swarm_consensus import __version__
-from swarm_consensus.preflight.checks import CHECKS, agreed, digest, problems, reason_to_wait
+from swarm_consensus.preflight.checks import CHECKS, digest, problems, reason_to_wait
 from swarm_consensus.preflight.computer import free_bytes, store_time, synchronised
 from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.readiness import Readiness, encode
@@ -55,7 +55,7 @@ class PreflightProbe:
 
     After that it measures only while ``preflight`` has a subscriber, such as `swarm preflight` or ``ros2 topic echo``.
     `steady` is a monotonic clock in s. With `simulated` time, the system clock need not be synchronised.
-    `scans` is the node's scan input, if the vehicle has a scanner.
+    `scans` is the node's scan input, if the vehicle has a scanner. `settings` is the world's `settings_digest`.
     """
 
     def __init__(
@@ -67,13 +67,14 @@ class PreflightProbe:
         *,
         simulated: bool = False,
         scans: ScanInput | None = None,
+        settings: str = "",
     ) -> None:
         self._node, self._agent, self._steady, self._simulated = node, agent, steady, simulated
         self._name, self._scans = orders.robot, scans
         self._folder = orders.storage or orders.scenario.parent / FOLDER
         self._store = store_time(self._folder)
-        self._text, self._world = digest(orders.scenario.read_bytes()), agreed(agent.config)
-        self._set_out = agent.config.start is None
+        self._text, self._settings = digest(orders.scenario.read_bytes()), settings
+        self._set_out = agent.config.restarted
         self._batteries = BatteryReader(orders.battery_full)
         self._charge: float | None = None
         self._battery_due: float | None = None  # s, deadline for the first message; None: no publisher seen
@@ -141,11 +142,14 @@ class PreflightProbe:
         mine = [each.topic_type for each in publishers if (each.node_name, each.node_namespace) == own]
         others = [each for each in publishers if (each.node_name, each.node_namespace) != own]
         sensed, heard = agent.sensed, () if agent.neighbours is None else agent.neighbours.heard
+        fingerprint = agent.config.fingerprint
         return Readiness(
             robot=self._name,
             version=__version__,
             text=self._text,
-            world=self._world,
+            world="" if fingerprint is None else fingerprint.digest.hex(),
+            sections={} if fingerprint is None else dict(fingerprint.sections),
+            settings=self._settings,
             set_out=self._set_out,
             odometer=self._odometry.measured(now),
             blind=agent.blind,
@@ -194,6 +198,7 @@ class PreflightProbe:
         self._odometry.take(self._now(), stamp.sec + 1e-9 * stamp.nanosec, (place.x, place.y, place.z))
 
     def _on_frame(self, data: bytes) -> None:
+        self._air.grow(self._agent.names)
         self._air.take(frame_from_ros(data), self._now())
 
     def _on_battery(self, message: BatteryState) -> None:

@@ -30,6 +30,7 @@ service ``arm``         std_srvs/Trigger                   as ``resume``; also `
 service ``lock/*``      std_srvs/SetBool                   acquire or release a lock of ``agreement.locks``
 ======================  =================================  ==========================================================
 
+On SIGINT or SIGTERM the node stops the vehicle, leaves the swarm and exits. A retired robot's node exits with status 0.
 The parameters are in `swarm_consensus.ros.robot.robot_parameters.PARAMETERS`.
 """
 
@@ -39,6 +40,7 @@ import gc
 import math
 import sys
 import time
+from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -52,10 +54,13 @@ from visualization_msgs.msg import MarkerArray
 
 from swarm_consensus import __version__
 from swarm_consensus.motion.planning.path_planner import load_graph_search
+from swarm_consensus.preflight.checks import settings_digest
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.local_orders import LocalOrder
+from swarm_consensus.robot.membership import LEAVE_S
+from swarm_consensus.robot.notices import FLEET
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
 from swarm_consensus.robot.states import Reason
@@ -179,6 +184,8 @@ class RobotNode(Node):
         self._external = self._external_inputs(frame, goals)
         self._map = self._map_output()
         self._seen = -1  # tick at the last watchdog call
+        self._leaves_until: float | None = None  # s, monotonic; set once the robot leaves
+        self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
         self._mode = ""  # last logged mode
         self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real and agent.config.obstacles:
@@ -260,6 +267,27 @@ class RobotNode(Node):
         """Send the vehicle a stop command. Call this last, before the node is destroyed."""
         self._send_command(STOP, self._inputs.tick)
 
+    def leave(self) -> None:
+        """Stop the vehicle and leave the swarm. `on_left` is called within `LEAVE_S`."""
+        self.stop()
+        self._agent.leave()
+        if self._agent.has_left:
+            self.on_left()
+        elif self._leaves_until is None:
+            self.get_logger().info("leaving the swarm; a second signal ends the node at once")
+            self._leaves_until = time.monotonic() + LEAVE_S
+            self.create_timer(1.0 / self._rate, self._await_leave, clock=Clock(clock_type=ClockType.STEADY_TIME))
+
+    def _await_leave(self) -> None:
+        assert self._leaves_until is not None
+        if self._agent.has_left:
+            self.get_logger().info("has left the swarm", once=True)
+            self.on_left()
+        elif time.monotonic() >= self._leaves_until or self.stopwatch.is_paused():
+            words = "no confirmation that it has left: the others may count it as failed until it starts again"
+            self.get_logger().warning(words, once=True)
+            self.on_left()
+
     def _tick(self, tick_input: TickInput) -> None:
         began = time.monotonic()
         if tick_input.odometry is not None:
@@ -281,6 +309,10 @@ class RobotNode(Node):
             self._external.follow()
         if self._map is not None:
             self._map.update(tick_input.tick)
+        if self._real and self._agent.is_retired and self._agent.has_left:
+            words = f"{self._name} is retired and exits; on this computer, run 'sudo systemctl disable swarm.service'"
+            self.get_logger().warning(words, once=True)
+            self.on_left()
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
@@ -395,31 +427,38 @@ def run(arguments: list[str]) -> None:
 
 
 def _serve(orders: RobotParameters) -> None:
-    agent = load_agent(orders)
+    scenario = read_scenario(orders)
+    agent = load_agent(orders, scenario)
     model = agent.config.vehicle
-    simulated = orders.pace == "lockstep" and has_autopilot(model) and read_scenario(orders).sortie is not None
+    simulated = orders.pace == "lockstep" and has_autopilot(model) and scenario.sortie is not None
     bound, frames = model.tracking + model.localisation[0], scan_frames(orders)
-    drivers = DriverSettings(orders.world_frame, orders.battery_full, bound, simulated, frames)
+    drivers = DriverSettings(orders.world_frame, orders.battery_full, bound, simulated, frames, agent.config.anywhere)
     node = RobotNode(
         agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers, orders.goals, namespace=orders.robot
     )
     used = values_in_force(orders, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=orders.seal == "simulated")
     if orders.pace == "clock" and orders.seal != "simulated":
-        PreflightProbe(node, agent, orders, node.stopwatch, simulated=node.stopwatch.is_simulated, scans=node.scans)
-    serve(node, agent, orders)
+        clock, settings = node.stopwatch, settings_digest(scenario)
+        PreflightProbe(node, agent, orders, clock, simulated=clock.is_simulated, scans=node.scans, settings=settings)
+    serve(node, agent, orders, leaves=orders.pace == "clock")
 
 
-def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
-    """Spin a robot node until a signal arrives, then close the agent."""
+def serve(node: RobotNode, agent: Agent, orders: RobotParameters, leaves: bool = False) -> None:
+    """Spin a robot node until a signal arrives, then close the agent.
+
+    With `leaves`, the robot leaves the swarm first, and the node also ends once the robot is retired.
+    """
     node.get_logger().info(f"swarm_consensus {__version__}")
     for words in notes(orders, agent.config):
         node.get_logger().warning(words)
     loop = EventLoop()
     loop.add(node)
     gc.freeze()  # objects created so far are permanent: exclude them from garbage collection
+    if leaves:
+        node.on_left = loop.end
     try:
-        loop.run()
+        loop.run(node.leave if leaves else None)
     finally:
         if orders.pace == "clock":
             node.stop()
@@ -428,10 +467,15 @@ def serve(node: RobotNode, agent: Agent, orders: RobotParameters) -> None:
 
 
 def notes(orders: RobotParameters, config: AgentConfig) -> list[str]:
-    """Return the start-up warnings, about weak authentication, multicast and an even number of voters."""
+    """Return the start-up warnings, about authentication, multicast and an even number of voters."""
     words = [warning(orders)]
     if orders.pace == "clock" and orders.seal != "simulated":
         words.append(multicast_warning())
+    if config.anywhere and config.trust is not None and config.trust.seal != "none" and config.trust.fleet is None:
+        words.append(
+            f"{FLEET}.pub is not among the keys, so this robot accepts no 'swarm fleet add', 'retire' or 'away';"
+            " 'swarm fleet make' creates it"
+        )
     if config.founders is not None:
         from swarm_consensus.agreement.raft.membership import advice  # noqa: PLC0415 - not all robots share a log
 

@@ -17,6 +17,7 @@ import secrets
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -45,6 +46,7 @@ from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
+from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.roles import Order, Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, listener
 from swarm_consensus.systems.shared_log.live import Call
@@ -52,6 +54,7 @@ from swarm_consensus.systems.shared_log.live import call as journal_call
 
 LATE_TICKS = 50  # allowed age of a frame relative to the previous one: clocks differ, and frames are reordered
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
+WORLD_S = 2.0  # s, polling period for the world file
 
 
 class ConsoleNode(GroundStation):
@@ -87,12 +90,36 @@ class ConsoleNode(GroundStation):
         self._wanted = ""  # robot whose journal the page has requested
         self.journal = JournalReader(self, call)
         super().__init__(side, topics or "", self._on_ruling, self._note, **node)
-        for name in picture.names:
-            report = partial(self._on_status, name)
-            self.create_subscription(DiagnosticArray, f"/{name}/status", report, CLOCK.report)
+        self._follow(picture.names)
         self.create_timer(POLL_S, self._look)
         if listen is not None:
             self.create_timer(SILENT_S, lambda: self._listen_anew(listen))
+
+    def _follow(self, names: Sequence[str]) -> None:
+        for name in names:
+            report = partial(self._on_status, name)
+            self.create_subscription(DiagnosticArray, f"/{name}/status", report, CLOCK.report)
+
+    def follow_additions(self, options: ConsoleOptions) -> None:
+        """Watch the world file, and include the robots that ``swarm fleet add`` appends to it."""
+        seen = 0
+
+        def look() -> None:
+            nonlocal seen
+            with suppress(OSError, SwarmError):  # the file is being edited, or a key has not been written yet
+                changed, known = options.scenario.stat().st_mtime_ns, self.picture.names
+                if changed != seen:
+                    scenario = load(options.scenario)
+                    names = tuple(robot_names(scenario))
+                    if names != known == names[: len(known)]:
+                        self._side = _side(options, scenario, names)
+                        with self.lock:
+                            self.picture.grow(scenario, place(scenario, np.random.default_rng(0)))
+                            self.book.count = len(names)
+                        self._follow(names[len(known) :])
+                    seen = changed
+
+        self.create_timer(WORLD_S, look)
 
     def _listen_anew(self, listen: Callable[[], FrameVerifier]) -> None:
         if self.picture.is_silent(time.monotonic()):
@@ -145,6 +172,7 @@ class ConsoleNode(GroundStation):
         with self.lock:
             orders = self.book.lines(self.picture.names, self.picture.status, now)
             update = {"status": self.picture.statuses(now), "orders": orders, "proposal": self.proposal}
+            update["gone"] = self.picture.gone(now)
             return update | ({} if self.journal.latest is None else {"journal": self.journal.latest})
 
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
@@ -206,6 +234,8 @@ def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
         used = {"scenario": str(options.scenario), "operator": options.operator, "keys": str(keys)}
         offer_parameters(node, PARAMETERS, used | {"swarm": options.swarm or scenario.name, "seal": options.seal})
         publish_map(node, scenario)
+        if scenario.control.starts == "anywhere" and not simulated:
+            node.follow_additions(options)
         console = ConsoleServer(picture.map, node, code)
         server = ServerThread(console.app(), options.address, options.port)
         loop = EventLoop()

@@ -19,6 +19,9 @@ from rclpy.parameter import Parameter
 
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.preflight.readiness import Readiness, decode
+from swarm_consensus.preflight.swarm_checks import gone
+from swarm_consensus.robot.state import Status
+from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.executor import visit
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.robot.preflight_probe import MEASURED, TOPIC
@@ -28,7 +31,7 @@ POLL_S = 0.1  # s, polling period
 
 
 class PreflightNode(Node):
-    """Calls `end` once every robot has reported its measurements, battery included, or after `wait` s.
+    """Calls `end` once all robots that have not left have reported, battery included, or after `wait` s.
 
     With ``use_sim_time``, `wait` is in simulated time, and a pause of the simulation ends the wait.
     """
@@ -36,7 +39,7 @@ class PreflightNode(Node):
     def __init__(self, names: Sequence[str], wait: float, end: Callable[[], None], **node: Any) -> None:
         super().__init__("preflight", start_parameter_services=False, enable_rosout=False, **node)
         self.readiness: dict[str, Readiness] = {}
-        self.modes: dict[str, str] = {}
+        self.statuses: dict[str, Status] = {}
         self.paused = False  # simulated time stood still
         self._stopwatch, self._wall = Stopwatch.of(self), Stopwatch()
         self._names, self._until, self._end = names, self._stopwatch() + wait, end
@@ -53,18 +56,20 @@ class PreflightNode(Node):
             self.readiness[name] = measured
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
-        if message.status:
-            self.modes[name] = message.status[0].message
+        status = status_from_ros(message)
+        if status is not None:
+            self.statuses[name] = status
 
     def _look(self) -> None:
-        complete = sum(not each.battery_pending for each in self.readiness.values())
+        complete = {name for name, each in self.readiness.items() if not each.battery_pending}
+        absent = gone(self.statuses.values()).keys() - self.statuses.keys()
         self.paused = self._stopwatch.is_paused() and self._wall() >= self._discovered
-        if complete == len(self._names) or self._stopwatch() >= self._until or self.paused:
+        if (complete and complete | absent >= set(self._names)) or self._stopwatch() >= self._until or self.paused:
             self._end()
 
 
-def listen(names: Sequence[str], wait: float, sim_time: bool = False) -> tuple[dict[str, Readiness], dict[str, str]]:
-    """Return the measurements and status modes of the robots that report within `wait` s.
+def listen(names: Sequence[str], wait: float, sim_time: bool = False) -> tuple[dict[str, Readiness], dict[str, Status]]:
+    """Return the measurements and statuses of the robots that report within `wait` s.
 
     Raises `KeyboardInterrupt` on SIGINT or SIGTERM, and `SwarmError` if `sim_time` is set but does not advance.
     """
@@ -72,4 +77,4 @@ def listen(names: Sequence[str], wait: float, sim_time: bool = False) -> tuple[d
     node = visit(lambda end: PreflightNode(names, wait, end, parameter_overrides=overrides))
     if node.paused:
         raise SwarmError("--sim-time: simulated time (/clock) is not advancing: start or resume the simulation")
-    return node.readiness, node.modes
+    return node.readiness, node.statuses

@@ -50,6 +50,13 @@ def test_world_frame_aliases_are_accepted(frame: str) -> None:
     assert found.position.tolist() == [1.0, 0.0, 0.0]
 
 
+def test_without_a_start_position_odometry_must_name_its_frame() -> None:
+    odometry, _ = reader()
+    odometry.needs_frame = True
+    assert "its frame_id is empty, must be 'map'" in odometry.read(message(""))
+    assert not isinstance(odometry.read(message("map")), str)
+
+
 def test_odometry_in_another_frame_needs_a_transform() -> None:
     learnt: list[Transforms] = []
     read, steady = reader(learnt.append)
