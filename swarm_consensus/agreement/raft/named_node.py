@@ -8,7 +8,14 @@ from contextlib import suppress
 from numpy.random import Generator
 
 from swarm_consensus.agreement.raft.errors import AgreementError
-from swarm_consensus.agreement.raft.identity import BLANK, UNCHECKED, NamedState, identity_from, identity_text
+from swarm_consensus.agreement.raft.identity import (
+    ANONYMOUS,
+    BLANK,
+    UNCHECKED,
+    NamedState,
+    identity_from,
+    identity_text,
+)
 from swarm_consensus.agreement.raft.messages import COMMAND, Append, Chunk, Claim, Entry, Message, Saved, VoteRequest
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.roster import Roster
@@ -94,6 +101,10 @@ class NamedNode(Node):
             return not (theirs == BLANK and isinstance(message, VoteRequest) and self._defers())
         if theirs == BLANK:
             return True
+        if state.identity == ANONYMOUS and (
+            theirs == ANONYMOUS or (message.sender, message.term) == (state.leader, state.term)
+        ):
+            self._aliases[message.sender] = theirs  # they stay in contact while the leader gives the log an identity
         if theirs not in (UNCHECKED, state.identity, self._aliases.get(message.sender)):
             return False
         self._heard[message.sender] = state.now

@@ -76,7 +76,7 @@ class Roster:
         """Return the voters that are not in the roster, if the others are no majority without them."""
         if has_majority(config.voters, range(len(self.names))):
             return []
-        return [self.name(voter) for voter in config.voters if voter >= len(self.names)]
+        return sorted(self.name(voter) for voter in config.voters if voter >= len(self.names))
 
     def next_config(self, config: Config, heard: Collection[int]) -> Config | None:
         """Return the leader's next step from `config` towards this roster, or None.
