@@ -51,6 +51,7 @@ class Membership:
         self._left_at: int | None = None  # tick
         self._lacking = 0  # running robots that have not acknowledged the ledger
         self._longer: tuple[int, int] | None = None  # the last neighbour with a longer roster, and the tick
+        self._longer_since = 0  # tick at which it heard the first such neighbour
         self._replies: dict[bytes, tuple[NoticeOutcome, int]] = {}  # by notice, with the tick until which it is sent
         self.refused = 0  # notices that were not authentic
 
@@ -98,7 +99,7 @@ class Membership:
         if said.data and not said.pages:
             self._add(said.data, tick)
         if said.count > len(ledger.seats):
-            self._longer = (sender, tick)
+            self._longer, self._longer_since = (sender, tick), self._longer_since if self._longer else tick
         if not self._gossip.hear(sender, said, tick):
             return False
         if said.out:
@@ -204,7 +205,8 @@ class Membership:
         assert self._due is not None
         waits = self._unheard.hold(neighbours, tick >= self._due)
         waits = crowded or self._unadmitted(neighbours) or waits
-        lags = waits and self._differs(self._longer, "an added robot that this one does not accept", tick)
+        longer = self._longer if waits and tick - self._longer_since > self._config.lost_after else None
+        lags = self._differs(longer, "an added robot that this one does not accept", tick)
         self.hold = self._differs(gossip.conflict, "other added robots", tick) or lags or waits
 
     def _depart(self, neighbours: Neighbours, tick: int, is_placed: bool) -> None:

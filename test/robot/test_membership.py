@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 import pytest
 from changing_fleet import RATE, ChangingFleet, world
@@ -132,6 +134,22 @@ def test_a_robot_that_was_off_learns_of_an_addition_from_the_others():
     fleet = running(3, added=1, security=SIGNED).shut_down(0).run(2).switch_on(3).run(3)
     fleet.hears = lambda sender, receiver: {sender, receiver} != {0, 3}
     assert fleet.switch_on(0).run(4).movers() == {0, 1, 2, 3}
+
+
+def test_a_robot_without_the_fleet_key_says_that_it_lacks_an_addition():
+    fleet = ChangingFleet(world(3, added=1, security=SIGNED))
+    fleet.configs = (replace(fleet.configs[0], trust=replace(fleet.configs[0].trust, fleet=None)), *fleet.configs[1:])
+    assert 0 not in fleet.switch_on(0, 1, 2).run(3).switch_on(3).run(4).movers()
+    assert fleet.status[0].reason is Reason.WORLD_DIFFERS
+
+
+def test_robots_with_different_additions_stop():
+    fleet, other = ChangingFleet(world(3, added=1)), world(3, added=1)
+    other["robots"][3]["name"] = "stranger"
+    fleet.switch_on(0, 1, 2).run(3).send(fleet.configs[3].additions[0], 0)
+    fleet.send(ChangingFleet(other).configs[3].additions[0], 1)
+    assert not fleet.run(1).movers() & {0, 1}
+    assert fleet.status[0].reason is fleet.status[1].reason is Reason.WORLD_DIFFERS
 
 
 def test_a_retired_robot_stops_and_never_rejoins():
