@@ -186,4 +186,4 @@ def _stride(scan: Scan) -> int:
 
 
 def _says(x: float, y: float) -> str:
-    return f"odom says {x:.1f}, {y:.1f}"
+    return f"odom says {round(x, 1) + 0.0:.1f}, {round(y, 1) + 0.0:.1f}"  # without a sign that flickers at zero

@@ -9,6 +9,7 @@ import pytest
 import shapely
 from yard_rig import EPOCH, RATE, Yard, yard
 
+from swarm_consensus.arrays import Point
 from swarm_consensus.motion.safety.obstacles import Prism
 from swarm_consensus.robot.geofence import Geofence
 from swarm_consensus.robot.landing_site import LandingSite
@@ -73,7 +74,7 @@ def test_a_lost_robot_that_is_away_is_no_wall_any_more():
     assert rover.agent._planner.dead == ()
 
 
-def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders, at):
+def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders):
     area = np.array([[2.0, -1.0], [4.0, -1.0], [4.0, 1.0], [2.0, 1.0]])
     config = replace(orders(fence=10.0 * (area - [3.0, 0.0])), parking=(Prism(area, np.inf),))
     planner, neighbours = PathPlanner(config, wall_clearance(config)), Neighbours(config, 0)
@@ -82,7 +83,9 @@ def test_a_drone_neither_crosses_nor_lands_in_a_closed_area(orders, at):
     here, goal = np.array([0.0, 0.0, 1.0]), np.array([6.0, 0.0, 1.0])
     for is_closed in (False, True, False):
         neighbours.parking_closed = is_closed
-        planner.update(TickContext(1, None, (0.0, 0.0, 0.0), neighbours, neighbours.view, None, (), (), None, (), None))
+        planner.update(
+            TickContext(1, Point(0.0, 0.0, 1.0), (0.0, 0.0, 0.0), neighbours, neighbours.view, None, (), (), None, ())
+        )
         site.aim(3.0, 0.0)
         site.review(neighbours, here, False)
         assert (

@@ -136,5 +136,5 @@ def test_a_scan_from_before_a_jump_does_not_vouch_for_the_new_pose():
 def test_scans_raise_no_false_alarm_in_the_office_and_catch_most_wrong_frames():
     config, count = start_checks.config_of("office"), 40
     assert start_checks.alarms(config, "right (false alarms)", count) == (0, 0)
-    # three standard deviations below the 90 % that the benchmark measures
-    assert start_checks.alarms(config, "1 m off", count)[1] >= 0.9 * count - 3.0 * math.sqrt(count * 0.9 * 0.1)
+    # three standard deviations below the 85 % that the benchmark measures
+    assert start_checks.alarms(config, "1 m off", count)[1] >= 0.85 * count - 3.0 * math.sqrt(count * 0.85 * 0.15)

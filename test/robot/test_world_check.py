@@ -84,6 +84,15 @@ def test_with_another_order_of_the_roster_frames_are_forged_and_only_explain_the
     assert first.status.mode.startswith("waiting for r1; by unverified frames, the world file of r1 differs in robots:")
 
 
+@pytest.mark.parametrize(("one", "other"), [(None, {}), (None, {"seal": "group"}), ({}, {"seal": "group"})])
+def test_robots_with_different_authentication_stay_although_it_is_not_in_the_fingerprint(one, other):
+    """The node's parameter ``seal`` overrides the world file."""
+    site = Yard()
+    rovers = site.start(world(2, one), "r0") + site.start(world(2, other), "r1")
+    assert max(site.travel(1).values()) < SETTLES
+    assert [each.agent.neighbours.heard_bits for each in rovers] == [0, 0]
+
+
 def test_a_robot_that_matches_does_not_speak_for_another_one_with_its_index():
     site, other = Yard(), world(3)
     site.start(world(3))
