@@ -62,6 +62,7 @@ class OperatorsComponent(SystemComponent):
         self._robot, self._log, self._swarm, self._orders = robot, log, trust.swarm, orders
         self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
         self.open_journal()
+        log.anew.append(self.open_journal)
 
     def open_journal(self) -> None:
         """Open the journal that belongs to the stored log."""

@@ -202,7 +202,7 @@ class OrderDesk:
         for about, standing in _read_obeyed(self._disk.load(OBEYED)).items() if behind else ():
             record = Obeyed(standing.index, self._called(standing.author), standing.order.action, 0)
             self._obeyed[about], self._done[about] = (standing, record), standing.index
-        self._first_obeyed: dict[int, Obeyed] = {}  # by log index: when the order was first obeyed
+        self._first_obeyed: dict[tuple[int, str], Obeyed] = {}  # by log index and action: when the order was first obeyed
         # cache: the machine's orders in force, and those among them for this robot, by subject
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
@@ -437,8 +437,8 @@ class OrderDesk:
         action = standing.order.action
         self._done[about] = standing.index
         record = Obeyed(standing.index, self._called(standing.author), action, tick)
-        # a reinstated order keeps its tick
-        self._obeyed[about] = (standing, self._first_obeyed.setdefault(standing.index, record))
+        # a reinstated order keeps its tick; in a recovered or new log the entry may hold another order
+        self._obeyed[about] = (standing, self._first_obeyed.setdefault((standing.index, action), record))
         if len(self._first_obeyed) > WAITING:
             del self._first_obeyed[min(self._first_obeyed)]
         self._denied = ""

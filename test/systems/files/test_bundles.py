@@ -14,13 +14,14 @@ from msgspec import Raw
 from swarm_consensus.agreement import activation
 from swarm_consensus.agreement.activation import Activations
 from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.network.frame import Frame as AirFrame
 from swarm_consensus.network.frame import Note, messages_of, packed
 from swarm_consensus.network.gossip import FileChunk, FileOffer, Pace, Transfer, pack, unpack
 from swarm_consensus.network.keys import PrivateKey, PublicKey
 from swarm_consensus.network.manifest import Manifest, sign
 from swarm_consensus.robot.disk import MemoryChunks, MemoryDisk
-from swarm_consensus.robot.ledger import Ledger, Seat
+from swarm_consensus.robot.ledger import Ledger, Seat, Stage
 from swarm_consensus.systems.files.corrupting import Corrupter
 from swarm_consensus.systems.files.distribution import OUTBOX, TOPIC, FileConfig, FileDistribution, digest_of
 
@@ -51,6 +52,7 @@ class Convoy:
         self.rng = np.random.default_rng(seed)
         self.disks = [MemoryDisk() for _ in range(count)]
         self.machines = [Activations(lambda: (KEY.public,)) for _ in range(count)]
+        self.fleet = Ledger([Seat()] * count)
         self.log: list[bytes] = []
         self.off: set[int] = set()
         self.tick = 0
@@ -62,9 +64,7 @@ class Convoy:
         source = (MANIFEST, DATA) if robot == 0 else (None, None)
         orders = FileConfig(PACE, self.budget, *source, self.kinds.get(robot, Transfer))
         machine = self.machines[robot]
-        return FileDistribution(
-            robot, Ledger([Seat()] * self.count), orders, RATE, self.disks[robot], machine, self.ask
-        )
+        return FileDistribution(robot, self.fleet, orders, RATE, self.disks[robot], machine, self.ask)
 
     def ask(self, command: bytes) -> bool:
         """Commit a command at once on all robots."""
@@ -128,6 +128,20 @@ def test_all_robots_activate_identical_bytes_at_one_index(seed: int) -> None:
     assert convoy.named() == {}
     # activation happens at the entry in which the last robot reports completion
     assert convoy.index(0) == 1 + 4
+
+
+@pytest.mark.parametrize("how", ["leaves", "is removed"])
+def test_a_robot_that_is_gone_is_not_awaited(how: str) -> None:
+    convoy = Convoy()
+    convoy.off = {3}
+    convoy.step(300)
+    assert convoy.machines[0].coming["map"].missing == (3,)
+    if how == "leaves":
+        convoy.fleet.change(3, Stage.LEFT, 1)
+    else:
+        for machine in convoy.machines:
+            machine.renumber(Renumbering(NAMES[:4], NAMES[:3]))
+    assert convoy.run(500).index(0)
 
 
 def test_no_robot_activates_while_one_lacks_the_bundle() -> None:

@@ -331,6 +331,14 @@ def test_a_new_log_is_obeyed_although_its_entries_have_lower_numbers() -> None:
     assert again.run(ticks=10).desk.lands
 
 
+def test_a_halt_is_obeyed_although_the_same_entry_of_a_lost_log_was_a_resume() -> None:
+    robot, other = Robot(), Robot()
+    robot.settle(RESUME, BOB, 1)
+    other.settle(HALT, BOB, 1)
+    robot.run(ticks=10).desk.machine.restore(other.desk.machine.snapshot())
+    assert robot.run(ticks=10).desk.halted == "halted by bob"
+
+
 def test_replicas_rule_alike_whether_or_not_they_know_of_an_added_robot() -> None:
     grown = replace(CONFIG, roster=(*CONFIG.roster, replace(CONFIG.roster[0], radius=2.0)))
     small = order("fence", Fence([(-2.0, -2.0), (2.0, -2.0), (2.0, 2.0), (-2.0, 2.0)]))

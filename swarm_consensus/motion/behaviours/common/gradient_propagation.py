@@ -35,7 +35,7 @@ class GradientPropagation:
 
     def update(self, situation: Situation) -> None:
         """Expire old counts and read the new notes. Call this first in each tick."""
-        self._count, oldest = situation.count, situation.tick - self._kept
+        self._count, oldest = max(self._count, situation.count), situation.tick - self._kept
         self._hops = {robot: (tick, links) for robot, (tick, links) in self._hops.items() if tick > oldest}
         for robot, payload in situation.notes:
             try:
