@@ -202,7 +202,7 @@ class OrderDesk:
         for about, standing in _read_obeyed(self._disk.load(OBEYED)).items() if behind else ():
             record = Obeyed(standing.index, self._called(standing.author), standing.order.action, 0)
             self._obeyed[about], self._done[about] = (standing, record), standing.index
-        self._first_obeyed: dict[tuple[int, str], Obeyed] = {}  # by log index and action: when the order was first obeyed
+        self._first_obeyed: dict[tuple[int, str], Obeyed] = {}  # by log index and action
         # cache: the machine's orders in force, and those among them for this robot, by subject
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
