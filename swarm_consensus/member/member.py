@@ -470,7 +470,6 @@ class Member:
         with self._changed:
             now = self._now()
             outgoing = core.act(now, [message for data in burst if (message := self._read(data, now))])
-            self._send(outgoing)
             for key, number in core.results.items():
                 if appender := self._appenders.pop(key, None):
                     appender.number = number
@@ -483,7 +482,9 @@ class Member:
                     _logger.warning("member '%s': %s", self.names[self._own], text)
                 self._warned = now, texts
             self._changed.notify_all()
-            return core.is_due
+            is_due = core.is_due
+        self._send(outgoing)
+        return is_due
 
     @contextmanager
     def _syncing(self, early: list[Message]) -> Iterator[None]:
