@@ -201,6 +201,9 @@ class Storm:
                 self.run(20)
             self.disks[own].broken = None
         self.loss, self.latest, self.cut, self.paused = 0.0, 1, -1, -1
+        for _ in range(100):  # a snapshot transfer takes one round trip per chunk
+            if any(len(member.state.members.current.voters) < 3 for member in self.all):
+                self.run(10)
         self.run(100)
         self.rate = 0.0
         self.run(60)
