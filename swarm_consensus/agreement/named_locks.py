@@ -49,6 +49,10 @@ class NamedLocks(Semaphores):
             self._renew(place, Renew(request.place, token, request.proposed))
         return token
 
+    def reconfigure(self, index: int) -> None:
+        """Void all permits. An entry holds fewer than 256 commands, so no token exceeds 256 times its index."""
+        super().reconfigure(256 * index)
+
     def restore(self, state: bytes) -> None:
         _, places = msgspec.msgpack.decode(state, type=tuple[int, dict[str, msgspec.Raw]])
         self.places = {name: self.places.get(name) or Place(1) for name in {*self._given, *places}}

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import logging
 import selectors
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -55,6 +56,11 @@ POLL_S = (0.001, 0.5 / RATE)  # s; shortest and longest interval of polling a tr
 _encoder = msgspec.msgpack.Encoder()
 _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 _logger = logging.getLogger("swarm_consensus.member")
+
+
+def _uptime() -> float:
+    """Return a monotonic time, s, that on Linux also runs during a suspend, so that a lease expires in it."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if sys.platform == "linux" else time.monotonic()
 
 
 class MemberTransport(Protocol):
@@ -219,7 +225,7 @@ class Member:
         self._warned: tuple[int, set[str]] = 0, set()  # a tick, and the warnings that held in it
         self._sync_began: int | None = None  # tick, during a write to disk
         self.log = SharedLines(self)
-        self._clock_offset = time.time() - time.monotonic()  # immune to later steps of the wall clock
+        self._clock_offset = time.time() - _uptime()  # immune to later steps of the wall clock
         self._turns: dict[str, list[object]] = {}  # by lock: this member's threads that want it, in order
         self._appenders: dict[bytes, _Appender] = {}
         self._fault: Exception | None = None
@@ -387,7 +393,7 @@ class Member:
         self._jobs.add(name, do, every_s, missed, expires_s, timeout_s)
 
     def _now(self) -> int:
-        return int((self._clock_offset + time.monotonic()) * RATE)
+        return int((self._clock_offset + _uptime()) * RATE)
 
     # Explanations. The caller holds `_changed`.
 
@@ -458,7 +464,7 @@ class Member:
             if not (burst := list(islice(arrived, BURST))):
                 burst = list(islice(arrived := iter(self._transport.receive()), BURST))
             is_due = self._step(burst)
-            wait = 0.0 if is_due or len(burst) == BURST else -(self._clock_offset + time.monotonic()) % (1 / RATE)
+            wait = 0.0 if is_due or len(burst) == BURST else -(self._clock_offset + _uptime()) % (1 / RATE)
             if fileno is None:
                 poll = POLL_S[0] if rung or burst else min(max(1.5 * poll, POLL_S[0]), POLL_S[1])
                 wait = min(wait, poll)
