@@ -9,7 +9,7 @@ from types import MappingProxyType
 import msgspec
 from numpy.random import Generator
 
-from swarm_consensus.agreement.host import LogHost, retry_ticks
+from swarm_consensus.agreement.host import REPLAYED, LogHost, retry_ticks
 from swarm_consensus.agreement.job_client import MemberJobs, NamedJobs
 from swarm_consensus.agreement.lease import LeaseSettings
 from swarm_consensus.agreement.lease_client import LockClient
@@ -124,6 +124,16 @@ class LogParticipant(LogHost):
             for client in self.clients.values():
                 client.act(self.leads)
         return output.messages
+
+    def begin(self, tick: int) -> None:
+        """Advance to a tick. Raft counts a short stall of this member as one heartbeat interval.
+
+        All members write a snapshot at the same entry, and would otherwise hold an election after each slow one. Locks
+        and jobs count every tick, and no read depends on the leader's lease.
+        """
+        super().begin(tick)
+        if self._elapsed < REPLAYED * self._settings.election_ticks:
+            self._elapsed = min(self._elapsed, self._settings.heartbeat_ticks)
 
     def _sessions(self) -> BatchSessions:
         return self._table

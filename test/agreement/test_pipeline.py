@@ -274,3 +274,12 @@ def test_lease_is_renewed_while_the_queue_of_lines_is_always_full() -> None:
             storm.send(each.act(storm.now // EVENTS, [message for _, message in post if message.to == own]))
         held.append(member.token("gate", storm.now // EVENTS))
     assert set(held[10:]) == {held[-1]} != {0}
+
+
+def test_stall_of_all_members_causes_no_election() -> None:
+    storm = Storm(0)
+    storm.run(80)
+    before = [(member.leader, member.state.term) for member in storm.all]
+    storm.now += 3 * SETTINGS.election_ticks * EVENTS
+    storm.run(5)
+    assert [(member.leader, member.state.term) for member in storm.all] == before
