@@ -179,9 +179,9 @@ class Storm:
     def check_lock(self) -> None:
         tick = self.now // EVENTS
         held = [(token, own) for own, member in enumerate(self.all) if (token := member.token(DOCK, tick))]
-        assert len(held) <= 1, "two hold the lock"
+        assert len(held) <= 1, "mutual exclusion: two hold the lock"
         if held and held != self.turns[-1:]:
-            assert not self.turns or held[0][0] > self.turns[-1][0], "tokens must increase"
+            assert not self.turns or held[0][0] > self.turns[-1][0], "mutual exclusion: an older token is used"
             self.turns += held
 
     def rage(self) -> None:
@@ -252,7 +252,7 @@ class Careless(LogParticipant):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("kind", "violation"), [(Hasty, "before a majority"), (Careless, "two hold the lock")])
+@pytest.mark.parametrize(("kind", "violation"), [(Hasty, "before a majority"), (Careless, "mutual exclusion")])
 def test_storm_finds_planted_bugs(kind: type[LogParticipant], violation: str) -> None:
     with pytest.raises(AssertionError, match=violation):  # noqa: PT012
         for seed in range(30):
