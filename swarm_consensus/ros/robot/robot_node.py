@@ -63,7 +63,7 @@ from swarm_consensus.robot.membership import LEAVE_S
 from swarm_consensus.robot.notices import FLEET
 from swarm_consensus.robot.odometry_checks import DEADMAN_S, UNUSED
 from swarm_consensus.robot.state import STOP, Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.states import LifeState, Reason
 from swarm_consensus.ros.conversions import status_to_ros
 from swarm_consensus.ros.environment import multicast_warning, robot_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session
@@ -113,6 +113,7 @@ MARKERS_HZ = 30  # Hz, maximum total rate on /swarm/markers
 DISCOVERY_PERIODS = 10  # watchdog periods (5 s) allowed for subscribers to be discovered
 KEY_FAULTS = {"forged", "stranger", "kind", "expired"}  # rejection causes that indicate a key problem
 SLOW = 2.0  # periods; a longer tick is logged
+_GROUNDED = (LifeState.PREFLIGHT, LifeState.READY, LifeState.LANDED)
 _ANSWERS: dict[LocalOrder, str] = {  # replies to the orders that need a signature if there are operators
     "resume": "resumes",
     "arm": "arms as soon as its checks pass",
@@ -274,7 +275,7 @@ class RobotNode(Node):
         if self._agent.has_left:
             self.on_left()
         elif self._leaves_until is None:
-            self.get_logger().info("leaving the swarm; a second signal ends the node at once")
+            self.get_logger().info(f"leaving the swarm, which takes at most {LEAVE_S:g} s")
             self._leaves_until = time.monotonic() + LEAVE_S
             self.create_timer(1.0 / self._rate, self._await_leave, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
@@ -309,10 +310,16 @@ class RobotNode(Node):
             self._external.follow()
         if self._map is not None:
             self._map.update(tick_input.tick)
-        if self._real and self._agent.is_retired and self._agent.has_left:
+        if self._real and self._agent.is_retired and self._leaves_until is None:
+            self._retire()
+
+    def _retire(self) -> None:
+        """End the node of a retired robot; that of a drone once it has landed."""
+        agent = self._agent
+        if agent.has_left or agent.config.vehicle.dims == 2 or agent.stage[0] in _GROUNDED:
             words = f"{self._name} is retired and exits; on this computer, run 'sudo systemctl disable swarm.service'"
             self.get_logger().warning(words, once=True)
-            self.on_left()
+            self.leave()
 
     def _send(self, response: TickOutput, tick: int) -> None:
         if self._wants(self._commands.publisher):
