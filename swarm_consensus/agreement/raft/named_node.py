@@ -53,6 +53,7 @@ class NamedNode(Node):
         self._timeout, self._expected = settings.election_ticks, expected
         self._heard: dict[int, int] = {}  # by member of this log: tick of its last message
         self._foreign: dict[int, int] = {}  # by member of another log: tick of its last claim
+        self._foreign_since = 0  # tick at which the first of these appeared
         self._asked: dict[int, int] = {}  # by member: tick at which it was last asked for its claim
         self._aliases: dict[int, int] = {}  # by member: the other identity under which it has this log
         self._identify_at = 0  # tick from which this leader may give an identity to a log that has none
@@ -72,7 +73,7 @@ class NamedNode(Node):
                 "or move the log file of every member away to begin a new log"
             )
         others = [roster.name(each) for each in self._recent(self._foreign)]
-        if not others or not state.log.last:
+        if not others or state.now - self._foreign_since < RECENT * self._timeout:  # one log may yet prevail
             return ""
         return (
             f"the log of {', '.join(sorted(others))} is not this log ({identity_text(state.identity) or 'of 0.1.0'}), "
@@ -122,6 +123,8 @@ class NamedNode(Node):
             else:
                 self._aliases.pop(claim.sender, None)
                 self._heard.pop(claim.sender, None)
+                if not self._recent(self._foreign):
+                    self._foreign_since = state.now
                 self._foreign[claim.sender] = state.now
                 if claim.prevails and not self._prevails():
                     self.yields_to = claim.log
@@ -173,6 +176,9 @@ class NamedNode(Node):
         if self._names != self._roster.names:
             self._grow()
         super().tick()
+        if self._foreign and state.now % self._timeout == 0:
+            for member in self._recent(self._foreign):  # two logs without a leader would rarely talk
+                self._ask(member)
         if state.now % state.settings.heartbeat_ticks:
             return
         if self.lead is not None:
