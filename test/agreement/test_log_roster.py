@@ -14,8 +14,10 @@ from swarm_consensus.agreement import semaphore
 from swarm_consensus.agreement.errors import StorageError
 from swarm_consensus.agreement.machines import Machines, pack
 from swarm_consensus.agreement.participant import LogParticipant
-from swarm_consensus.agreement.raft.membership import members
-from swarm_consensus.agreement.raft.messages import COMMAND, Entry, Ready, Snapshot
+from swarm_consensus.agreement.raft.membership import Members, entry_of, members
+from swarm_consensus.agreement.raft.messages import COMMAND, Config, Entry, Ready, Snapshot
+from swarm_consensus.agreement.raft.roster import Roster, abbreviated
+from swarm_consensus.agreement.raft.settings import LARGEST_MESSAGE
 from swarm_consensus.agreement.renumbering import NOBODY
 from swarm_consensus.agreement.roster_record import RosterRecord, pack_roster
 from swarm_consensus.agreement.semaphore import Ask, GiveBack, Semaphores
@@ -133,6 +135,20 @@ def test_a_long_roster_takes_effect_with_its_last_part(most: int) -> None:
         record = record.after(part)
         assert record.names == ("old",)
     assert record.after(parts[-1]).names == names
+
+
+def test_a_configuration_of_100_voters_fits_into_a_message_and_keeps_its_names() -> None:
+    names = [f"inspection_rover_{number}" for number in range(100)]
+    today, tomorrow = Roster(names, members([0])), Roster(["new", *reversed(names[1:])], members([0]))
+    before, after = (
+        today.named(Config(tuple(range(count)), (), tuple((each, 2**31 + each) for each in range(count))))
+        for count in (99, 100)
+    )
+    entry = entry_of(abbreviated(after, before), 1)
+    assert len(entry.data) < LARGEST_MESSAGE
+    config = Members(Snapshot(1, 1, before), [entry], tomorrow.local).current
+    assert {tomorrow.name(each): disk - 2**31 for each, disk in config.disks} == {n: i for i, n in enumerate(names)}
+    assert sorted(map(tomorrow.name, config.voters)) == sorted(names)
 
 
 def test_replicas_agree_and_tokens_increase_after_a_dock_was_renamed() -> None:

@@ -28,7 +28,7 @@ import msgspec
 
 from swarm_consensus.agreement.raft.membership import Members, config_of, entry_of
 from swarm_consensus.agreement.raft.messages import MEMBERS, Claim, Entry, Message, Saved, Snapshot, Vote
-from swarm_consensus.agreement.raft.roster import Roster, with_names
+from swarm_consensus.agreement.raft.roster import Roster, abbreviated, with_names
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
 
@@ -110,4 +110,7 @@ class NamedState(State):
         identity = self.fixed or self.members.current.log
         if not identity and self.leader == self.own and (self.identifies or self.log.last == 0):
             identity = self.identity if self.identity > ANONYMOUS else self.fresh
-        return entry_of(msgspec.structs.replace(self.roster.named(config), log=identity), entry.term)
+        config = self.roster.named(config)
+        if self.leader == self.own:
+            config = abbreviated(config, self.members.current)
+        return entry_of(msgspec.structs.replace(config, log=identity), entry.term)

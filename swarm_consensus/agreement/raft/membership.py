@@ -111,13 +111,16 @@ def check_step(old: Config, new: Config) -> None:
 
 
 class Members:
-    """The configurations in a log. The latest is in effect. `local` translates each into today's indexes."""
+    """The configurations in a log. The latest is in effect. `local` translates each, given its predecessor."""
 
     def __init__(
-        self, snapshot: Snapshot, entries: Iterable[Entry], local: Callable[[Config], Config] = lambda config: config
+        self,
+        snapshot: Snapshot,
+        entries: Iterable[Entry],
+        local: Callable[[Config, Config], Config] = lambda new, _: new,
     ) -> None:
         self._local = local
-        self._history = [(snapshot.index, local(snapshot.config))]
+        self._history = [(snapshot.index, local(snapshot.config, snapshot.config))]
         self.index, self.current = self._history[0]
         self.append(snapshot.index + 1, entries)
 
@@ -125,7 +128,7 @@ class Members:
         """Record the configurations among validated entries appended from index `first`."""
         for offset, entry in enumerate(entries):
             if entry.kind == MEMBERS:
-                self._history.append((first + offset, self._local(config_of(entry))))
+                self._history.append((first + offset, self._local(config_of(entry), self.current)))
                 self.index, self.current = self._history[-1]
 
     def cut(self, first: int) -> None:
@@ -145,7 +148,7 @@ class Members:
 
     def translate(self) -> None:
         """Translate all configurations again, after the roster has grown."""
-        self._history = [(index, self._local(config)) for index, config in self._history]
+        self._history = [(index, self._local(config, config)) for index, config in self._history]
         self.index, self.current = self._history[-1]
 
     def may_lead(self, member: int, committed: int) -> bool:

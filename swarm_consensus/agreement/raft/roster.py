@@ -10,6 +10,7 @@ until a leader has removed it by an ordinary membership change.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 
 import msgspec
@@ -19,6 +20,7 @@ from swarm_consensus.agreement.raft.messages import Config
 from swarm_consensus.agreement.raft.quorum import has_majority
 
 SPARE = 255  # the first index for a voter that is not in the roster; further ones count down
+SPELLED = 9  # most names that a configuration entry repeats; with 100 voters it would not fit into a message
 
 
 def with_names(config: Config, names: Sequence[str]) -> Config:
@@ -27,6 +29,20 @@ def with_names(config: Config, names: Sequence[str]) -> Config:
         return config
     listed = sorted({*config.voters, *dict(config.disks)})
     return msgspec.structs.replace(config, names=tuple((each, names[each]) for each in listed if each < len(names)))
+
+
+def abbreviated(config: Config, before: Config) -> Config:
+    """Omit from a large configuration the names that its predecessor has for the same disks, but keep one."""
+    if len(config.names) <= SPELLED:
+        return config
+    known, disks = _names_by_disk(before), dict(config.disks)
+    new = tuple((each, name) for each, name in config.names if known.get(disks.get(each, 0)) != name)
+    return msgspec.structs.replace(config, names=new or config.names[:1])
+
+
+def _names_by_disk(config: Config) -> dict[int, str]:
+    names, uses = dict(config.names), Counter(disk for _, disk in config.disks)
+    return {disk: names[each] for each, disk in config.disks if disk and uses[disk] == 1 and each in names}
 
 
 class Roster:
@@ -60,15 +76,17 @@ class Roster:
         listed = sorted({*config.voters, *dict(config.disks)})
         return msgspec.structs.replace(config, names=config.names or tuple((each, self.name(each)) for each in listed))
 
-    def local(self, config: Config) -> Config:
-        """Translate a stored configuration into today's indexes."""
-        new = {old: self.index(name) for old, name in config.names}
+    def local(self, config: Config, before: Config) -> Config:
+        """Translate a stored configuration into today's indexes. `before` has the names that it omits."""
+        known = _names_by_disk(before)
+        names = {each: known[disk] for each, disk in config.disks if disk in known} | dict(config.names)
+        new = {old: self.index(name) for old, name in names.items()}
         voters = {new.get(each, each) for each in config.voters}
         return Config(
             tuple(sorted(voters)),
             tuple(sorted({new.get(each, each) for each in config.learners} - voters)),
             tuple(sorted((new.get(each, each), disk) for each, disk in config.disks)),
-            tuple(sorted((new[old], name) for old, name in config.names)),
+            tuple(sorted((new[old], name) for old, name in names.items())),
             config.log,
         )
 

@@ -84,7 +84,8 @@ class SharedLog:
     def voters(self) -> set[str]:
         """Names of the voters in the newest configuration."""
         newest = max(self.saved.values(), key=lambda saved: saved.vote.term)
-        return set(_voter_names(_config_of(newest), self.roster_at(0)))
+        config = _config_of(newest)
+        return set(_voter_names(config, self.names if config.names else self.roster_at(0)))
 
     def is_committed(self, index: int, holders: Collection[str]) -> bool:
         """Return whether an entry is committed.
