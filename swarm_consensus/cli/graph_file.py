@@ -11,7 +11,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import InputError
-from swarm_consensus.scenario.placement import place, start_links
+from swarm_consensus.scenario.placement import place, require_starts, start_links
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.text_file import read_text
 
@@ -38,6 +38,7 @@ def read_graph(source: str | Path, seed: int = 0) -> NamedGraph:
     if path.suffix not in (".yaml", ".yml") and path.is_file():
         return _from_edges(path)
     scenario = load(find_world(source))
+    require_starts(scenario, "the graph of the start")
     robots = place(scenario, np.random.default_rng(seed).spawn(2)[0])
     links = start_links(scenario, robots).astype(float)
     position = np.array([robot.position[:2] for robot in robots]).reshape(-1, 2)

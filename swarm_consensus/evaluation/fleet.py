@@ -101,8 +101,8 @@ class LinkedGroups:
         linked[first, second] = ~cut_by_walls(position[first], position[second], self._walls)
         part = _components(linked)
         eldest = np.unique(self._group, return_index=True)[1]
-        cut_off = np.flatnonzero(part != part[eldest[self._group]])
-        return Extreme(float(parts), record.time, tuple(self._names[i] for i in cut_off)) if len(cut_off) else None
+        cut_off = np.flatnonzero(part != part[eldest[self._group]]).tolist()
+        return Extreme(float(parts), record.time, tuple(self._names[i] for i in cut_off)) if cut_off else None
 
 
 class SidesJudge(Judge):

@@ -24,11 +24,10 @@ from swarm_consensus.run.run_record import Run, RunRecord
 from swarm_consensus.run.world_values import SOURCE, parse_values
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.progress import progress_warnings
-from swarm_consensus.scenario.placement import PlacedRobot, place
+from swarm_consensus.scenario.placement import PlacedRobot, place, require_starts
 from swarm_consensus.scenario.reading.find import find_world, load
 from swarm_consensus.scenario.reading.overrides import with_duration, with_robots
 from swarm_consensus.scenario.reading.refit import with_vehicle
-from swarm_consensus.scenario.roster import is_located
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.physics.kinematic import KinematicWorld
 from swarm_consensus.simulation.physics.world import World
@@ -93,11 +92,8 @@ def resolve(options: Options, tell: Callable[[str], None] | None = None) -> Scen
 def make_engine(options: Options, scenario: Scenario) -> Engine:
     """Place the robots by ``options.seed``, and return the engine at its first tick. The caller closes its world."""
     place_rng, run_rng = np.random.default_rng(options.seed).spawn(2)
+    require_starts(scenario)
     robots = place(scenario, place_rng)
-    if unknown := [index for index, entry in enumerate(scenario.robots) if not is_located(entry)]:
-        key = "position_m" if scenario.robots[unknown[0]].group is None else "spawn"
-        why = "a simulation needs every robot's true start, which the robots are not told"
-        raise InputError([f"{scenario.name}: robots[{unknown[0]}].{key} is missing: {why}; add it"])
     world = make_world(options, scenario, robots)
     try:
         return Engine(scenario, robots, world, run_rng)

@@ -27,7 +27,7 @@ from swarm_consensus.scenario.world import (
     Control,
     Fault,
     Gust,
-    Notice,
+    NoticeSpec,
     Obstacle,
     Partition,
     Pedestrian,
@@ -62,7 +62,7 @@ __all__ = [
     "Lie",
     "Mission",
     "NotNegative",
-    "Notice",
+    "NoticeSpec",
     "Number",
     "Obstacle",
     "Operator",
@@ -117,7 +117,7 @@ class Scenario(Strict, frozen=True):
     mission: Mission = Mission()
     external: External = External()
     faults: list[Fault] = []
-    notices: list[Notice] = []  # simulation only
+    notices: list[NoticeSpec] = []  # simulation only
     gusts: list[Gust] = []
     sortie: Sortie | None = None  # simulation only; None: multirotors start in the air, without an autopilot
     quantities: list[Quantity] = []

@@ -17,7 +17,7 @@ from swarm_consensus.motion.topology.link_obstruction import sight_margin
 from swarm_consensus.robot.vehicle import VehicleModel
 from swarm_consensus.scenario import Robot, Scenario, Sensors
 from swarm_consensus.scenario.models import model_of
-from swarm_consensus.scenario.roster import names_of
+from swarm_consensus.scenario.roster import is_located, names_of
 from swarm_consensus.scenario.spawn import Ground, Occupied, polygon, throw
 from swarm_consensus.scenario.systems import link_problems
 from swarm_consensus.scenario.world import is_temporary, top_of
@@ -105,6 +105,15 @@ def stand(scenario: Scenario, entry: Robot) -> PlacedRobot:
     """Place a robot that has an explicit position."""
     model = model_of(scenario, entry.vehicle)
     return _placed(entry, model, str(entry.name), _spatial(entry, model))
+
+
+def require_starts(scenario: Scenario, what: str = "a simulation") -> None:
+    """Raise `InputError` unless the file says where every robot starts. `what` names the use that needs it."""
+    for index, entry in enumerate(scenario.robots):
+        if not is_located(entry):
+            key = "position_m" if entry.group is None else "spawn"
+            why = f"{what} needs every robot's true start, which the robots are not told"
+            raise InputError([f"{scenario.name}: robots[{index}].{key} is missing: {why}; add it"])
 
 
 def is_at_start(robot: PlacedRobot) -> bool:

@@ -152,7 +152,7 @@ def stop_of(fault: Fault) -> float:
     return (fault.shutdown_s or 0.0) if fault.crash_s is None else fault.crash_s
 
 
-class Notice(Strict, frozen=True):
+class NoticeSpec(Strict, frozen=True):
     """What an operator tells the fleet about one robot. It is repeated until it is answered."""
 
     at_s: NotNegative

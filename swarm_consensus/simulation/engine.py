@@ -25,7 +25,7 @@ from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.membership import LEAVE_S
 from swarm_consensus.robot.notices import WordKind
 from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
-from swarm_consensus.scenario import Notice, Scenario
+from swarm_consensus.scenario import NoticeSpec, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.simulation.landings import Landings
@@ -220,7 +220,7 @@ class Engine:
         if self._notices not in self.devices:
             raise InputError([f"the word '{word}' needs a world with control.starts: anywhere"])
         names = [self.robots[each].name for each in heard_by]
-        notice = Notice(at_s=self.time, robot=self.robots[robot].name, word=word, force=force, heard_by=names)
+        notice = NoticeSpec(at_s=self.time, robot=self.robots[robot].name, word=word, force=force, heard_by=names)
         return self._notices.send(notice)
 
     def begin(self) -> tuple[TickInput | None, ...]:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from swarm_consensus.network.frame import FrameError, decode
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.notices import VALID_S, NoticeOutcome, Word, notice_id, replies
-from swarm_consensus.scenario import Notice, Scenario
+from swarm_consensus.scenario import NoticeSpec, Scenario
 from swarm_consensus.scenario.identities import simulated_notice
 from swarm_consensus.scenario.roster import is_listed, robot_names
 from swarm_consensus.simulation.device import Device, Now
@@ -19,7 +19,7 @@ from swarm_consensus.simulation.device import Device, Now
 class SentNotice:
     """A notice, and what became of it."""
 
-    notice: Notice
+    notice: NoticeSpec
     outcome: NoticeOutcome | None = None  # None while it is unanswered
     hearers: list[int] = field(default_factory=list)  # robot indices
     packet: bytes = b""
@@ -36,7 +36,7 @@ class NoticeSender(Device):
         for notice in scenario.notices:
             self.send(notice)
 
-    def send(self, notice: Notice) -> SentNotice:
+    def send(self, notice: NoticeSpec) -> SentNotice:
         """Start to send a notice at its ``at_s``."""
         hearers = [row for row, name in enumerate(self._names) if is_listed(name, notice.heard_by or [name])]
         self._open.append(SentNotice(notice, hearers=hearers))

@@ -115,6 +115,9 @@ def test_clean_shutdowns_cost_the_majority_only_with_fixed_starts() -> None:
     faults = [{"robot": name, "shutdown_s": 1} for name in "ab"]
     assert [*losses(world(robots=robots, faults=faults))] == []
     assert "no majority" in next(losses(world(robots=robots, faults=faults, **FILE)))
+    crashes = [{"robot": name, "crash_s": 1} for name in "ab"]
+    assert "from 1 s on the survivors may lack a quorum" in next(losses(world(robots=robots, faults=crashes)))
+    assert [*losses(world(robots=robots, faults=crashes, notices=[AWAY, AWAY | {"robot": "b"}]))] == []
 
 
 def test_a_shorter_duration_drops_later_shutdowns_and_notices() -> None:

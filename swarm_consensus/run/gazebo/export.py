@@ -11,7 +11,7 @@ from swarm_consensus.run.folder import create_folder
 from swarm_consensus.run.gazebo.messages import CLOCK, ODOMETRY, SCAN, TWIST
 from swarm_consensus.run.gazebo.sdf import scan_topics, world_sdf
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import PlacedRobot, as_placed
+from swarm_consensus.scenario.placement import PlacedRobot, as_placed, require_starts
 from swarm_consensus.scenario.reading.loading import dump
 
 
@@ -20,6 +20,7 @@ def export(scenario: Scenario, robots: Sequence[PlacedRobot], out: str | None, s
 
     Raises `InputError` as `world_sdf` does, or if the folder `out` is not empty.
     """
+    require_starts(scenario)
     topics = [("/clock", "rosgraph_msgs/msg/Clock", CLOCK, "GZ_TO_ROS")]
     for robot in robots:
         topics.append((f"/{robot.name}/odom", "nav_msgs/msg/Odometry", ODOMETRY, "GZ_TO_ROS"))

@@ -135,7 +135,7 @@ def _base_end(scenario: Scenario) -> list[_End]:
     """Return the base's position, if it survives and the file gives one."""
     base, found = scenario.mission.base, []
     for entry in scenario.robots:
-        if entry.position_m is not None and entry.name == base and base not in _failed(scenario):
+        if entry.position_m is not None and base is not None and entry.name == base and base not in _failed(scenario):
             start, model = start_of(entry), model_of(scenario, entry.vehicle)
             x, y = shapely.get_coordinates(start)[0].tolist()
             found.append(_End(base, entry.vehicle, model, start, (x, y), model.reach))
