@@ -1,7 +1,8 @@
 """A simulated rover driver: ``base.py ROBOT X Y TRACK``.
 
 It subscribes to ``cmd_vel``, publishes ``odom`` at 20 Hz and has a command timeout of 0.25 s. It writes time, x and y
-to TRACK at 4 Hz. It exits with its parent process, or after ten minutes.
+to TRACK at 4 Hz. It is carried to the x and y in a file TRACK.carry, which it deletes. It exits with its parent
+process, or after half an hour.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from rclpy.node import Node
 
 RATE = 20
 SILENCE_S = 0.25
-LONGEST_S = 600.0
+LONGEST_S = 1800.0
 
 
 class Base(Node):
@@ -51,6 +52,10 @@ class Base(Node):
         message.twist.twist.linear.x, message.twist.twist.angular.z = self._forward, self._turn
         self._odom.publish(message)
         if self._tick % (RATE // 4) == 0:
+            carry = self._track.with_suffix(".carry")
+            if carry.exists():
+                self.x, self.y = map(float, carry.read_text().split())
+                carry.unlink()
             with self._track.open("a") as file:
                 file.write(f"{time.time():.2f} {self.x:.3f} {self.y:.3f}\n")
         self._tick += 1

@@ -7,7 +7,7 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,6 +20,9 @@ pytest.importorskip("aiohttp")
 
 from console.browser import CHROMIUM, Browser
 
+from swarm_consensus.fleet.changes import add
+from swarm_consensus.fleet.folders import GROUND, make
+from swarm_consensus.fleet.starter import Starting
 from swarm_consensus.ros.environment import local_domain
 
 pytestmark = [pytest.mark.slow, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
@@ -74,8 +77,8 @@ def swarm(world: Path, folder: Path) -> Iterator[None]:
 
 
 @contextmanager
-def console(world: Path, port: str = "0") -> Iterator[Console]:
-    who = ["--operator", "alice", "--seal", "simulated", "--port", port]
+def console(world: Path, port: str = "0", keys: Sequence[str] = ("--seal", "simulated")) -> Iterator[Console]:
+    who = ["--operator", "alice", *keys, "--port", port]
     command = [*SWARM, "console", str(world), *who]
     process = subprocess.Popen(command, env=dict(os.environ), stdout=subprocess.PIPE, text=True)
     with running(process):
@@ -166,3 +169,20 @@ def test_page_station_and_robots_survive_each_others_restart(world: Path, tmp_pa
                 await log_in(browser, second.code)
 
     asyncio.run(whole())
+
+
+def test_open_page_shows_a_robot_that_is_added(world: Path, tmp_path: Path) -> None:
+    world.write_text(WORLD + "control: {starts: anywhere}\n")
+    desk = make(str(world), tmp_path / "fleet", Starting()).folder / GROUND
+
+    async def watch(started: Console) -> None:
+        async with Browser() as browser:
+            await browser.open(started.address)
+            await browser.until("document.querySelectorAll('#robots tr').length === 4")
+            await log_in(browser, started.code)
+            add(desk.parent, "e", "rover")
+            await browser.until("document.querySelectorAll('#robots tr').length === 5")
+            assert await browser.value("document.getElementById('login').hidden")
+
+    with console(desk / "world.yaml", keys=("--keys", str(desk / "keys"))) as started:
+        asyncio.run(watch(started))

@@ -149,6 +149,7 @@ def test_added_robot_gets_the_launch_settings_and_its_own_key(fleet: Path) -> No
         ("add d --vehicle site.yaml", "must have a section vehicles with one entry"),
         ("add d --vehicle shadow.yaml", "vehicles.rover differs from the fleet's vehicle"),
         ("add d --vehicle negative.yaml", "vehicles.wide.radius_m is -0.45"),
+        ("add d --vehicle seeing.yaml", "the first scanner of the swarm"),
         ("add d --vehicle rover --keys .", "has no d.pub"),
         ("add d --vehicle rover --fleet .", "must be a folder made by 'swarm fleet make'"),
         ("retire d", "no robot is named 'd'"),
@@ -159,6 +160,7 @@ def test_added_robot_gets_the_launch_settings_and_its_own_key(fleet: Path) -> No
 def test_bad_input_changes_nothing(fleet: Path, command: str, words: str, capsys: pytest.CaptureFixture[str]) -> None:
     Path("shadow.yaml").write_text(CALIBRATED.replace("wide", "rover"))
     Path("negative.yaml").write_text(CALIBRATED.replace("0.45", "-0.45"))
+    Path("seeing.yaml").write_text(CALIBRATED.replace("}", ", scanner: {range_m: 9, beams: 360, rate_hz: 10}}"))
     before = contents(Path())
     assert main(["fleet", *command.split()]) == 2
     assert words in capsys.readouterr().err

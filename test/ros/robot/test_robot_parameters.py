@@ -425,3 +425,13 @@ def test_missing_dependency_is_named(tmp_path: Path, node: str, bare: bool, rclp
     assert ended.returncode == 2
     assert ended.stderr.startswith(said)
     assert ended.stderr.count("\n") == 1
+
+
+def test_missing_fleet_key_only_disables_notices_and_is_reported(tmp_path: Path) -> None:
+    (tmp_path / "world.yaml").write_text(SHARED.replace("agreement: {}", "control: {starts: anywhere}"))
+    orders = RobotParameters(tmp_path / "world.yaml", "a", keys=tmp_path)
+    for name in "ab":
+        key_files.new_key(tmp_path, name)
+    assert "fleet.pub is not among the keys" in " ".join(robot_node.notes(orders, load_agent(orders).config))
+    key_files.new_key(tmp_path, "fleet")
+    assert "fleet.pub" not in " ".join(robot_node.notes(orders, load_agent(orders).config))
