@@ -79,6 +79,10 @@ class StatusReport:
         """Return its keys and values in the recording of a run."""
         return {}
 
+    def warnings(self) -> tuple[str, ...]:
+        """Return what the user must know or repair. The node logs each text when it appears."""
+        return ()
+
 
 _Report = TypeVar("_Report", bound=StatusReport)
 

@@ -118,9 +118,17 @@ def test_new_members_that_could_found_a_log_join_the_existing_one(seed: int) -> 
 
 
 def test_a_lone_old_log_does_not_keep_a_blank_majority_from_founding() -> None:
-    site = NamedSite().start(["x", "y", "z"]).run(60).stop().start([*"abcdefg", "x"]).run(300)
+    site = NamedSite().start(["x", "y", "z"]).run(60).stop().start("abcdefgxyz", "abcdefgx").run(300)
     assert site.append("x", "joined") == 1
     assert site["x"].notice
+
+
+def test_blank_members_found_no_log_beside_one_whose_voters_were_removed() -> None:
+    site = NamedSite().start("xyz").run(60).stop().start("abcdefgx").run(300)
+    assert site.identities() == {0, site["x"].state.fixed}
+    assert "most voters of the log of x are not in the roster" in site["a"].trouble
+    del site.stop(["x"]).disks["x"]  # the repair that `x` offers
+    assert site.start("abcdefgx", "x").append("x", "first", ticks=250) == 1
 
 
 def stored(folder: Path, dan: str = "kept") -> NamedSite:

@@ -152,6 +152,7 @@ class Claim(_RaftMessage, frozen=True, tag="rl"):
     fixed: bool  # the identity is committed
     disks: tuple[Count, ...]  # IDs of the disks that the log registers
     prevails: bool  # the sender leads this log, and most of the roster follows
+    orphaned: bool  # most voters of this log are not in the roster
     asks: bool  # the recipient should reply with its own claim
 
 

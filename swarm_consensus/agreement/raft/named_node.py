@@ -54,6 +54,7 @@ class NamedNode(Node):
         self._heard: dict[int, int] = {}  # by member of this log: tick of its last message
         self._foreign: dict[int, int] = {}  # by member of another log: tick of its last claim
         self._foreign_since = 0  # tick at which the first of these appeared
+        self._orphans: dict[int, int] = {}  # by member whose log lacks its voters: tick of its last claim
         self._asked: dict[int, int] = {}  # by member: tick at which it was last asked for its claim
         self._aliases: dict[int, int] = {}  # by member: the other identity under which it has this log
         self._identify_at = 0  # tick from which this leader may give an identity to a log that has none
@@ -66,11 +67,15 @@ class NamedNode(Node):
     def trouble(self) -> str:
         """Why the log cannot continue without the user, with the repair, or ''."""
         state, roster = self.state, self._roster
-        if state.log.last and (missing := roster.missing(state.members.current)):
+        if missing := self._missing():
             return (
                 f"the log has no quorum: of its {len(state.members.current.voters)} voters, {', '.join(missing)} are "
                 "not in the roster; start them once more, and then remove fewer than half of the voters at a time, "
                 "or move the log file of every member away to begin a new log"
+            )
+        if not state.log.last and (orphans := sorted(map(roster.name, self._recent(self._orphans)))):
+            return (
+                f"no new log is founded, because most voters of the log of {', '.join(orphans)} are not in the roster"
             )
         others = [roster.name(each) for each in self._recent(self._foreign)]
         if not others or state.now - self._foreign_since < RECENT * self._timeout:  # one log may yet prevail
@@ -80,6 +85,9 @@ class NamedNode(Node):
             "so their messages are refused; start more than half of the roster with the log to keep, or move the "
             "other log's files away"
         )
+
+    def _missing(self) -> list[str]:
+        return self._roster.missing(self.state.members.current) if self.state.log.last else []
 
     def step(self, message: Message) -> None:
         if isinstance(message, Claim):
@@ -115,7 +123,10 @@ class NamedNode(Node):
     def _on_claim(self, claim: Claim) -> None:
         state = self.state
         if state.log.last == 0:
-            self._found_at = self._found_at or state.now + LONG * self._timeout
+            if claim.orphaned:  # its voters may be running elsewhere, so only the user can give that log up
+                self._orphans[claim.sender] = state.now
+            if claim.orphaned or self._found_at is None:
+                self._found_at = state.now + LONG * self._timeout
         elif claim.log != state.identity:
             if state.is_same_log(claim):
                 self._aliases[claim.sender] = claim.log
@@ -140,7 +151,8 @@ class NamedNode(Node):
 
     def _claim(self, member: int, asks: bool) -> None:
         state = self.state
-        state.send(Claim(state.term, state.own, member, bool(state.fixed), state.disks(), self._prevails(), asks))
+        about = bool(state.fixed), state.disks(), self._prevails(), bool(self._missing())
+        state.send(Claim(state.term, state.own, member, *about, asks))
         self._dirty = True
 
     def _prevails(self) -> bool:
@@ -183,9 +195,9 @@ class NamedNode(Node):
             return
         if self.lead is not None:
             self._enrol()
-        elif state.leader is None and state.own in state.members.current.voters:
+        elif state.leader is None and (state.own in state.members.current.voters or self._missing()):
             # New robots that are first in the roster could otherwise found a second log before this one has a leader.
-            for founder in set(self._roster.founders.voters).difference(state.members.current.voters):
+            for founder in set(self._roster.founders.voters).difference(state.members.current.voters, [state.own]):
                 self._ask(founder)
 
     def _grow(self) -> None:

@@ -256,9 +256,10 @@ class LogNode(LogHost):
             index=self._machines.index,
             digest=self._machines.digest.hex(),
             stopped="" if stopped is None else str(stopped),
-            waits=self.trouble or _waits(state),
+            waits=_waits(state),
             identity=identity_text(state.identity) if isinstance(state, NamedState) else "",
             notice=self.notice,
+            trouble=self.trouble,
         )
 
 

@@ -84,6 +84,16 @@ def test_robots_keep_their_log_when_one_is_inserted_and_one_removed(tmp_path, st
         assert part in text
 
 
+@pytest.mark.parametrize("starts", ["file", "anywhere"])
+def test_a_roster_without_most_voters_commits_nothing_and_names_them(tmp_path, starts):
+    first = LoggedFleet(tmp_path, THREE, starts).day(5)
+    second = LoggedFleet(tmp_path, ("dan", "eve", "fay"), starts)
+    second.tick = first.tick + 1000
+    second.day(25)
+    assert "bea, cid are not in the roster" in second.told("dan").warnings()[0]
+    assert {second.told(name).commit for name in second.names} == {0}
+
+
 def test_a_spare_robot_sets_its_old_log_aside_and_says_where(tmp_path, capsys):
     LoggedFleet(tmp_path / "old", THREE).day(6)
     identity = LoggedFleet(tmp_path / "new", THREE).day(6).told("dan").identity
@@ -92,7 +102,8 @@ def test_a_spare_robot_sets_its_old_log_aside_and_says_where(tmp_path, capsys):
     assert "has another log" in capsys.readouterr().out
     fleet = LoggedFleet(tmp_path / "new", THREE).day(12)
     (aside,) = (tmp_path / "new" / FOLDER).glob("dan.sqlite.aside-*")
-    assert str(aside) in fleet.told("dan").notice
+    (warning,) = fleet.told("dan").warnings()
+    assert str(aside) in warning
     assert fleet.told("dan").identity == identity
     assert fleet.members("dan") == [set(THREE), set()]
 
