@@ -429,3 +429,23 @@ def test_congestion_holds_entries_back_and_heartbeats_use_the_match_index(stage:
     stage.tick(0)
     stage.flow(0, 1, 2)
     assert [stage.node(number).state.log.commit for number in range(3)] == [4, 4, 4]
+
+
+def test_congestion_holds_snapshot_chunks_back_until_it_clears(stage: Stage) -> None:
+    stage.elect(0, 1, 2)
+    for _ in range(2 * SETTINGS.window):  # member 2 falls behind the retained entries
+        stage.propose(0)
+        stage.flow(0, 1)
+    stage.compact(0)
+    leader, sizes = stage.node(0), []
+    leader.state.crowded = True
+    for _ in range(3):
+        stage.lose()
+        stage.tick(0, times=SETTINGS.heartbeat_ticks)
+        sizes += [len(message.data) for message in stage.post if isinstance(message, Chunk)]
+        stage.flow(0, 1, 2)
+    assert set(sizes) == {0}
+    leader.state.crowded = False
+    stage.tick(0)
+    stage.flow(0, 1, 2)
+    assert stage.node(2).state.log.commit == leader.state.log.commit

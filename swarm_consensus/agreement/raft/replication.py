@@ -98,7 +98,9 @@ class Progress:
         self._in_flight = False
         if self.match > self._known_match:
             self._known_match, self._since = self.match, round_
-        if state.crowded and not self._sending and self.next > state.log.base:
+        if state.crowded and (self._sending or self.next <= state.log.base):
+            self._send_chunk(state, round_, size=0)  # repeating chunks to several followers would never let it drain
+        elif state.crowded:
             self._send_heartbeat(state, round_)
         elif self.probing or self._sending or self.next <= state.log.base:
             self._send_one(state, round_)
@@ -121,7 +123,7 @@ class Progress:
 
     def _send_one(self, state: State, round_: int) -> None:
         if self._sending or self.next <= state.log.base:
-            self._send_chunk(state, round_)
+            self._send_chunk(state, round_, state.settings.message_bytes)
         else:
             self._send_append(state, round_, most=state.settings.window)
 
@@ -142,7 +144,7 @@ class Progress:
         )
         self.sent_commit = log.commit
 
-    def _send_chunk(self, state: State, round_: int) -> None:
+    def _send_chunk(self, state: State, round_: int, size: int) -> None:
         if self._sending is None:
             self._sending, self._catches_up = Outgoing(state.log.snapshot), True
             self.next = self._sending.index + 1
@@ -156,7 +158,7 @@ class Progress:
                 len(transfer.data),
                 transfer.digest,
                 transfer.offset,
-                transfer.piece(state.settings.message_bytes),
+                transfer.piece(size),
                 round_,
             )
         )
