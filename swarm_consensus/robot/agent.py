@@ -183,7 +183,7 @@ class Agent:
         """Whether the other robots can do without this one after `leave`, or after it was retired."""
         if self._membership is None or self._context is None:
             return self._leaves is not None
-        return self._handed_over and self._membership.has_left(self._now)
+        return self._membership.has_left(self._now, self._handed_over)
 
     @property
     def is_retired(self) -> bool:

@@ -28,6 +28,7 @@ from swarm_consensus.robot.unheard import UnheardRobots, is_scanned, too_close, 
 LEAVE_S: Final = 4.0  # for which a node goes on after a request to shut down; `ros2 launch` waits for 5 s
 RETIRED: Final = Hold(Reason.LEFT, "retired: it does not move again")
 LEAVING: Final = Hold(Reason.LEFT, "shutting down")
+_LINGER_S: Final = 0.5  # in which its last position spreads
 _REPLIES: Final = 4  # notices answered at a time
 
 
@@ -80,9 +81,10 @@ class Membership:
         """Stop, and leave the quorum."""
         self._leaving = True
 
-    def has_left(self, tick: int) -> bool:
-        """Return whether the running robots know that this one has left, and have had time to learn where it is."""
-        return self._left_at is not None and tick - self._left_at >= self._config.rate // 2 and not self._lacking
+    def has_left(self, tick: int, handed_over: bool) -> bool:
+        """Return whether the others know that this robot has left and where it is, or the time for that is over."""
+        waited = -1.0 if self._left_at is None else (tick - self._left_at) * self._config.period
+        return waited > LEAVE_S or (waited >= _LINGER_S and handed_over and not self._lacking)
 
     def accepts(self, frame: DecodedFrame, tick: int) -> bool:
         """Read a frame's membership note; return whether the rest of the frame may be used."""
@@ -260,8 +262,7 @@ class Membership:
 
     def substitute(self, tick: int) -> bytes | None:
         """Return a packet to send instead of this tick's frame, b'' to send nothing, or None to send the frame."""
-        has_ended = self._left_at is not None and tick - self._left_at > LEAVE_S * self._config.rate
-        if has_ended and self.is_retired and self.ledger.is_gone(self._own):
+        if self.is_retired and self.ledger.is_gone(self._own) and self.has_left(tick, handed_over=False):
             return b""
         return self._gossip.introduction(tick) or None
 
