@@ -188,6 +188,7 @@ class RobotNode(Node):
         self._leaves_until: float | None = None  # s, monotonic; set once the robot leaves
         self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
         self._mode = ""  # last logged mode
+        self._warnings: set[str] = set()  # of the systems, in the last status
         self._logged_causes: set[str] = set()  # rejection causes already logged
         if self._real and agent.config.obstacles:
             load_graph_search()
@@ -341,6 +342,10 @@ class RobotNode(Node):
             else:
                 self.get_logger().info(status.mode)
             self._mode = mode
+        warnings = {text for report in status.reports for text in report.warnings()}
+        for text in sorted(warnings - self._warnings):
+            self.get_logger().warning(text)
+        self._warnings = warnings
         rejected = {cause for cause, _ in status.refused} & KEY_FAULTS - self._logged_causes
         if self._real and rejected:
             self._logged_causes |= rejected
