@@ -1,81 +1,86 @@
 """Random runs in which robots start anywhere, shut down, crash, are carried, added and retired, under partitions.
 
-A person acts about once a second, and keeps to assumption A11 of docs/guarantees.md. Ground truth decides whether
+A person changes the fleet just before and during each partition, and keeps to assumption A11 of docs/guarantees.md.
+Each robot's program knows where all others truly are, heard or not, and drives at them. Ground truth decides whether
 robots touch, and whether two sides of a partition move. Mutants of the membership rules must fail.
 """
 
 from __future__ import annotations
 
 import argparse
+import heapq
 import json
+import math
 import sys
-from collections import Counter
-from collections.abc import Callable, Iterator
+from collections import Counter, deque
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, nullcontext
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any
 from unittest.mock import patch
 
 import numpy as np
 from joblib import Parallel, delayed
-from rich.console import Console
-from rich.table import Table
 
-from swarm_consensus.evaluation.fleet import SidesJudge
+from swarm_consensus.graph import components
 from swarm_consensus.robot import ledger_store, membership
+from swarm_consensus.robot.following import heading_of
 from swarm_consensus.robot.ledger import Ledger, Stage
+from swarm_consensus.robot.state import ExternalInput, VelocityCommand
 from swarm_consensus.robot.unheard import UnheardRobots
 from swarm_consensus.run.experiment import make_engine
 from swarm_consensus.run.memory import TickLoop, infrequent_collection
 from swarm_consensus.run.options import Options
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Partition, Scenario
 from swarm_consensus.scenario.reading.loading import parse
 from swarm_consensus.simulation.engine import Engine
 from swarm_consensus.simulation.record import TickRecord
 
-DURATION_S, RATE = 50, 10
-WORK = 3.2  # m; the robots patrol across a square of twice this side
-BAYS = [(x, y) for x in (-6.6, -2.2, 2.2, 6.6) for y in (-6.6, 6.6)] + [(-6.6, 0.0), (6.6, 0.0)]  # m, one per robot
-COVERS = ("none", "parking", "parking", "none", "parking", "none", "parking", "scanner")
-APART = 1.7  # m between robots that are put down; more than any two of the vehicles need
+DURATION_S, RATE = 36, 10
+MAX_AGE_S, LOST_AFTER_S = 0.8, 2.0
+WORK = 2.8  # m; the robots work in a square of twice this side
+BAYS = [(5.5 * math.cos(turn), 5.5 * math.sin(turn)) for turn in np.arange(8) * math.tau / 8]  # m, one per robot
+COVERS = ("none", "parking", "scanner")
+SCANNER = {"range_m": 6, "beams": 180, "thinnest_m": 0.3, "rate_hz": 5}
+APART = 1.3  # m between robots that are put down; more than any two of the vehicles need
 
 
 def random_world(seed: int) -> Scenario:
-    """Draw 3 to 8 founders, up to two robots to add, the radio and its partitions."""
+    """Draw 3 to 6 founders, up to two robots to add, the radio and its partitions."""
     rng, cover = np.random.default_rng([seed, 0]), COVERS[seed % len(COVERS)]
-    founders = int(rng.integers(3, 6 if cover == "scanner" else 9))
-    count, kinds = (
-        founders + int(rng.integers(0, 3)),
-        ["seeing"] if cover == "scanner" else ["rover", "rover", "turtlebot"],
-    )
+    founders = int(rng.integers(3, 7))
+    count = founders + int(rng.integers(0, 3))
+    kinds = ["seeing"] if cover == "scanner" else ["rover", "rover", "turtlebot"]
+    places = [[1.5 * (robot % 3 - 1), 1.5 * (robot // 3 - 1)] for robot in range(count)]
     robots: list[dict[str, Any]] = [
-        {
-            "name": f"r{robot}",
-            "vehicle": str(rng.choice(kinds)),
-            "position_m": [2.0 * (robot % 3 - 1), 2.0 * (robot // 3 - 1)],
-        }
-        for robot in range(count)
+        {"name": f"r{robot}", "vehicle": str(rng.choice(kinds)), "position_m": places[robot]} for robot in range(count)
     ]
     for robot in robots[founders:]:
         robot |= {"added": True, "joins_s": DURATION_S + 1}
-    corners = [[-WORK, -WORK], [WORK, WORK], [-WORK, WORK], [WORK, -WORK]]
+    timing = {"max_age_s": MAX_AGE_S, "lost_after_s": LOST_AFTER_S, "absent_after_s": LOST_AFTER_S}
     world = {
         "file_version": 1,
         "name": "changes",
-        "bounds_m": [[-8, -8], [8, 8]],
+        "bounds_m": [[-7, -7], [7, 7]],
         "radio": {
-            "range_m": float(rng.choice([9.0, 25.0])),
+            "range_m": float(rng.choice([7.0, 20.0])),
             "loss": round(float(rng.uniform(0.0, 0.35)), 2),
             "delay_s": round(float(rng.uniform(0.0, 0.1)), 2),
             "reorder": 0.05,
             "duplicate": 0.05,
-            "partitions": list(_partitions(rng, count, 4.0 if cover == "parking" else 0.0)),
+            "partitions": list(_partitions(rng, count)),
         },
-        "vehicles": {"seeing": {"kind": "rover", "like": "turtlebot", "scanner": {"range_m": 6, "beams": 360}}},
+        "vehicles": {
+            "seeing": {
+                "kind": "rover",
+                "like": "turtlebot",
+                "scanner": SCANNER,
+            }
+        },
         "robots": robots,
         "parking_m": [_square(x, y) for x, y in BAYS] if cover == "parking" else [],
-        "mission": {"behaviour": "patrol", "points_m": corners},
-        "control": {"starts": "anywhere", "rate_hz": RATE, "max_age_s": 0.8, "lost_after_s": 2.5, "absent_after_s": 3},
+        "mission": {"behaviour": "external"},
+        "control": {"starts": "anywhere", "rate_hz": RATE, **timing},
         "duration_s": DURATION_S,
     }
     return parse(json.dumps(world), f"seed {seed}")
@@ -85,13 +90,12 @@ def _square(x: float, y: float) -> list[list[float]]:
     return [[x - 0.3, y - 0.3], [x + 0.3, y - 0.3], [x + 0.3, y + 0.3], [x - 0.3, y + 0.3]]
 
 
-def _partitions(rng: np.random.Generator, count: int, time: float) -> Iterator[dict[str, Any]]:
-    """Yield partitions into two sides, which cover about half of the run."""
-    while (time := time + round(float(rng.exponential(7.0)), 1)) < DURATION_S:
-        side = rng.permutation(count)[: int(rng.integers(1, count // 2 + 1))]
-        until = time + round(float(rng.uniform(1.0, 18.0)), 1)
-        yield {"from_s": time, "until_s": until, "groups": [[f"r{robot}" for robot in side]]}
-        time = until
+def _partitions(rng: np.random.Generator, count: int) -> Iterator[dict[str, Any]]:
+    """Yield two partitions into two sides, most of them long enough for each side to give the other up."""
+    for begin in (8.0, 26.0):
+        side = rng.permutation(count)[: int(rng.integers(count // 2, max(count - 1, count // 2 + 1)))]
+        until = begin + round(float(rng.uniform(4.0, 13.0)), 1)
+        yield {"from_s": begin, "until_s": until, "groups": [[f"r{robot}" for robot in side]]}
 
 
 class SiteWorker:
@@ -99,23 +103,51 @@ class SiteWorker:
 
     def __init__(self, engine: Engine, seed: int) -> None:
         self._engine, self._rng = engine, np.random.default_rng([seed, 1])
-        self._has_parking = bool(engine.scenario.parking_m)
         self._everybody = set(range(len(engine.robots)))
         self._told: dict[int, Any] = {}  # the last notice about each robot
-        self._declared: set[int] = set()  # robots that the others may believe to be away or parked
+        self.declared: set[int] = {
+            i for i, robot in enumerate(engine.robots) if robot.added
+        }  # robots that the others may believe to be away
         self._gone_for_good: set[int] = set()
+        self._plan: list[tuple[float, int, Callable[[set[int]], int], set[int]]] = []
         self.done: Counter[str] = Counter()
+        for partition in engine.scenario.radio.partitions:
+            self._plan_around(partition)
+        for time in self._rng.uniform(4.0, DURATION_S, 5).tolist():
+            actions = (self._start, self._start, self._shut_down, self._crash, self._remove, self._bring, self._retire)
+            self._at(time, actions[self._rng.integers(len(actions))], self._some(self._everybody, 1))
+
+    def _plan_around(self, partition: Partition) -> None:
+        """Take robots of one side out of the fleet before a partition, and bring them back about when it begins."""
+        rng, begin, side = self._rng, partition.from_s, {int(name[1:]) for name in partition.groups[0]}
+        side = side if rng.random() < 0.7 else self._some(self._everybody, len(self._everybody) - 1)
+        stop, back = begin - float(rng.uniform(1.5, 4.0)), begin + float(rng.uniform(-0.8, 0.4))
+        for action in (self._start, self._bring) if rng.random() < 0.8 else ():
+            self._at(begin - 6.0, action, self._everybody if rng.random() < 0.7 else self._everybody - side)
+        story = rng.choice(["nothing", "evening", "crash", "repair", "night"], p=[0.15, 0.35, 0.1, 0.15, 0.25])
+        if story == "night":
+            self._at(stop - 1.5, self._shut_down if rng.random() < 0.7 else self._crash, self._everybody)
+            self._at(stop, self._carry, self._everybody)
+            side, back = self._everybody - self._some(self._everybody, 1), float(rng.choice([stop + 0.2, back]))
+        elif story == "repair":
+            self._at(stop - 2.0, self._crash if rng.random() < 0.5 else self._shut_down, self._some(side, 2))
+            self._at(min(stop + 1.0, back), self._remove, side)
+        elif story != "nothing":
+            self._at(stop, self._shut_down if story == "evening" else self._crash, side)
+        self._at(back, self._start, side)
+        self._at(back, self._bring, side)
+
+    def _at(self, time: float, action: Callable[[set[int]], int], robots: set[int]) -> None:
+        heapq.heappush(self._plan, (time, len(self._plan), action, robots))
 
     def act(self) -> None:
-        """Do one thing, or nothing."""
-        actions = (self._start, self._shut_down, self._crash, self._remove, self._bring, self._retire, self._night)
-        if self._engine.time > 4.0 and self._rng.random() < 0.7 / RATE:
-            action = actions[self._rng.choice(len(actions), p=(0.34, 0.2, 0.08, 0.14, 0.16, 0.03, 0.05))]
-            self.done[action.__name__[1:]] += action()
+        """Do what is due."""
+        while self._plan and self._plan[0][0] <= self._engine.time:
+            _, _, action, robots = heapq.heappop(self._plan)
+            self.done[action.__name__[1:]] += action(robots)
 
-    def _some(self, robots: set[int], most: int) -> list[int]:
-        chosen = self._rng.permutation(sorted(robots))[: int(self._rng.integers(1, most + 1))]
-        return [int(robot) for robot in chosen]
+    def _some(self, robots: Iterable[int], most: int) -> set[int]:
+        return set(self._rng.permutation(sorted(robots))[: int(self._rng.integers(1, most + 1))].tolist())
 
     @property
     def _running(self) -> set[int]:
@@ -125,72 +157,127 @@ class SiteWorker:
     def _resting(self) -> set[int]:
         return self._everybody - self._running - self._engine.off_site
 
-    def _start(self) -> int:
-        robots = self._resting if self._rng.random() < 0.6 else self._some(self._resting, 4)
+    def _start(self, robots: set[int]) -> int:
+        return _each(self._engine.switch_on, robots & self._resting)
+
+    def _shut_down(self, robots: set[int]) -> int:
+        return _each(self._engine.shut_down, robots & self._running)
+
+    def _crash(self, robots: set[int]) -> int:
+        return _each(self._engine.switch_off, robots & self._running)
+
+    def _retire(self, robots: set[int]) -> int:
+        return _each(lambda robot: self._engine.notify("retire", robot, sorted(self._some(self._running, 2))), robots)
+
+    def _remove(self, robots: set[int]) -> int:
+        """Carry robots off the site and say so. With force only if all others are running and hear each other."""
+        engine, robots = self._engine, robots & self._resting
         for robot in sorted(robots):
-            self._engine.switch_on(robot)
-        return len(robots)
-
-    def _shut_down(self) -> int:
-        robots = self._some(self._running, max(len(self._running) - 2, 1))
-        for robot in robots:
-            self._engine.shut_down(robot)
-        return len(robots)
-
-    def _crash(self) -> int:
-        robots = self._some(self._running, 3)
-        for robot in robots:
-            self._engine.switch_off(robot)
-        return len(robots)
-
-    def _remove(self) -> int:
-        """Carry a robot off the site and say so. With force only if all others are running and hear each other."""
-        engine = self._engine
-        robots = self._some(self._resting or set(self._declared & engine.off_site), 1)
-        for robot in robots:
             engine.carry(robot, None)
+            split = any(each.from_s - 3 < engine.time < each.until_s + 1 for each in engine.scenario.radio.partitions)
             others_run = self._everybody - self._running <= self._gone_for_good | {robot}
-            whole = engine.scenario.radio.range_m > 20 and not self._is_split(engine.time - 1.0, engine.time + 3.0)
-            force = others_run and whole and self._rng.random() < 0.5
+            force = others_run and not split and engine.scenario.radio.range_m > 15
             self._gone_for_good |= {robot} if force else set()
-            self._told[robot] = engine.notify("away", robot, self._some(self._running, 2), force=force)
-            self._declared.add(robot)
+            self._told[robot] = engine.notify("away", robot, sorted(self._some(self._running, 2)), force=force)
+            self.declared.add(robot)
         return len(robots)
 
-    def _bring(self) -> int:
+    def _bring(self, robots: set[int]) -> int:
         """Put robots into their bays, where no other robot goes, and switch them on."""
-        engine = self._engine
-        answered = {
-            robot for robot in self._everybody if robot not in self._told or self._told[robot].outcome is not None
-        }
-        robots = self._some(answered & engine.off_site - self._gone_for_good, 3)
-        for robot in robots:
-            engine.carry(robot, BAYS[robot], float(self._rng.uniform(-np.pi, np.pi)))
-            engine.switch_on(robot)
-            self._declared.add(robot)
-        return len(robots)
+        engine, brought = self._engine, 0
+        for robot in sorted(robots & engine.off_site - self._gone_for_good):
+            is_answered = robot not in self._told or self._told[robot].outcome is not None
+            if is_answered and self._is_free(robot, BAYS[robot], 2.0):
+                engine.carry(robot, BAYS[robot], float(self._rng.uniform(-np.pi, np.pi)))
+                engine.switch_on(robot)
+                self.declared.add(robot)
+                brought += 1
+        return brought
 
-    def _retire(self) -> int:
-        robots = self._some(self._running, 1)
-        for robot in robots:
-            self._engine.notify("retire", robot, self._some(self._running, 2))
-        return len(robots)
+    def _carry(self, robots: set[int]) -> int:
+        """Switch everything off, and carry robots anywhere that the world's cover allows."""
+        engine, carried = self._engine, 0
+        self._crash(self._everybody)
+        for robot in sorted(robots & self._resting - self.declared):
+            place = BAYS[robot] if engine.scenario.parking_m else self._rng.uniform(-WORK, WORK, 2).tolist()
+            if self._is_free(robot, place, APART) and self._rng.random() < 0.6:
+                engine.carry(robot, place, float(self._rng.uniform(-np.pi, np.pi)))
+                carried += 1
+        return carried
 
-    def _night(self) -> int:
-        """Switch everything off, and carry the robots anywhere that the world's cover allows."""
-        engine = self._engine
-        for robot in self._running:
-            engine.switch_off(robot)
-        for robot in sorted(self._resting - self._declared):
-            others = engine.truth.position[sorted(self._resting - {robot}), :2]
-            place = np.array(BAYS[robot]) if self._has_parking else self._rng.uniform(-WORK, WORK, 2)
-            is_free = not len(others) or np.linalg.norm(others - place, axis=1).min() > APART
-            if is_free and self._rng.random() < 0.7:
-                engine.carry(robot, place.tolist(), float(self._rng.uniform(-np.pi, np.pi)))
-        return 1
+    def _is_free(self, robot: int, place: Any, distance: float) -> bool:
+        others = self._engine.truth.position[sorted(self._everybody - {robot}), :2]
+        return bool(np.linalg.norm(others - place, axis=1).min() > distance)
 
-    def _is_split(self, begin: float, end: float) -> bool:
-        return any(each.from_s < end and begin < each.until_s for each in self._engine.scenario.radio.partitions)
+
+def _each(action: Callable[[int], object], robots: set[int]) -> int:
+    for robot in sorted(robots):
+        action(robot)
+    return len(robots)
+
+
+class RammingPrograms:
+    """Each robot's program drives at the nearest robot that is switched off, at any robot, or to a random point.
+
+    It spares a robot in its bay that the fleet may believe to be away, which no rule can protect.
+    """
+
+    def __init__(self, engine: Engine, worker: SiteWorker, seed: int) -> None:
+        self._engine, self._worker, self._rng = engine, worker, np.random.default_rng([seed, 2])
+        self._targets = np.zeros((len(engine.robots), 2))
+
+    def commands(self) -> dict[int, ExternalInput]:
+        engine, found = self._engine, {}
+        for robot in np.flatnonzero(engine.alive).tolist():
+            if (engine.tick + 7 * robot) % (2 * RATE) == 0:
+                self._targets[robot] = self._target(robot)
+            x, y = (self._targets[robot] - engine.truth.position[robot, :2]).tolist()
+            bearing = math.remainder(math.atan2(y, x) - heading_of(engine.truth.orientation[robot]), math.tau)
+            speed = engine.robots[robot].speed * max(math.cos(bearing), 0.0)
+            found[robot] = ExternalInput(VelocityCommand(np.array([speed, 0.0, 0.0]), 3.0 * bearing))
+        return found
+
+    def _target(self, robot: int) -> Any:
+        engine, places = self._engine, self._engine.truth.position[:, :2]
+        here, is_outside = places[robot], np.linalg.norm(places, axis=1) > 1.5 * WORK
+        spared = engine.off_site | {robot} | {each for each in self._worker.declared if is_outside[each]}
+        others = [each for each in range(len(places)) if each not in spared and not is_outside[robot]]
+        others = [each for each in others if not engine.alive[each]] or (others if self._rng.random() < 0.3 else [])
+        if not others or self._rng.random() < 0.25:
+            return self._rng.uniform(-WORK, WORK, 2) * (0.3 if is_outside[robot] else 1.0)
+        return places[min(others, key=lambda each: math.dist(places[each], here))]
+
+
+class MovingSides:
+    """Watches for two robots that move although no chain of delivered packets has joined them for too long.
+
+    A robot moves if it has truly travelled 5 cm in the last half second. Unlike the verdict's ``one_side_moves``, this
+    allows for no localisation error, and is not interrupted when a robot is switched.
+    """
+
+    def __init__(self, count: int) -> None:
+        self.first, self.travelled = "", 0.0
+        self._heard = np.zeros((count + 1, count + 1), dtype=int)  # tick of the last packet; the last index: devices
+        self._places: deque[Any] = deque(maxlen=RATE // 2 + 1)
+
+    def observe(self, path: Any) -> None:
+        pass
+
+    def record(self, record: TickRecord) -> None:
+        if record.passed is not None:
+            sender, receiver = np.minimum(record.passed, len(record.alive))
+            self._heard[sender, receiver] = self._heard[receiver, sender] = record.tick
+        self._places.append(record.truth.position[:, :2].copy())
+        for robot in record.carried:
+            for places in self._places:
+                places[robot] = self._places[-1][robot]
+        distances = np.linalg.norm(self._places[-1] - self._places[0], axis=1) * record.alive
+        moving = np.flatnonzero(distances > 0.05)
+        self.travelled += float(distances[moving].sum()) / (RATE // 2)
+        joined = self._heard[:-1, :-1] >= record.tick - (LOST_AFTER_S + MAX_AGE_S) * RATE
+        np.fill_diagonal(joined, False)
+        if len(moving) > 1 and not self.first and len(set(components(joined)[moving].tolist())) > 1:
+            self.first = f"robots {moving.tolist()} at {record.time:.1f} s"
 
 
 @dataclass
@@ -198,25 +285,11 @@ class RunResult:
     contacts: int
     two_sides: str  # when and who; '' if at most one side moved
     travelled: float  # m, all robots together
-    done: Counter[str] = field(default_factory=Counter)
+    done: Counter[str]
 
     @property
     def failed(self) -> bool:
         return bool(self.contacts or self.two_sides)
-
-
-class _Watch:
-    """Feeds the judge of partitions, and measures how far the setpoints travel."""
-
-    def __init__(self, engine: Engine) -> None:
-        self.sides, self.travelled = SidesJudge(engine.scenario, engine.robots), 0.0
-
-    def observe(self, path: np.ndarray) -> None:
-        pass
-
-    def record(self, record: TickRecord) -> None:
-        self.sides.look(record)
-        self.travelled += sum(float(np.linalg.norm(each.velocity)) for each in record.status if each) / RATE
 
 
 def _admit_self(ledger: Ledger, robot: int, second: int, announce: Callable[..., None] = Ledger.announce) -> None:
@@ -253,41 +326,46 @@ def random_run(seed: int, mutant: str = "") -> RunResult:
     """Run one seed, with one of `MUTANTS` if it is named."""
     scenario = random_world(seed)
     engine = make_engine(Options(world=scenario, seed=seed, physics="kinematic"), scenario)
-    watch, worker = _Watch(engine), SiteWorker(engine, seed)
+    watch, worker = MovingSides(len(engine.robots)), SiteWorker(engine, seed)
+    programs = RammingPrograms(engine, worker, seed)
     engine.observers.append(watch)
     with MUTANTS[mutant]() if mutant else nullcontext(), infrequent_collection():
         loop = TickLoop(engine)
         while not engine.done:
-            loop.step()
+            loop.step(programs.commands())
             worker.act()
-    return RunResult(len(engine.world.contacts), watch.sides.first, watch.travelled, worker.done)
+    return RunResult(len(engine.world.contacts), watch.first, watch.travelled, worker.done)
+
+
+def first_failure(mutant: str, seeds: range) -> str:
+    """Return the first seed that exposes a mutant, and how; '' if there is none."""
+    for seed in seeds:
+        result = random_run(seed, mutant)
+        if result.failed:
+            return f"seed {seed}: {'contact' if result.contacts else 'two sides move'}"
+    return ""
 
 
 def main() -> int:
-    """Print the failed runs of the protocol and of each mutant. The exit status is 1 unless only mutants fail."""
+    """Print the failed runs, and the first seed that exposes each mutant. The exit status is 0 if only mutants fail."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("runs", nargs="?", type=int, default=2000, help="number of runs (2000)")
     parser.add_argument("--first", type=int, default=0, help="first seed (0)")
-    parser.add_argument("--mutants", type=int, default=60, help="number of runs of each mutant (60)")
+    parser.add_argument("--mutants", type=int, default=300, help="at most this many runs of each mutant (300)")
     parser.add_argument("--jobs", type=int, default=1, help="number of processes (1)")
     chosen = parser.parse_args()
-    table, wrong = Table("mutant", "runs", "contact", "two sides", "m per run", "first seeds"), False
-    for mutant, runs in (("", chosen.runs), *[(name, chosen.mutants) for name in MUTANTS]):
-        seeds = range(chosen.first, chosen.first + runs)
-        results = Parallel(chosen.jobs)(delayed(random_run)(seed, mutant) for seed in seeds)
-        if not results:
-            continue
-        failed = [seed for seed, result in zip(seeds, results, strict=True) if result.failed]
-        counts = (runs, sum(bool(each.contacts) for each in results), sum(bool(each.two_sides) for each in results))
-        travelled = sum(each.travelled for each in results) / runs
-        table.add_row(mutant or "none", *map(str, counts), f"{travelled:.0f}", ", ".join(map(str, failed[:8])))
-        wrong = wrong or bool(failed) != bool(mutant)
-        if not mutant:
-            table.caption = ", ".join(
-                f"{what} {count}" for what, count in sum((each.done for each in results), Counter()).items()
-            )
-    Console().print(table)
-    return int(wrong)
+    seeds, mutants = range(chosen.first, chosen.first + chosen.runs), list(MUTANTS) if chosen.mutants else []
+    results = Parallel(chosen.jobs)(delayed(random_run)(seed) for seed in seeds)
+    failed = {seed: result for seed, result in zip(seeds, results, strict=True) if result.failed}
+    for seed, result in failed.items():
+        print(f"seed {seed}: {result.contacts} contacts; two sides: {result.two_sides or 'no'}")
+    print(f"{len(failed)} of {len(results)} runs failed; {sum(each.travelled for each in results):.0f} m travelled")
+    print(", ".join(f"{what} {count}" for what, count in sum((each.done for each in results), Counter()).items()))
+    tried = range(chosen.first, chosen.first + chosen.mutants)
+    found = Parallel(chosen.jobs)(delayed(first_failure)(mutant, tried) for mutant in mutants)
+    for mutant, failure in zip(mutants, found, strict=True):
+        print(f"{mutant}: {failure or 'NOT FOUND'}")
+    return int(bool(failed) or not all(found))
 
 
 if __name__ == "__main__":
