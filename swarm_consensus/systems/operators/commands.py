@@ -57,7 +57,8 @@ ABOUT = {
     "fence": "fence",
 }  # subject of each action: a newer order replaces an older one with the same subject
 RESTRAINTS = {ALWAYS, "land", "disarm", "fence"}
-MOST = 1000  # journal lines in the state; a robot that misses more rulings has a gap in its journal
+MOST = 1000  # journal lines in memory, from which the robot writes its audit log
+SHIPPED = 16  # those in a snapshot; few, because a returning robot stays stopped until it has received it
 FULL = 10_000  # journal lines at which versions up to 0.2.0 denied every request
 STRANGERS = 100  # lines a day about keys without a role and invalid bundles, so that a flood cannot displace others
 DAY = 86_400  # s
@@ -204,7 +205,7 @@ class Commands:
     sense
         Rejects infeasible orders; None accepts all. Must be the same on all robots, except for its `fleet`.
     most
-        Journal lines that the state holds.
+        Journal lines that are held in memory.
     count
         Number of robots, until a robot states the fleet.
     rate
@@ -509,10 +510,12 @@ class Commands:
         }
         arrived = {each.index: self.brought(each.index) for each in standing.values()}
         newest, written = dict(sorted(self._newest.items())), sorted(self._written)
-        summary = _Summary(self.before, self.proposers, newest, self._began, arrived, written, self._day, self.fleet)
+        cut = 0 if self.fleet is None else max(len(self.lines) - SHIPPED, 0)
+        before, lines = self.before.after(self.lines[:cut]), self.lines[cut:]
+        summary = _Summary(before, self.proposers[cut:], newest, self._began, arrived, written, self._day, self.fleet)
         return _encoder.encode(
             _CommandsState(
-                self.roles.snapshot(), ruled, standing, self.lines, self.strangers, self.clocks.snapshot(), summary
+                self.roles.snapshot(), ruled, standing, lines, self.strangers, self.clocks.snapshot(), summary
             )
         )
 

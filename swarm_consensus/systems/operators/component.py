@@ -29,7 +29,7 @@ class OperatorConfig:
     # The mission's goals, (g, 2) m, and its docks and patrol points, (s, 2) m. A geofence must contain them.
     goals: Array = field(default_factory=lambda: NOWHERE)
     sites: Array = field(default_factory=lambda: NOWHERE)
-    span: int = SPAN  # rulings per segment of the journal, and in the replicated state
+    span: int = SPAN  # rulings per segment of the journal, and in memory
     kept: int = KEPT  # closed segments on a robot's disk
 
 

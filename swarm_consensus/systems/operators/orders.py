@@ -163,7 +163,7 @@ class OrderDesk:
     fleet
         Tells which robots have left; by default none has.
     retained
-        Journal lines in the replicated state.
+        Journal lines that are held in memory.
     """
 
     def __init__(

@@ -25,7 +25,7 @@ from swarm_consensus.robot.folder_disk import FolderDisk, open_disk
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.systems.operators import roles
 from swarm_consensus.systems.operators.audit_log import AuditLog, checkpoint_after, fault, read_segment
-from swarm_consensus.systems.operators.commands import DAY, FULL, STRANGERS, Commands, bring
+from swarm_consensus.systems.operators.commands import DAY, FULL, SHIPPED, STRANGERS, Commands, bring
 from swarm_consensus.systems.operators.merkle_journal import ORIGIN, JournalCheckpoint
 from swarm_consensus.systems.operators.order_syntax import Behave, Fence, OrderValidator, fleet_of, order
 from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, Ruling, ruling_of, sign
@@ -98,6 +98,18 @@ def test_what_rulings_depend_on_outlives_the_lines_and_a_snapshot() -> None:
         assert each.machine.brought(armed) == 700
         assert "ordered 'halt' since" in each.give(RESUME, BOB, tick=800).why
     assert log.machine.snapshot() == other.machine.snapshot()
+
+
+def test_a_snapshot_holds_few_lines_and_is_the_same_on_a_replica_that_restored_one() -> None:
+    log, other = Rulings(), Rulings()
+    log.machine, other.machine = Commands(dict(PEOPLE), SWARM), Commands(dict(PEOPLE), SWARM)
+    log.run(50)
+    other.machine.restore(log.machine.snapshot())
+    other.index = log.index
+    assert (len(log.machine.lines), len(other.machine.lines)) == (50, SHIPPED)
+    for each in (log, other):
+        each.run(3)
+    assert (log.tip, log.machine.snapshot()) == (other.tip, other.machine.snapshot())
 
 
 def test_revoking_its_author_ends_the_precedence_of_a_halt_from_the_future() -> None:
