@@ -39,6 +39,7 @@ from swarm_consensus.systems.shared_log.replacement import VoterReplacement
 from swarm_consensus.systems.shared_log.status import LogStatus
 
 BACKLOG = 64  # forwarded commands that are queued while the mesh is congested
+UNSERVED = 4  # confirmed reads that wait for missing entries, from which a robot asks only once per election timeout
 SESSION = 32  # maximum bytes that the session and sequence number add to a command
 _NOBODY = 0  # placeholder address in a multicast message
 _encoder = msgspec.msgpack.Encoder()
@@ -117,6 +118,7 @@ class LogNode(LogHost):
         if roster is not None:
             roster.elects = self._succession is None
         self._read: int | None = None
+        self._next_read = 0  # tick at which a robot that is behind asks again
         self._received: list[Message] = []
         self._commands: list[Message] = []  # backlog of forwarded commands
 
@@ -209,8 +211,11 @@ class LogNode(LogHost):
         if self._succession is not None:
             self._succession.note_heard({message.sender for message in self._received}, self._tick)
             self._succession.act(replica.node, self._tick)
-        if self._read is not None:
+        # The replies to several robots that are catching up would take all of the leader's radio, and starve them.
+        is_behind = len(replica.node.state.reads) >= UNSERVED
+        if self._read is not None and not (is_behind and self._tick < self._next_read):
             replica.node.read(self._read)
+            self._next_read = self._tick + self._orders.settings.election_ticks
 
     def _deduplicate(self, replica: Replica, data: bytes, proposer: int) -> bytes:
         """Return what the leader should append for a command; b'' if the log already has it.
