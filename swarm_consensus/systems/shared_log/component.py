@@ -92,7 +92,7 @@ class LogComponent(SystemComponent):
         """Start the replica, now that all state machines are registered."""
         robot, config = self._robot, self._robot.config
         # Wait for absent robots as the start-up protocol does. A restarted robot never founds a log.
-        self._join(0 if config.start is None else config.absent_after)
+        self._join(0 if config.restarted else config.absent_after)
         own, trust = config.index, config.trust
         key = robot.secrets.key if robot.secrets is not None and trust is not None and trust.seal != "none" else None
         swarm = b"" if trust is None else trust.swarm

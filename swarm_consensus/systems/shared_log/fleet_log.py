@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 import msgspec
 
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.agreement.raft.identity import BLANK, NamedState
 from swarm_consensus.agreement.raft.messages import Append, AppendReply, Chunk, Config, Message
+from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.replica import Replica
 from swarm_consensus.agreement.sessions import Machine
@@ -44,22 +48,36 @@ class _FleetVoters(VoterReplacement):
     def __init__(self, own: int, orders: LogConfig, fleet: Ledger) -> None:
         super().__init__(own, len(orders.voters), orders.replace)
         self._fleet = fleet
+        self._settling = orders.settings.delay_ticks
+        self._gone: set[int] = set()
+        self._quiet = 0  # ticks since the last robot left
+
+    def act(self, node: Node, tick: int) -> None:
+        gone = leaving(self._fleet)
+        self._gone, self._quiet = gone, self._quiet + 1 if gone <= self._gone else 0
+        super().act(node, tick)
 
     def _next(self, config: Config, heard: set[int], fit: set[int]) -> Config | None:
-        gone, wanted = leaving(self._fleet), self._wanted
+        gone, wanted = self._gone, self._wanted
         if gone >= {self._own, *heard, *(range(len(self._fleet.seats)) if self._patient else ())}:
             gone, wanted = dismissed(self._fleet), len(self._fleet.seats)
+        elif self._quiet < self._settling:
+            return None  # robots often leave together, and a handover to one of them would waste round trips
         return next_config(config, self._own, heard, fit, wanted, gone, self._patient)
 
 
 class FleetLog(LogNode):
-    """A `LogNode` that follows the robot's membership ledger `fleet`. It always replaces silent voters."""
+    """A `LogNode` that follows the robot's membership ledger `fleet`. It always replaces silent voters.
+
+    The other arguments are those of `LogNode`, and must include `names`.
+    """
 
     def __init__(self, fleet: Ledger, own: int, count: int, orders: LogConfig, *more: Any, **named: Any) -> None:
         self._fleet = fleet
         self._led: int | None = None  # tick of the last contact with a leader, or of the start
         self._offers: dict[int, tuple[Offer, int]] = {}  # by robot, with the tick of arrival
         self._awaited: list[int] = []
+        self._copied = 0  # the last generation before which it has kept a copy
         self._is_new = True  # it has had no leader since its start
         orders = replace(orders, replace=orders.replace or SILENCE * orders.settings.election_ticks)
         super().__init__(own, count, orders, *more, **named)
@@ -76,6 +94,8 @@ class FleetLog(LogNode):
         """Whether the log can do without the robots that leave. They all wait for that, since they relay messages."""
         state, gone, everybody = self.state, leaving(self._fleet), set(range(len(self._fleet.seats)))
         voters = set(state.members.current.voters)
+        if self._own not in (*voters, *state.members.current.learners):
+            return True  # it is retired, and the leader sends it nothing more
         is_settled = voters >= everybody - dismissed(self._fleet) if gone == everybody else not voters & gone
         return is_settled and state.members.index <= state.log.commit
 
@@ -87,15 +107,24 @@ class FleetLog(LogNode):
         except UNREADABLE:
             self.faults += 1
             return True
+        state = self._named
+        if offer.log != state.identity and BLANK not in (offer.log, state.identity):
+            offer = Offer(BLANK, 0, 0, 0, offer.voters, None, offer.is_idle)  # another log is no copy of this one
+        elif offer.generation < state.term // GENERATION:
+            state.send(AppendReply(state.term, self._own, origin, False, 0, 0))  # as to a stale leader
         self._offers[origin] = offer, self._tick
-        if offer.generation < self.state.term // GENERATION:  # as the reply to a stale leader
-            self._post([AppendReply(self.state.term, self._own, origin, False, 0, 0)])
         return True
 
+    @property
+    def _named(self) -> NamedState:
+        state = self.state
+        assert isinstance(state, NamedState)
+        return state
+
     def _deliver(self, replica: Replica, received: Iterable[Message]) -> None:
-        received = list(received)
+        state, settings, tick, received = self._named, self._settings, self._tick, list(received)
+        self._keep_copy(state, received)
         super()._deliver(replica, received)
-        state, settings, tick = replica.node.state, self._settings, self._tick
         self._led = tick if self._led is None else self._led
         waited = tick - self._led
         if self.leads or any(isinstance(each, Append | Chunk) and each.term == state.term for each in received):
@@ -104,6 +133,16 @@ class FleetLog(LogNode):
             self._look_for_voters(replica, waited)
         elif self._is_new and waited < settings.election_ticks and state.log.last and state.may_lead():
             self._send_offer(recovery.offer_of(state, is_idle=False), settings.heartbeat_ticks)
+
+    def _keep_copy(self, state: NamedState, received: list[Message]) -> None:
+        """Copy a voter's file before a recovered log replaces it, since it may hold entries that were lost."""
+        for message in received:
+            generation = message.term // GENERATION
+            is_newer = generation > max(state.log.last_term // GENERATION, self._copied)
+            if is_newer and isinstance(message, Chunk) and self._own in state.members.current.voters:
+                self._copied = generation
+                with suppress(StorageError):  # the copy is only for inspection
+                    self._storage.keep_copy(f"before-{generation}")
 
     def _send_offer(self, offer: Offer, period: int) -> None:
         """Send an offer to all robots if it has changed, or `period` ticks have passed."""
@@ -117,18 +156,19 @@ class FleetLog(LogNode):
         """Exchange offers; find out for whom the log waits, and recover it if an operator has given them up."""
         own, tick, count = self._own, self._tick, len(self._fleet.seats)
         period = self._settings.election_ticks * -(-count // _CROWD)
-        offer = recovery.offer_of(replica.node.state, is_idle=waited >= self._orders.lock_lease.lease_ticks)
+        offer = recovery.offer_of(self._named, is_idle=waited >= self._orders.lock_lease.lease_ticks)
         self._send_offer(offer, period)
         offers = {robot: each for robot, (each, when) in self._offers.items() if tick - when < _FRESH * period}
         self._awaited = recovery.awaited(offers, self._fleet)
         if recovery.must_recover(own, offers, self._fleet):
             start = recovery.generation_start(own, tick // self._rate, offer.generation)
+            self._machines.reveal()
             recovery.recover(replica.node, replica.sessions, self._state_machines, start)
             self._led, self._offers = tick, {}
 
     def standing(self, names: Sequence[str]) -> LogStatus | None:
         status = super().standing(names)
-        if status is None or not self._awaited:
+        if status is None or not self._awaited or self.trouble:
             return status
-        who = ", ".join(names[robot] for robot in self._awaited if robot < len(names))
+        who = ", ".join(map(self._named.roster.name, self._awaited))
         return replace(status, leader="", waits=f"waiting for {who}: switch on, or 'swarm fleet away --force'")

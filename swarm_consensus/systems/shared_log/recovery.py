@@ -23,10 +23,11 @@ import msgspec
 from msgspec import Meta
 
 from swarm_consensus.agreement.quorum import has_majority
+from swarm_consensus.agreement.raft.identity import NamedState
 from swarm_consensus.agreement.raft.membership import members
 from swarm_consensus.agreement.raft.messages import COMMAND, AppendReply, Count, Member, Snapshot
 from swarm_consensus.agreement.raft.node import Node
-from swarm_consensus.agreement.raft.state import GENERATION, State
+from swarm_consensus.agreement.raft.state import GENERATION
 from swarm_consensus.agreement.semaphore import Semaphores
 from swarm_consensus.agreement.sessions import Machine, Sessions
 from swarm_consensus.robot.ledger import Ledger
@@ -39,6 +40,7 @@ _END = 2**16  # disk IDs are shortened to keep offers small
 class Offer(msgspec.Struct, array_like=True, frozen=True):
     """The copy of a robot that has no leader."""
 
+    log: Count  # the log's identity
     generation: Count  # the latest that the robot has heard of
     last_term: Count
     last_index: Count
@@ -47,13 +49,13 @@ class Offer(msgspec.Struct, array_like=True, frozen=True):
     is_idle: bool  # it has had no leader for so long that all its leases have ended
 
 
-def offer_of(state: State, is_idle: bool) -> Offer:
+def offer_of(state: NamedState, is_idle: bool) -> Offer:
     """Describe a member's copy. One that has missed a recovery depends on the robot that carried it out."""
     log, config, generation = state.log, state.members.current, state.term // GENERATION
     if state.is_superseded:
-        return Offer(generation, log.last_term, log.last, {generation % _ROBOTS: 0}, None, is_idle)
+        return Offer(state.identity, generation, log.last_term, log.last, {generation % _ROBOTS: 0}, None, is_idle)
     voters = {voter: config.disk_of(voter) % _END for voter in config.voters}
-    return Offer(generation, log.last_term, log.last, voters, state.disk % _END, is_idle)
+    return Offer(state.identity, generation, log.last_term, log.last, voters, state.disk % _END, is_idle)
 
 
 def most_advanced(offers: Mapping[int, Offer]) -> int:
@@ -94,8 +96,8 @@ def _able(copy: Offer, offers: Mapping[int, Offer]) -> list[int]:
 
 
 def _forced(voters: Iterable[int], offers: Mapping[int, Offer], fleet: Ledger) -> list[int]:
-    """Return the voters that an operator has given up: with ``force``, or by deleting them from the roster."""
-    return [voter for voter in voters if voter not in offers and (voter >= len(fleet.seats) or fleet.is_forced(voter))]
+    """Return the voters that an operator has given up. Deleting one from the roster does not show that it is off."""
+    return [voter for voter in voters if voter not in offers and voter < len(fleet.seats) and fleet.is_forced(voter)]
 
 
 def generation_start(own: int, second: int, known: int) -> int:
@@ -124,6 +126,6 @@ def recover(node: Node, sessions: Sessions, machines: Iterable[Machine], start: 
             for place in machine.places:
                 machine.empty(place, start)
     alone = members([own], sorted({*old.voters, *old.learners} - {own}))
-    config = msgspec.structs.replace(alone, disks=((own, state.disk),))
-    node.step(AppendReply(start, own, own, False, 0, 0))  # it becomes a follower in that term
+    config = msgspec.structs.replace(alone, disks=((own, state.disk),), log=old.log)
+    Node.step(node, AppendReply(start, own, own, False, 0, 0))  # it becomes a follower in that term
     state.replace(Snapshot(start, start, config, sessions.snapshot()))

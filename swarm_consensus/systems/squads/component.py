@@ -14,18 +14,20 @@ from swarm_consensus.robot.robot_context import RobotContext
 from swarm_consensus.systems.shared_log.component import LogComponent
 from swarm_consensus.systems.squads.ledger import SQUAD, CommonMachine
 from swarm_consensus.systems.squads.logs import log_config
+from swarm_consensus.systems.squads.manifest import check_files
 from swarm_consensus.systems.squads.member import SquadMember
 from swarm_consensus.systems.squads.orders import SquadConfig
 from swarm_consensus.systems.squads.permits import LOCK
 
 
 class SquadsComponent(LogComponent):
-    """Raises `StorageError` if a stored log cannot be read."""
+    """Raises `StorageError` if a stored log cannot be read, or belongs to another world."""
 
     _reserved = (REPORTS, LOCKS, PERMITS, SQUAD)
 
     def __init__(self, orders: SquadConfig, robot: RobotContext) -> None:
         self.squads = orders
+        check_files(robot.disk, robot.config.names, orders)
         super().__init__(log_config(orders, orders.first_state().squads[robot.config.index]), robot)
 
     def _join(self, alone: int) -> None:

@@ -76,17 +76,20 @@ class LogDays:
         self.holders: dict[int, int] = {}  # by fencing token
         self._leaders: dict[int, int] = {}  # by term
         self._committed: dict[int, tuple[int, int]] = {}  # by generation: highest committed index, and its term
+        self._highest: dict[int, int] = {}  # by generation: highest token in use
+        self._applied: dict[tuple[int, int], list[bytes]] = {}  # by robot and generation, across restarts
         self._digests: dict[int, bytes] = {}  # by index
-        self._generations = {0}
+        self.generations = {0}
         self._before = [0] * count  # generation of each robot in the previous tick
         self._written = 0
+        self.contends = False  # two robots take turns with the lock
         self.boot(*range(count))
 
     def boot(self, *robots: int) -> None:
         for robot in robots:
             self.diaries[robot], ledger = Diary(), self.ledgers[robot]
             more = _Radio(robot, self), self.disks[robot], {"diary": self.diaries[robot]}
-            self.running[robot] = FleetLog(ledger, robot, self.count, self.orders, RATE, *more)
+            self.running[robot] = FleetLog(ledger, robot, self.count, self.orders, RATE, *more, names=self.names)
             ledger.announce(robot, self.tick // RATE)
 
     def leave(self, *robots: int) -> None:
@@ -111,7 +114,7 @@ class LogDays:
     def force(self, *robots: int) -> None:
         """Give the operator's word to one running robot."""
         for robot in robots:
-            self.ledgers[min(self.running)].change(robot, Stage.AWAY, self.tick // RATE, forced=True)
+            self.ledgers[min(self.running)].remove(robot, Stage.AWAY, self.tick // RATE, forced=True)
 
     def passes(self, sender: int, to: int) -> bool:
         return to in self.running and self.group[sender] == self.group[to] and self.dice.random() >= self.loss
@@ -151,6 +154,10 @@ class LogDays:
             for robot, log in self.running.items():
                 log.act()
                 self._check(robot, log)
+                if self.contends and log.locks.token(GATE, self.tick):
+                    log.locks.give_back(GATE)
+                elif self.contends and robot in (min(self.running), max(self.running)):
+                    log.take_lock(GATE)
             for robot, since in list(self.leaving.items()):
                 if self.tick - since >= (RATE // 2 if self.running[robot].is_handed_over else LEAVE):
                     self.crash(robot)
@@ -177,15 +184,16 @@ class LogDays:
         state, machines = log.state, log._machines
         entries, generation = state.log, state.log.last // GENERATION
         assert self._digests.setdefault(machines.index, machines.digest) == machines.digest, "two commands at an index"
-        if generation not in self._generations:
-            self._generations.add(generation)
-            assert entries.last > max(self.holders, default=0)
+        if generation not in self.generations:
+            self.generations.add(generation)
             for other in self.running:
-                kept = self.diaries[other].lines
+                kept = self._applied.get((other, self._before[robot]), [])
                 is_heard = self.group[other] == self.group[robot] and not self.ledgers[robot].is_gone(other)
                 if is_heard and self.running[other].state.log.last // GENERATION == self._before[robot]:
                     assert self.diaries[robot].lines[: len(kept)] == kept, "a surviving entry is lost"
         self._before[robot] = generation
+        if len(self.diaries[robot].lines) > len(self._applied.get((robot, generation), ())):
+            self._applied[robot, generation] = list(self.diaries[robot].lines)
         index, term = self._committed.get(generation, (0, 0))
         if log.leads:
             assert self._leaders.setdefault(state.term, robot) == robot, "two leaders in a term"
@@ -197,8 +205,9 @@ class LogDays:
         token = log.locks.token(GATE, self.tick)
         if token:
             assert self.holders.setdefault(token, robot) == robot, "two holders of a token"
-            rivals = [each for each in self.holders if each // GENERATION == generation]
-            assert token == max(rivals, default=0), "a token is too low"
+            self._highest[generation] = max(token, self._highest.get(generation, 0))
+            earlier = [highest for each, highest in self._highest.items() if each < generation]
+            assert token == self._highest[generation] > max(earlier, default=0), "a token is too low"
 
 
 def play(seed: int, days: int = 3) -> LogDays:
@@ -207,6 +216,7 @@ def play(seed: int, days: int = 3) -> LogDays:
     loss = dice.choice((0.0, 0.1, 0.3))  # end to end; the mesh would repeat lost messages
     fleet = LogDays(seed, dice.randint(3, 7), dice.choice((1, 3, 3)), min(loss, 0.1))
     everybody = range(fleet.count)
+    fleet.contends = True
     fleet.works()
     for _ in range(days):
         fleet.loss = loss
@@ -224,6 +234,7 @@ def play(seed: int, days: int = 3) -> LogDays:
         if dice.random() < 0.6:  # the others are in repair, and may return at any time
             fleet.force(*[robot for robot in everybody if robot not in fleet.running])
             assert fleet.works(500), "no log after the operator's word"
+            fleet.step(20)
     fleet.night()
     fleet.boot(*everybody)
     assert fleet.works(500), "no log in the morning"
@@ -231,13 +242,9 @@ def play(seed: int, days: int = 3) -> LogDays:
 
 
 def _disturb(fleet: LogDays, dice: random.Random) -> None:
-    for robot, log in fleet.running.items():
+    for robot in fleet.running:
         if dice.random() < 0.3:
             fleet.write(robot)
-            if GATE in log.locks.wanted:
-                log.locks.give_back(GATE)
-            else:
-                log.take_lock(GATE)
     off = [robot for robot in range(fleet.count) if robot not in fleet.running]
     some = dice.sample(list(fleet.running), dice.randint(0, len(fleet.running)))
     event = dice.choice(("leave", "leave", "crash", "boot", "boot", "boot", "split", "heal"))

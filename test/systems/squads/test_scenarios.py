@@ -35,6 +35,7 @@ WRONG = [
         {"squads": None, "expect": {"barriers_at_least": 1}},
         "barriers_at_least is given, but squads is missing: only squads have",
     ),
+    ({"control": {"starts": "anywhere"}}, "control.starts is 'anywhere', must be 'file' with squads"),
     ({"agreement": None}, "squads is given, but agreement is missing: it configures the squads' logs"),
     (
         {"squads": {"size": 5}},
