@@ -168,7 +168,7 @@ class FleetLog(LogNode):
 
     def standing(self, names: Sequence[str]) -> LogStatus | None:
         status = super().standing(names)
-        if status is None or not self._awaited or self.trouble:
+        if status is None or not self._awaited:
             return status
         who = ", ".join(map(self._named.roster.name, self._awaited))
         return replace(status, leader="", waits=f"waiting for {who}: switch on, or 'swarm fleet away --force'")
