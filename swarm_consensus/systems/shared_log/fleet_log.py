@@ -20,16 +20,16 @@ from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.robot.ledger import Ledger, Stage
 from swarm_consensus.systems.shared_log import recovery
 from swarm_consensus.systems.shared_log.log_node import LogConfig, LogNode
-from swarm_consensus.systems.shared_log.recovery import Offer
+from swarm_consensus.systems.shared_log.recovery import CopyOffer
 from swarm_consensus.systems.shared_log.replacement import SILENCE, VoterReplacement, next_config
 from swarm_consensus.systems.shared_log.status import LogStatus
 
-OFFER = b"\xc2"  # first byte of an `Offer`; no Raft message starts with it
+OFFER = b"\xc2"  # first byte of an `CopyOffer`; no Raft message starts with it
 _QUIET = 2  # election timeouts without a leader after which a robot sends offers
 _CROWD = 16  # robots that send one offer each per election timeout; more take turns
 _FRESH = 4  # periods for which an offer counts
 _encoder = msgspec.msgpack.Encoder()
-_decoder = msgspec.msgpack.Decoder(Offer)
+_decoder = msgspec.msgpack.Decoder(CopyOffer)
 
 
 def leaving(fleet: Ledger) -> set[int]:
@@ -75,7 +75,7 @@ class FleetLog(LogNode):
     def __init__(self, fleet: Ledger, own: int, count: int, orders: LogConfig, *more: Any, **named: Any) -> None:
         self._fleet = fleet
         self._led: int | None = None  # tick of the last contact with a leader, or of the start
-        self._offers: dict[int, tuple[Offer, int]] = {}  # by robot, with the tick of arrival
+        self._offers: dict[int, tuple[CopyOffer, int]] = {}  # by robot, with the tick of arrival
         self._awaited: list[int] = []
         self._copied = 0  # the last generation before which it has kept a copy
         self._is_new = True  # it has had no leader since its start
@@ -109,7 +109,7 @@ class FleetLog(LogNode):
             return True
         state = self._named
         if offer.log != state.identity and BLANK not in (offer.log, state.identity):
-            offer = Offer(BLANK, 0, 0, 0, offer.voters, None, offer.is_idle)  # another log is no copy of this one
+            offer = CopyOffer(BLANK, 0, 0, 0, offer.voters, None, offer.is_idle)  # another log is no copy of this one
         elif offer.generation < state.term // GENERATION:
             state.send(AppendReply(state.term, self._own, origin, False, 0, 0))  # as to a stale leader
         self._offers[origin] = offer, self._tick
@@ -144,7 +144,7 @@ class FleetLog(LogNode):
                 with suppress(StorageError):  # the copy is only for inspection
                     self._storage.keep_copy(f"before-{generation}")
 
-    def _send_offer(self, offer: Offer, period: int) -> None:
+    def _send_offer(self, offer: CopyOffer, period: int) -> None:
         """Send an offer to all robots if it has changed, or `period` ticks have passed."""
         last, when = self._offers.get(self._own, (None, 0))
         if offer != last or self._tick - when >= period:

@@ -1,6 +1,6 @@
 """Forced recovery: the log continues without voters that an operator has removed with ``force``.
 
-Robots without a leader tell each other how advanced their copies are (`Offer`). Once every running robot has done so,
+Robots without a leader tell each other how advanced their copies are (`CopyOffer`). Once all running robots have,
 the robot with the most advanced copy looks at the voters in it. If those that are present are no majority and all the
 others are forced, it begins a new *generation*: it applies its whole copy and stores the result as a snapshot in which
 it is the only voter. The ordinary replacement of voters does the rest. Entries that no running robot stores are lost.
@@ -37,7 +37,7 @@ _ROBOTS = 256
 _END = 2**16  # disk IDs are shortened to keep offers small
 
 
-class Offer(msgspec.Struct, array_like=True, frozen=True):
+class CopyOffer(msgspec.Struct, array_like=True, frozen=True):
     """The copy of a robot that has no leader."""
 
     log: Count  # the log's identity
@@ -49,22 +49,22 @@ class Offer(msgspec.Struct, array_like=True, frozen=True):
     is_idle: bool  # it has had no leader for so long that all its leases have ended
 
 
-def offer_of(state: NamedState, is_idle: bool) -> Offer:
+def offer_of(state: NamedState, is_idle: bool) -> CopyOffer:
     """Describe a member's copy. One that has missed a recovery depends on the robot that carried it out."""
     log, config, generation = state.log, state.members.current, state.term // GENERATION
     if state.is_superseded:
-        return Offer(state.identity, generation, log.last_term, log.last, {generation % _ROBOTS: 0}, None, is_idle)
+        return CopyOffer(state.identity, generation, log.last_term, log.last, {generation % _ROBOTS: 0}, None, is_idle)
     voters = {voter: config.disk_of(voter) % _END for voter in config.voters}
-    return Offer(state.identity, generation, log.last_term, log.last, voters, state.disk % _END, is_idle)
+    return CopyOffer(state.identity, generation, log.last_term, log.last, voters, state.disk % _END, is_idle)
 
 
-def most_advanced(offers: Mapping[int, Offer]) -> int:
+def most_advanced(offers: Mapping[int, CopyOffer]) -> int:
     """Return the robot with the most advanced copy; the lowest index breaks a tie."""
     ranks = {robot: (each.generation, each.last_term, each.last_index, -robot) for robot, each in offers.items()}
     return max(ranks, key=ranks.__getitem__)
 
 
-def awaited(offers: Mapping[int, Offer], fleet: Ledger) -> list[int]:
+def awaited(offers: Mapping[int, CopyOffer], fleet: Ledger) -> list[int]:
     """Return the robots that the log waits for; none if it can elect a leader or may be recovered."""
     best = offers[most_advanced(offers)]
     voters, able = best.voters, _able(best, offers)
@@ -76,7 +76,7 @@ def awaited(offers: Mapping[int, Offer], fleet: Ledger) -> list[int]:
     return absent or [robot for robot in running if robot not in offers]  # one of these may have a better copy
 
 
-def must_recover(own: int, offers: Mapping[int, Offer], fleet: Ledger) -> bool:
+def must_recover(own: int, offers: Mapping[int, CopyOffer], fleet: Ledger) -> bool:
     """Return whether this robot must begin a new generation now."""
     voters = offers[own].voters
     return (
@@ -89,13 +89,13 @@ def must_recover(own: int, offers: Mapping[int, Offer], fleet: Ledger) -> bool:
     )
 
 
-def _able(copy: Offer, offers: Mapping[int, Offer]) -> list[int]:
+def _able(copy: CopyOffer, offers: Mapping[int, CopyOffer]) -> list[int]:
     """Return the voters of a copy that are present with their disks. Before the first entry, any disk counts."""
     present = [voter for voter in copy.voters if voter in offers and offers[voter].disk is not None]
     return [voter for voter in present if offers[voter].disk == copy.voters[voter] or not copy.last_index]
 
 
-def _forced(voters: Iterable[int], offers: Mapping[int, Offer], fleet: Ledger) -> list[int]:
+def _forced(voters: Iterable[int], offers: Mapping[int, CopyOffer], fleet: Ledger) -> list[int]:
     """Return the voters that an operator has given up. Deleting one from the roster does not show that it is off."""
     return [voter for voter in voters if voter not in offers and voter < len(fleet.seats) and fleet.is_forced(voter)]
 

@@ -24,7 +24,7 @@ class _Versioned(msgspec.Struct):
     version: int
 
 
-class Manifest(_Versioned):
+class SquadManifest(_Versioned):
     """The contents of the file, as JSON."""
 
     robots: list[tuple[str, int]]  # in the order of the roster, each with its first squad
@@ -41,7 +41,7 @@ def check_files(files: Disk, names: Sequence[str], config: SquadConfig) -> None:
     """
     first, data = config.first_state(), files.load(FILE)
     owners = [(name, title.squad) for name, title in zip(config.things, first.titles, strict=True)]
-    wanted = Manifest(VERSION, list(zip(names, first.squads, strict=True)), owners)
+    wanted = SquadManifest(VERSION, list(zip(names, first.squads, strict=True)), owners)
     if data is None:
         files.save(FILE, msgspec.json.encode(wanted))
         return
@@ -49,7 +49,7 @@ def check_files(files: Disk, names: Sequence[str], config: SquadConfig) -> None:
         version = msgspec.json.decode(data, type=_Versioned).version
         if version > VERSION:
             raise StorageError(f"{FILE} has version {version}, must be at most {VERSION}: update this robot's software")
-        stored = msgspec.json.decode(data, type=Manifest)
+        stored = msgspec.json.decode(data, type=SquadManifest)
     except UNREADABLE as error:
         raise StorageError(f"{FILE} was altered or damaged; delete it and start the robot again") from error
     for old, new in ((stored.robots, wanted.robots), (stored.resources, wanted.resources)):
