@@ -60,7 +60,7 @@ class Fingerprint:
         return f"{name}s of several robots"
 
 
-class Report(msgspec.Struct, array_like=True, frozen=True):
+class FingerprintNote(msgspec.Struct, array_like=True, frozen=True):
     """A fingerprint on the radio. The short form has only the digest."""
 
     digest: bytes

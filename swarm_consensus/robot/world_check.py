@@ -18,17 +18,17 @@ from swarm_consensus.network.frame import FrameError, Note, packed
 from swarm_consensus.network.frame_reader import decode_frame
 from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.config import AgentConfig
-from swarm_consensus.robot.fingerprint import LONGEST_NAME, Report
+from swarm_consensus.robot.fingerprint import LONGEST_NAME, FingerprintNote
 from swarm_consensus.robot.states import Hold, Reason
 
 TOPIC: Final = "world"
 _MARK: Final = b"\xa4note\xa5world"  # how that note begins in a packet
 _REPAIR: Final = "give all robots the same file"
-_decoder: Final = msgspec.msgpack.Decoder(Report)
+_decoder: Final = msgspec.msgpack.Decoder(FingerprintNote)
 
 
 class _Difference:
-    def __init__(self, report: Report, hold: Hold, tick: int) -> None:
+    def __init__(self, report: FingerprintNote, hold: Hold, tick: int) -> None:
         self.report, self.hold = report, hold
         self.noted = tick  # of the sender's last different fingerprint
         self.heard = tick  # of its last frame
@@ -102,7 +102,7 @@ class WorldCheck:
         if report is not None:
             self._unverified = self._difference(self._unverified, report, -1, tick)
 
-    def _difference(self, known: _Difference | None, report: Report, sender: int, tick: int) -> _Difference:
+    def _difference(self, known: _Difference | None, report: FingerprintNote, sender: int, tick: int) -> _Difference:
         if known is not None and known.report.digest == report.digest and (known.report.name or not report.name):
             known.noted = known.heard = tick
             return known
@@ -145,9 +145,9 @@ def _note(report: object) -> tuple[Raw, ...]:
     return (packed(Note(TOPIC, Raw(msgspec.msgpack.encode(report)))),)
 
 
-def _report_in(frame: DecodedFrame, own: bytes) -> Report | None:
+def _report_in(frame: DecodedFrame, own: bytes) -> FingerprintNote | None:
     """Return a frame's last readable report; None also if this robot has no digest of its `own` to compare."""
-    found: Report | None = None
+    found: FingerprintNote | None = None
     for remark in frame.remarks:
         if remark.topic == TOPIC and remark.words is not None and own:
             try:

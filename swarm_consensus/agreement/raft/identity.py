@@ -5,7 +5,7 @@ separately, so every message carries the identity of its sender's log, and one f
 founding leader draws the identity and writes it into the first configuration. It is *fixed* once that is committed.
 A member without entries has none, and takes that of the first leader whose entries it stores.
 
-Members with different identities exchange a `Claim`:
+Members with different identities exchange a `LogClaim`:
 
 - Two fixed identities are different logs. If one is not fixed, the logs are the same if they register a common disk.
   This covers competing first leaders, and logs of 0.2.0, whose identity is derived from their disk IDs.
@@ -27,7 +27,7 @@ from hashlib import blake2b
 import msgspec
 
 from swarm_consensus.agreement.raft.membership import Members, config_of, entry_of
-from swarm_consensus.agreement.raft.messages import MEMBERS, Claim, Entry, Message, Saved, Snapshot, Vote
+from swarm_consensus.agreement.raft.messages import MEMBERS, Entry, LogClaim, Message, Saved, Snapshot, Vote
 from swarm_consensus.agreement.raft.roster import Roster, abbreviated, with_names
 from swarm_consensus.agreement.raft.settings import Settings
 from swarm_consensus.agreement.raft.state import State
@@ -80,7 +80,7 @@ class NamedState(State):
         listed = {disk for _, disk in (*self.log.snapshot.config.disks, *self.members.current.disks) if disk}
         return tuple(sorted(listed if listed and self.disk else {0, *listed}))
 
-    def is_same_log(self, claim: Claim) -> bool:
+    def is_same_log(self, claim: LogClaim) -> bool:
         """Return whether a claim with another identity describes this log nevertheless."""
         if self.fixed and claim.fixed:
             return False

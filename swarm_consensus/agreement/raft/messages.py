@@ -146,7 +146,7 @@ class ReadReply(_RaftMessage, frozen=True, tag="rr"):
     index: Count
 
 
-class Claim(_RaftMessage, frozen=True, tag="rl"):
+class LogClaim(_RaftMessage, frozen=True, tag="rl"):
     """Describes the sender's log to a member that has another one, or none; see `identity`."""
 
     fixed: bool  # the identity is committed
@@ -167,7 +167,7 @@ Message: TypeAlias = (
     | Forward
     | ReadRequest
     | ReadReply
-    | Claim
+    | LogClaim
 )
 
 

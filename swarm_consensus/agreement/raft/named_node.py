@@ -16,7 +16,7 @@ from swarm_consensus.agreement.raft.identity import (
     identity_from,
     identity_text,
 )
-from swarm_consensus.agreement.raft.messages import COMMAND, Append, Chunk, Claim, Entry, Message, Saved, VoteRequest
+from swarm_consensus.agreement.raft.messages import COMMAND, Append, Chunk, Entry, LogClaim, Message, Saved, VoteRequest
 from swarm_consensus.agreement.raft.node import Node
 from swarm_consensus.agreement.raft.roster import Roster
 from swarm_consensus.agreement.raft.settings import Settings
@@ -90,7 +90,7 @@ class NamedNode(Node):
         return self._roster.missing(self.state.members.current) if self.state.log.last else []
 
     def step(self, message: Message) -> None:
-        if isinstance(message, Claim):
+        if isinstance(message, LogClaim):
             self._on_claim(message)
         elif self._admits(message):
             super().step(message)
@@ -120,7 +120,7 @@ class NamedNode(Node):
         self._foreign.pop(message.sender, None)
         return True
 
-    def _on_claim(self, claim: Claim) -> None:
+    def _on_claim(self, claim: LogClaim) -> None:
         state = self.state
         if state.log.last == 0:
             if claim.orphaned:  # its voters may be running elsewhere, so only the user can give that log up
@@ -152,7 +152,7 @@ class NamedNode(Node):
     def _claim(self, member: int, asks: bool) -> None:
         state = self.state
         about = bool(state.fixed), state.disks(), self._prevails(), bool(self._missing())
-        state.send(Claim(state.term, state.own, member, *about, asks))
+        state.send(LogClaim(state.term, state.own, member, *about, asks))
         self._dirty = True
 
     def _prevails(self) -> bool:

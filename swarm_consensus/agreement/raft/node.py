@@ -26,9 +26,9 @@ from swarm_consensus.agreement.raft.messages import (
     AppendReply,
     Chunk,
     ChunkReply,
-    Claim,
     Config,
     Forward,
+    LogClaim,
     Message,
     Read,
     ReadReply,
@@ -381,7 +381,7 @@ class Node:
     def _on_read_reply(self, reply: ReadReply) -> None:
         self.state.reads.append(Read(reply.token, reply.index))
 
-    def _on_claim(self, claim: Claim) -> None:
+    def _on_claim(self, claim: LogClaim) -> None:
         """Ignore a claim: only a node with a roster checks the identity of logs."""
 
     def _leave_if_removed(self) -> None:
@@ -417,5 +417,5 @@ _HANDLERS = {
     Forward: "_on_forward",
     ReadRequest: "_on_read_request",
     ReadReply: "_on_read_reply",
-    Claim: "_on_claim",
+    LogClaim: "_on_claim",
 }
