@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections.abc import Sequence
 from enum import IntEnum
@@ -22,6 +21,7 @@ FLEET: Final = "fleet"  # name of the fleet key
 REPLIES: Final = "replies"  # topic of the note in which robots answer
 VALID_S: Final = 10  # for which a `Word` is valid, before and after its time
 LONGEST: Final = 420  # bytes of a notice
+_LARGEST: Final = 1e4  # m, m/s or s
 _PURPOSE: Final = b"swarm notice"
 _NAME: Final = re.compile(r"\w{1,64}", re.ASCII)
 
@@ -96,7 +96,7 @@ def read_notice(packet: bytes, trust: Trust | None, now: int = 0) -> Word | Addi
 def _is_sound(addition: Addition, trust: Trust | None) -> bool:
     peer = addition.peer
     sizes = (peer.radius, peer.reach, peer.speed, peer.silence, peer.height, peer.creep_reach, *peer.localisation)
-    fits = all(0.0 <= size < math.inf for size in sizes) and peer.speed > 0.0 and peer.home is None
+    fits = all(0.0 <= size <= _LARGEST for size in sizes) and peer.speed >= 1.0 / _LARGEST and peer.home is None
     return fits and _NAME.fullmatch(peer.name) is not None and (trust is None or len(addition.key) == KEY)
 
 

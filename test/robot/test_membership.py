@@ -218,6 +218,18 @@ def test_rovers_that_are_put_down_too_close_wait_until_one_is_moved():
     assert fleet.run(2).movers() == {0, 1, 2}
 
 
+def test_corrupted_frames_and_notices_raise_nothing():
+    fleet = running(3, added=1).shut_down(2).switch_on(3)
+    rng, word = np.random.default_rng(0), pack_notice(Word(fleet.tick // RATE, "r2", "away"))
+    for _ in range(4 * RATE):
+        for packet in [*fleet.sent.values(), word, *fleet.configs[3].additions] * 8:
+            altered = bytearray(packet)
+            altered[rng.integers(2, len(altered))] = rng.integers(256)
+            fleet.send(bytes(altered))
+        fleet.step()
+    assert dict(fleet.status[0].refused)["notice"] > 0
+
+
 class FullDisk(MemoryDisk):
     def save(self, name, data):
         raise StorageError("no space left on device")

@@ -41,6 +41,7 @@ def problems(scenario: Scenario) -> Iterator[str]:
     if expect.resumes_within_s is not None and agreement.report_s is None:
         yield "expect.resumes_within_s is given, but agreement.report_s is missing: no robot would write to the log"
     yield from _replacement_problems(scenario, agreement)
+    yield from _moving_voter_problems(scenario, agreement)
     jobs = [job.name for job in agreement.jobs]
     for name in expect.job_effects:
         if name not in jobs:
@@ -66,18 +67,20 @@ def _voter_problems(agreement: Agreement, names: list[str]) -> Iterator[str]:
 def _replacement_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
     if agreement.replace_s is None:
         return
-    names, expect = robot_names(scenario), scenario.expect
+    names = robot_names(scenario)
     if agreement.replace_s < 2 * agreement.election_s:
         least = f"{2 * agreement.election_s:g} s, two election timeouts, or a voter that is only slow is replaced"
         yield f"agreement.replace_s is {agreement.replace_s:g}, must be at least {least}"
     if len(voters_of(agreement, names)) == len(names):
         yield "agreement.replace_s is given, but all robots vote: there is no learner to promote"
-    for field in ("minority_commits", "resumes_within_s"):
-        if getattr(expect, field) is not None:
-            yield (
-                f"expect.{field} is evaluated for the initial voters, which agreement.replace_s changes; remove "
-                "one of them"
-            )
+
+
+def _moving_voter_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:
+    anywhere = "control.starts: anywhere" if scenario.control.starts == "anywhere" else ""
+    cause = anywhere if agreement.replace_s is None else "agreement.replace_s"
+    for field in ("minority_commits", "resumes_within_s") if cause else ():
+        if getattr(scenario.expect, field) is not None:
+            yield (f"expect.{field} is evaluated for the initial voters, which {cause} changes; remove one of them")
 
 
 def _job_problems(scenario: Scenario, agreement: Agreement) -> Iterator[str]:

@@ -112,6 +112,10 @@ WRONG = [
         {"agreement": {"replace_s": 5}, "count": 6, "expect": {"minority_commits": 0}},
         "expect.minority_commits is evaluated for the initial voters, which agreement.replace_s changes",
     ),
+    (
+        {"control": {"starts": "anywhere"}, "expect": {"minority_commits": 0}},
+        "expect.minority_commits is evaluated for the initial voters, which control.starts: anywhere changes",
+    ),
     ({"agreement": None, "expect": {"job_effects": {"tea": 1}}}, "expect.job_effects is given, but agreement"),
     (
         {"agreement": {"jobs": [{"name": "tea", "every_s": 5}]}, "expect": {"job_effects": {"tee": 1}}},
