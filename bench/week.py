@@ -53,6 +53,7 @@ SNAPSHOT_ENTRIES, JOURNAL_SPAN, JOURNAL_KEPT = 32, 4, 2
 AGAIN_S = 30  # by when every robot knows that a job is done, so that another attempt means that it runs twice
 MEMORY_KB, DISK_KB = 1000, 100  # bounds per robot; the disk's is that of a robot that is off
 RUNNING_KB = 4400  # while it runs, SQLite adds a write-ahead log, which it reuses after 1,000 pages of 4 KiB
+CHARGING_S = 5  # about one visit to a dock
 DOCKS = ((-2.4, 0.0), (2.4, 0.0))
 DOCK_REACH = 1.4  # m
 
@@ -212,6 +213,8 @@ class Week:
         self.problems += [f"{each.first} touches {each.second}" for each in self.engine.world.contacts]
         missed = [day + 1 for day in range(days - 1) if ("backup", day * DAY_S + DAY_S // 2) not in self._done]
         self.problems += [f"the backup of day {day} never ran" for day in missed]
+        if sum(day.charging for day in self.days) < CHARGING_S * days:  # on one day, no robot may need to
+            self.problems.append(f"the robots charged for less than {CHARGING_S} s a day on average")
         if not self._disks.rolled_over:
             self.problems.append("no robot's log and journal rolled over")
         for robot in range(len(self._names)):
@@ -308,8 +311,6 @@ class Week:
             yield f"{day.jobs} jobs ran, {day.night_jobs} of them with two robots left"
         if len(day.orders) < len(ORDERS):
             yield f"{len(day.orders)} of {len(ORDERS)} orders were carried out"
-        if not day.charging:
-            yield "no robot charged"
         for what, size, most in (
             ("memory", day.memory, MEMORY_KB),
             ("disk", day.disk, DISK_KB),
