@@ -151,8 +151,7 @@ class Jobs:
         wanted: list[trigger.Request] = [*self._ends(), *self._notices(tick, values)]
         ours = {name: job for name, job in self.triggers.jobs.items() if self.is_ours(name)}
         wanted += self._foreman.due(ours, tick // self._rate, tick, leads and self._leaves is None)
-        if self._leaves is not None and tick - self._leaves >= HAND_OVER_S * self._rate:
-            wanted += self._handed_over()
+        wanted += self._handed_over(tick)
         self._do(tick)
         return [trigger.pack(each) for each in wanted]
 
@@ -184,9 +183,18 @@ class Jobs:
         self._rulings = []
         return found
 
-    def _handed_over(self) -> list[End]:
-        """Give up the unanswered attempts, so that the next leader repeats them without waiting."""
-        tokens = {name: each.token for name, each in self._held().items() if self._ruled.get(name, 0) < each.token}
+    def _handed_over(self, tick: int) -> list[End]:
+        """Give up the attempts that will get no answer, so that the leader goes on without waiting.
+
+        These are all unanswered ones at a shutdown, and those that were granted too late to be sent.
+        """
+        leaves, tokens = self._leaves is not None and tick - self._leaves >= HAND_OVER_S * self._rate, {}
+        for name, attempt in self._held().items():
+            is_unsent = self._sent.get(name, (0, 0))[0] < attempt.token
+            job, second = self.triggers.jobs[name], tick // self._rate
+            is_void = leaves or (is_unsent and self._foreman.is_late(name, job, attempt.number, second))
+            if is_void and self._ruled.get(name, 0) < attempt.token:
+                tokens[name] = attempt.token
         self._ruled |= tokens
         return [End(name, token, "unknown") for name, token in tokens.items()]
 
