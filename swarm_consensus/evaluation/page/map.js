@@ -8,8 +8,13 @@ const STEP = 0.05; // m between trail points
 const PARTS = ["", "#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // colours of network components other than the largest
 
 export class GroundMap {
-  constructor(canvas, touched = () => {}, scrolls = false) {
+  constructor(element, touched = () => {}, scrolls = false) {
+    const canvas = element.getContext ? element : element.appendChild(document.createElement("canvas"));
+    if (canvas !== element) canvas.style.cssText = "display: block; width: 100%; height: 100%; touch-action: none";
     this.canvas = canvas;
+    this.inForce = [];
+    this.draft = null;
+    this.levels = [];
     this.touched = touched; // called with {robot} or {place}, and whether to extend the selection
     this.scrolls = scrolls; // in a scrolling page, zooming needs Ctrl with the wheel
     this.gone = (age) => `${age} s ago`; // label of a robot that is in no network component
@@ -27,7 +32,7 @@ export class GroundMap {
     this.size = { width: 1, height: 1 }; // px
     this.pointed = null; // pointer position, px
     this.listen();
-    new ResizeObserver(() => this.fit()).observe(canvas);
+    new ResizeObserver(() => this.refit()).observe(canvas);
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.draw());
   }
 
@@ -35,10 +40,28 @@ export class GroundMap {
     this.plan = plan;
     this.trails = plan.robots.map(() => []);
     this.trailLength = Math.min(TRAIL, Math.ceil(TRAILS / plan.robots.length));
-    this.fit();
+    this.refit();
+  }
+
+  setDiscovered() {}
+
+  labels() {
+    return [];
+  }
+
+  centre(robot) {
+    if (!this.moment.robots[robot]) return;
+    [this.view.x, this.view.y] = this.moment.robots[robot];
+    this.kept = true;
+    this.draw();
   }
 
   fit() {
+    this.kept = false;
+    this.refit();
+  }
+
+  refit() {
     const { plan } = this;
     if (!plan || this.kept) return this.draw();
     const xs = plan.fence.map((corner) => corner[0]), ys = plan.fence.map((corner) => corner[1]);
@@ -203,11 +226,11 @@ export class GroundMap {
       pen.fillStyle = soft, pen.fillText(dock.name, x - pen.measureText(dock.name).width / 2, y + 4);
     });
     pen.strokeStyle = "#D55E00";
-    [...plan.goals, ...this.aims].forEach((goal) => {
+    [...plan.goals, ...this.aims, ...this.inForce.flatMap((order) => order.points)].forEach((goal) => {
       const [x, y] = this.pixel(...goal);
       pen.beginPath(), pen.moveTo(x - 5, y), pen.lineTo(x + 5, y), pen.moveTo(x, y - 5), pen.lineTo(x, y + 5), pen.stroke();
     });
-    [this.ordered, this.corners].filter((corners) => corners.length).forEach((corners) => {
+    [this.ordered, this.corners, this.draft?.points || []].filter((corners) => corners.length).forEach((corners) => {
       pen.strokeStyle = "#009E73", pen.lineWidth = 2;
       shape(corners), pen.closePath(), pen.stroke();
       corners === this.corners && corners.forEach((corner) => pen.strokeRect(...this.pixel(...corner).map((each) => each - 4), 8, 8));
