@@ -59,7 +59,7 @@ class OperatorStation:
 
 
 def desk(
-    scenario_file: Path,
+    scenario_file: Path | Scenario,
     operator: str,
     words: Sequence[str] = (),
     seal: Seal = "identity",
@@ -73,7 +73,7 @@ def desk(
     Parameters
     ----------
     scenario_file
-        The placed world file that the robots use.
+        The placed world file that the robots use, or that world already loaded.
     operator
         Name of the signing key.
     words
@@ -96,13 +96,13 @@ def desk(
     KeyFault
         If a key file is missing or invalid.
     """
-    scenario = load(scenario_file)
+    scenario = scenario_file if isinstance(scenario_file, Scenario) else load(scenario_file)
     if not scenario.operators:
         raise InputError([f"nobody can give orders in '{scenario.name}': it has no section operators"])
     config = agent_configs(scenario, place(scenario, np.random.default_rng(0)), equipped=False)[-1]  # knows all
     names = [peer.name for peer in config.roster]
     if robot and robot not in names:
-        raise InputError([f"{scenario_file}: no robot is named '{robot}'{nearest(robot, names)}"])
+        raise InputError([f"'{scenario.name}': no robot is named '{robot}'{nearest(robot, names)}"])
     if seal == "simulated":
         name, trust, group = swarm_of(scenario), trust_of(scenario), group_secret(swarm_of(scenario))
         key = simulated_key(name, "operator", operator)
