@@ -68,6 +68,7 @@ class Channel:
         twice, late = model.duplicate > 0.0, model.reorder > 0.0
         self._used = (model.loss > 0.0, model.jitter > 0.0, twice, twice and model.jitter > 0.0, late, late)
         self.pairs: NDArray[np.intp] = np.zeros((2, 0), dtype=np.intp)  # senders and receivers of the last `deliver`
+        self.cut: frozenset[int] = frozenset()  # robots whose radio is cut; each is a partition of its own
 
     @property
     def counts(self) -> dict[str, int]:
@@ -99,6 +100,9 @@ class Channel:
         for outage in model.partitions:
             if outage.start <= now < outage.end:
                 open_ = self._keep(open_, outage.group[:, None] == outage.group, "partition")
+        if self.cut:
+            works = np.array([robot not in self.cut for robot in range(count)])
+            open_ = self._keep(open_, works[:, None] & works, "partition")
         if model.walls:
             open_ = self._keep(open_, self._in_sight(open_, position), "walls")
         if model.loss:

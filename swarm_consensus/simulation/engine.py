@@ -3,7 +3,8 @@
 `begin` returns each robot's input for the tick. The caller runs the robots, in memory or over DDS, and passes their
 outputs to `finish`. The engine never sees a robot's internal state, and a robot never sees the ground truth.
 
-Between two ticks the caller may do what people do on a site: `shut_down`, `switch_off`, `carry`, `switch_on`, `notify`.
+Between two ticks the caller may do what people do on a site: `shut_down`, `switch_off`, `carry`, `switch_on`, `notify`,
+`put_down` and `take_away` an obstacle, or set `radio_cut`.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from itertools import repeat
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
+from msgspec import structs
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
@@ -25,7 +27,7 @@ from swarm_consensus.network.seal import inside
 from swarm_consensus.robot.membership import LEAVE_S
 from swarm_consensus.robot.notices import WordKind
 from swarm_consensus.robot.state import STOP, Odometry, TickInput, TickOutput
-from swarm_consensus.scenario import NoticeSpec, Scenario
+from swarm_consensus.scenario import NoticeSpec, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.device import Now, Site
 from swarm_consensus.simulation.landings import Landings
@@ -41,6 +43,8 @@ if TYPE_CHECKING:
     from swarm_consensus.simulation.autopilots.firmware import AutopilotTruth
     from swarm_consensus.simulation.scanners import Scanners
     from swarm_consensus.simulation.sortie import SortieDrones
+
+_INSTANT_S = 1e-6  # a world file's intervals cannot be empty
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,6 +227,35 @@ class Engine:
         notice = NoticeSpec(at_s=self.time, robot=self.robots[robot].name, word=word, force=force, heard_by=names)
         return self._notices.send(notice)
 
+    def put_down(self, polygon: Sequence[Sequence[float]], height: float) -> int:
+        """Add an obstacle that is not on the robots' map to `scenario`, and return its index. Lengths are in m."""
+        since = max(self.time, _INSTANT_S)  # one that is there from the start would block the radio
+        obstacle = Obstacle([list(corner) for corner in polygon], height, known=False, from_s=since)
+        self._set_obstacles([*self.scenario.obstacles, obstacle])
+        return len(self.scenario.obstacles) - 1
+
+    def take_away(self, index: int) -> None:
+        """Remove an obstacle that `put_down` has added. It stays in `scenario`, with its ``until_s``."""
+        obstacles = list(self.scenario.obstacles)
+        until = max(self.time, obstacles[index].from_s + _INSTANT_S)
+        obstacles[index] = structs.replace(obstacles[index], until_s=until)
+        self._set_obstacles(obstacles)
+
+    def _set_obstacles(self, obstacles: list[Obstacle]) -> None:
+        self.scenario = structs.replace(self.scenario, obstacles=obstacles)
+        self.world.set_obstacles(obstacles)
+        if self.scanners is not None:
+            self.scanners.set_scene(self.scenario, self.robots)
+
+    @property
+    def radio_cut(self) -> frozenset[int]:
+        """The robots that neither reach nor receive any robot or station. They are not told so."""
+        return self._channel.cut
+
+    @radio_cut.setter
+    def radio_cut(self, robots: frozenset[int]) -> None:
+        self._channel.cut = robots
+
     def begin(self) -> tuple[TickInput | None, ...]:
         """Apply the scripted power faults, read the sensors and deliver radio frames.
 
@@ -246,6 +279,8 @@ class Engine:
         received, self._asked = received[: len(self.robots)], received[len(self.robots) :]
         for device in self.devices:
             device.speak(self._now, received)
+        for robot in self._channel.cut:
+            received[robot] = []
         charge = [None] * len(self.robots) if self.batteries is None else self.batteries.sensed()
         frames = map(tuple, received)
         inputs = list(map(TickInput, repeat(self.tick), self._odometry, frames, readings, charge, self._away()))

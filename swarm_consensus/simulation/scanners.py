@@ -142,6 +142,10 @@ class Scanners:
         ]
         self._scanners = [scanner for scanners in self._by_robot for scanner in scanners]
 
+    def set_scene(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
+        """Scan the obstacles and pedestrians of a changed scenario from now on."""
+        self._scene = Scene(scenario, robots)
+
     def sense(self, tick: int, truth: Truth, alive: NDArray[np.bool_], inputs: Sequence[TickInput]) -> None:
         """Take the scans that are due, and add those that arrive in this tick to the robots' inputs."""
         is_current = False

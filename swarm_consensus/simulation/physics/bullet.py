@@ -11,8 +11,8 @@ from shapely import Polygon
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.motion.safety.obstacles import fence_corners
-from swarm_consensus.scenario import LARGEST, Scenario
+from swarm_consensus.motion.safety.obstacles import convex_pieces, fence_corners
+from swarm_consensus.scenario import LARGEST, Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.airframe import GRAVITY
 from swarm_consensus.simulation.physics.body_states import from_poses
@@ -85,7 +85,7 @@ class BulletEngine:
         grounds = bodies.add_ground(self.client)
         self._number = dict.fromkeys(grounds, len(robots))
         bodies.show_fence(self.client, fence_corners(scenario.bounds_m))
-        self._obstacles = scenario.obstacles
+        self._obstacles = list(scenario.obstacles)
         self._absent: set[int] = set()  # obstacles
         self._walls = NearbyWalls(scenario.obstacles, [robot.model.radius for robot in robots])
         self._add_walls(self._walls.rest() if gui else self._walls.reached([robot.rests.tolist() for robot in robots]))
@@ -129,6 +129,11 @@ class BulletEngine:
         pybullet.resetBasePositionAndOrientation(self.bodies[robot], place, orientation, physicsClientId=self.client)
         self.states = [*self.states]
         self.states[robot] = [*place, *orientation, *_REST]
+
+    def add_obstacle(self, obstacle: Obstacle) -> None:
+        """Put down a solid obstacle, which gets the next index."""
+        self._obstacles.append(obstacle)
+        self._add_walls([(len(self._obstacles) - 1, piece) for piece in convex_pieces(Polygon(obstacle.polygon_m))])
 
     def set_present(self, obstacle: int, present: bool) -> None:
         """Put down or take away an obstacle."""

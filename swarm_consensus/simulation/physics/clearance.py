@@ -25,8 +25,14 @@ class Clearance:
         self.pairs = np.triu_indices(len(robots), 1)
         self._radius = np.array([robot.model.radius for robot in robots])
         self._reach: Array = self._radius[self.pairs[0]] + self._radius[self.pairs[1]]  # m
+        self._heights: Array = np.zeros(0)  # m; -inf for what is not solid or not there
+        self.set_obstacles(obstacles)
+
+    def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
+        """Replace the obstacles; see `World.set_obstacles`. New ones are present until the next `switched`."""
         self._walls = np.array([shapely.Polygon(obstacle.polygon_m) for obstacle in obstacles], dtype=object)
-        self._heights = np.array([-np.inf if obstacle.keep_out else obstacle.height_m for obstacle in obstacles])
+        added = [-np.inf if each.keep_out else each.height_m for each in obstacles[len(self._heights) :]]
+        self._heights, self.from_walls = np.append(self._heights, added), 0.0
         shapely.prepare(self._walls)
         self._temporary = [(index, obstacle) for index, obstacle in enumerate(obstacles) if is_temporary(obstacle)]
 

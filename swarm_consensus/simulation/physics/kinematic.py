@@ -14,7 +14,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array, length
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.clearance import Clearance
 from swarm_consensus.simulation.physics.command_timeout import Silence
@@ -111,6 +111,10 @@ class KinematicWorld:
         fresh = replace(self._robots[robot], position=np.array(place), heading=self._bodies[robot].heading, joins=0.0)
         self._bodies[robot] = point_body(fresh, self._step, self._wind)
         self.permit_touchdown(self._touchdowns.permitted)
+
+    def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
+        """Replace the obstacles; see `World.set_obstacles`."""
+        self._clearance.set_obstacles(obstacles)
 
     def close(self) -> None:
         """Nothing to release."""

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 import numpy as np
+from msgspec import structs
 from numpy.typing import NDArray
 
 from swarm_consensus.errors import SwarmError
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.body_states import from_free_joints
 from swarm_consensus.simulation.physics.mujoco_motors import WheelMotors
@@ -51,11 +52,9 @@ class MujocoEngine:
     """MuJoCo as a `BodyEngine`."""
 
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
-        model = build(scenario, robots, 1.0 / PHYSICS_HZ)
-        self.model, self._bodies = model.compiled, model.bodies
-        self.data = mujoco.MjData(self.model)
-        self._owners: list[int] = model.owners.tolist()
-        self._wheels: list[list[int]] = model.wheels.tolist()
+        self._robots = robots
+        self._absent: set[int] = set()  # obstacles
+        self._build(scenario)
         self._ground = len(robots)
         self._drives = [robot.model.dims == 2 for robot in robots]
         gains, motors = self.model.actuator_gainprm[:, 0], self.model.actuator_trnid[:, 0]
@@ -63,8 +62,15 @@ class MujocoEngine:
         joints = self.model.body_jntadr[self._bodies]
         begins = np.stack((self.model.jnt_qposadr[joints], self.model.jnt_dofadr[joints]), axis=-1)
         self._joints = [(place, speed) for place, speed in begins.tolist()]
-        self._places, self._speeds = self.data.qpos, self.data.qvel  # views of MuJoCo's memory
         self._update_states()
+
+    def _build(self, scenario: Scenario) -> None:
+        model = build(scenario, self._robots, 1.0 / PHYSICS_HZ)
+        self._scenario, self.model, self._bodies = scenario, model.compiled, model.bodies
+        self.data = mujoco.MjData(self.model)
+        self._owners: list[int] = model.owners.tolist()
+        self._wheels: list[list[int]] = model.wheels.tolist()
+        self._places, self._speeds = self.data.qpos, self.data.qvel  # views of MuJoCo's memory
 
     def push(self, rows: Sequence[int], wrenches: Sequence[Wrench]) -> None:
         """Apply forces and torques during the next step."""
@@ -102,8 +108,20 @@ class MujocoEngine:
         self._speeds[speeds : speeds + 6] = 0.0
         self._update_states()
 
+    def add_obstacle(self, obstacle: Obstacle) -> None:
+        """Put down a solid obstacle. A compiled model cannot grow, so a new one takes over the state."""
+        model, data = self.model, self.data
+        self._build(structs.replace(self._scenario, obstacles=[*self._scenario.obstacles, obstacle]))
+        self.model.actuator_forcerange[:] = model.actuator_forcerange
+        for name in ("qpos", "qvel", "qacc_warmstart", "xfrc_applied"):
+            getattr(self.data, name)[:] = getattr(data, name)
+        for absent in sorted(self._absent):
+            self.set_present(absent, False)
+        self._update_states()
+
     def set_present(self, obstacle: int, present: bool) -> None:
         """Put down or take away an obstacle."""
+        (self._absent.discard if present else self._absent.add)(obstacle)
         shapes = np.array(self._owners) == self._ground + 1 + obstacle
         self.model.geom_contype[shapes] = self.model.geom_conaffinity[shapes] = int(present)
         self._update_states()

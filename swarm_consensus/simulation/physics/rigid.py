@@ -9,7 +9,7 @@ import numpy as np
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.robot.following import heading_of
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Obstacle, Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 from swarm_consensus.simulation.physics.body_states import farthest, lowest
 from swarm_consensus.simulation.physics.clearance import Clearance
@@ -61,6 +61,10 @@ class BodyEngine(Protocol):
 
     def put(self, robot: int, place: Sequence[float], orientation: Sequence[float]) -> None:
         """Reset a robot to a position, m, and a quaternion (x, y, z, w), at rest."""
+        ...
+
+    def add_obstacle(self, obstacle: Obstacle) -> None:
+        """Put down a solid obstacle, which gets the next index."""
         ...
 
     def set_present(self, obstacle: int, present: bool) -> None:
@@ -196,6 +200,13 @@ class RigidWorld:
     def permit_touchdown(self, robots: frozenset[int]) -> None:
         """Set the multirotors that may touch the ground; see `Airfield.permit_touchdown`."""
         self._touchdowns.permitted = robots
+
+    def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
+        """Replace the obstacles; see `World.set_obstacles`."""
+        for index in range(len(self._names) - self._ground - 1, len(obstacles)):
+            self._engine.add_obstacle(obstacles[index])
+            self._names.append(f"obstacle_{index}")
+        self._clearance.set_obstacles(obstacles)
 
     def close(self) -> None:
         """Release the physics engine."""

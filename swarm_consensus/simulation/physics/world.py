@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.scenario import Obstacle
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +88,10 @@ class World(Protocol):
 
     def carry(self, robot: int, east: float, north: float, heading: float) -> None:
         """Put a robot on the ground, m and rad. Its vehicle is at rest and has no power until `set_power`."""
+        ...
+
+    def set_obstacles(self, obstacles: Sequence[Obstacle]) -> None:
+        """Replace the scenario's obstacles. The list may have grown, and earlier entries may have another `until_s`."""
         ...
 
     def close(self) -> None:
