@@ -1,4 +1,4 @@
-"""ROS messages of a recording, serialised and written with rosbags.
+"""ROS messages of a recording, serialised with rosbags, and the rosbag2 folder that holds them.
 
 Import this module only when a recording is written: an on-board install has no rosbags.
 """
@@ -6,28 +6,35 @@ Import this module only when a recording is written: an on-board install has no 
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
+from copy import deepcopy
 from dataclasses import replace
 from functools import cache, lru_cache
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from textwrap import indent
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-from rosbags.interfaces import Connection, Qos, QosDurability, QosHistory, QosLiveliness, QosReliability, QosTime
-from rosbags.rosbag2 import CompressionFormat, CompressionMode, StoragePlugin, Writer
+import yaml
 from rosbags.typesys import Stores, get_typestore
 
+from swarm_consensus.evaluation.mcap_file import McapFile
 from swarm_consensus.robot.shapes import DrawnShape
 
 if TYPE_CHECKING:
     from swarm_consensus.motion.mapping.grid import Grid
 
 WORLD = "map"  # the world frame, as on the live topics
-_FOREVER = QosTime(2**31 - 1, 0)
-_DELIVERY = QosHistory.KEEP_LAST, 1, QosReliability.RELIABLE, QosDurability.TRANSIENT_LOCAL
-_LATCHED = Qos(*_DELIVERY, _FOREVER, _FOREVER, QosLiveliness.AUTOMATIC, _FOREVER, False)
+_FOREVER = {"sec": 2**31 - 1, "nsec": 0}
+_LATCHED = {
+    "history": "keep_last",
+    "depth": 1,
+    "reliability": "reliable",
+    "durability": "transient_local",
+    **{limit: dict(_FOREVER) for limit in ("deadline", "lifespan", "liveliness_lease_duration")},
+    "liveliness": "automatic",
+    "avoid_ros_namespace_conventions": False,
+}
 _STORE = get_typestore(Stores.ROS2_JAZZY)
 _TYPES = _STORE.types
 _Point, _Quaternion, _Vector3, _Pose, _Twist = (
@@ -38,47 +45,70 @@ _UNKNOWN = np.zeros(36)  # a covariance of zeros means unknown
 _KINDS = {"cube": 1, "sphere": 2, "cylinder": 3, "strip": 4, "lines": 5, "spheres": 7, "text": 9, "triangles": 11}
 _ADD, _DELETE = 0, 2
 _STATE, _POSE_BYTES = struct.Struct("=13d"), 7 * 8  # the numbers of an odometry message; the pose comes first
+_COUNT = struct.Struct("=I")  # the length of a sequence or a string
 _PROBE_TIME = 2_123_456_789_987_654_321  # ns; a placeholder that occurs nowhere else in a message
 _PROBE = [(number + 1) * np.pi for number in range(13)]  # placeholders that occur nowhere else in a message
 
 
-class Bag:
-    """An open rosbag2 recording."""
+class Bag(McapFile):
+    """The MCAP file of a rosbag2 recording."""
 
-    def __init__(self, writer: Writer) -> None:
-        self._writer = writer
-        self._topics: dict[str, Connection] = {}
-
-    def add(self, topic: str, kind: str, *, latched: bool = False) -> None:
+    def declare(self, topic: str, kind: str, *, latched: bool = False) -> None:
         """Declare a topic. A player delivers the last message of a latched topic to late subscribers too."""
-        qos = [_LATCHED] if latched else []
-        text, digest = _definition(kind)
-        self._topics[topic] = self._writer.add_connection(
-            topic, kind, msgdef=text, rihs01=digest, offered_qos_profiles=qos
-        )
+        self.add(topic, kind, _definition(kind)[0], _yaml([_LATCHED]) if latched else "[]")
 
-    def write(self, topic: str, now: int, message: Any) -> None:
+    def publish(self, topic: str, now: int, message: Any) -> None:
         """Write a message, or its serialised bytes, on a declared topic at a time, ns."""
-        connection = self._topics[topic]
-        self._writer.write(connection, now, message if isinstance(message, bytes) else _serialised(message))
+        self.write(topic, now, message if isinstance(message, bytes) else _serialised(message))
+
+    def complete(self, recording: Path, metadata: Path) -> None:
+        """Finish the file, whose path is `recording`, and then write rosbag2's description of it, in version 9."""
+        self.flush()
+        topics = [
+            {
+                "message_count": self.counts[channel.number],
+                "topic_metadata": {
+                    "name": channel.topic,
+                    "type": channel.kind,
+                    "serialization_format": "cdr",
+                    "offered_qos_profiles": yaml.safe_load(channel.qos),
+                    "type_description_hash": _definition(channel.kind)[1],
+                },
+            }
+            for channel in self.channels.values()
+        ]
+        extent = {
+            "starting_time": {"nanoseconds_since_epoch": self.first},
+            "duration": {"nanoseconds": self.last - self.first},
+            "message_count": self.counts.total(),
+        }
+        text = _yaml(
+            {
+                "version": 9,
+                "storage_identifier": "mcap",
+                "ros_distro": "rosbags",
+                "custom_data": None,
+                "compression_format": "",
+                "compression_mode": "",
+                "relative_file_paths": [recording.name],
+                "files": [{"path": recording.name, **deepcopy(extent)}],
+                "topics_with_message_count": topics,
+                **extent,
+            }
+        )
+        self.finish("rosbag2", {"serialized_metadata": text})
+        draft = metadata.with_suffix(".tmp")
+        draft.write_text(f"rosbag2_bagfile_information:\n{indent(text, '  ')}\n", encoding="utf-8")
+        draft.replace(metadata)
 
 
-@contextmanager
-def create(folder: Path) -> Iterator[Bag]:
-    """Write ``recording.mcap``, with zstd-compressed chunks, and ``metadata.yaml`` into an existing folder."""
-    with TemporaryDirectory(dir=folder) as scratch:
-        path = Path(scratch, "recording")  # rosbags needs a new folder and names the file after it
-        writer = Writer(path, version=9, storage_plugin=StoragePlugin.MCAP)
-        writer.set_compression(CompressionMode.STORAGE, CompressionFormat.ZSTD)
-        with writer:
-            yield Bag(writer)
-        for name in ("recording.mcap", "metadata.yaml"):
-            (path / name).rename(folder / name)
+def _yaml(values: object) -> str:
+    return str(yaml.dump(values, Dumper=getattr(yaml, "CSafeDumper", yaml.SafeDumper))).strip()
 
 
 @cache
 def _definition(kind: str) -> tuple[str, str]:
-    """Return the definition and hash of a message type. rosbags would compute them again for each topic."""
+    """Return the definition and hash of a message type. Many topics share a type."""
     return _STORE.generate_msgdef(kind, ros_version=2)[0], _STORE.hash_rihs01(kind)
 
 
@@ -186,16 +216,32 @@ def numbers(values: Sequence[float]) -> Any:
     return _TYPES["std_msgs/msg/Float64MultiArray"](layout, np.array(values, dtype=float))
 
 
-def diagnostic(name: str, level: int, message: str, values: Mapping[str, str]) -> Any:
-    """Return the diagnostic_msgs/DiagnosticStatus of a robot."""
-    pairs = [_TYPES["diagnostic_msgs/msg/KeyValue"](*pair) for pair in values.items()]
-    status = _TYPES["diagnostic_msgs/msg/DiagnosticStatus"]
-    return status(level=level, name=name, message=message, hardware_id=name, values=pairs)
+def diagnostic(name: str, level: int, message: str, values: Mapping[str, str]) -> tuple[int, bytes]:
+    """Return the diagnostic_msgs/DiagnosticStatus of a robot, for `diagnostics`: its level and its other fields.
+
+    It is serialised here because rosbags would delay the tick in which the statuses of a large swarm are recorded.
+    """
+    pairs = [_string(text) for pair in values.items() for text in pair]
+    return level, _aligned([_string(name), _string(message), _string(name), _COUNT.pack(len(values)), *pairs])
 
 
-def diagnostics(now: int, statuses: Sequence[Any]) -> Any:
+def diagnostics(now: int, statuses: Sequence[tuple[int, bytes]]) -> bytes:
     """Return a diagnostic_msgs/DiagnosticArray."""
-    return _TYPES["diagnostic_msgs/msg/DiagnosticArray"](_header(now, ""), statuses)
+    parts = [clock(now), _string(""), _COUNT.pack(len(statuses))]
+    for level, fields in statuses:
+        parts[-1] += bytes([level])  # one byte needs no alignment
+        parts.append(fields)
+    return _aligned(parts)
+
+
+def _string(text: str) -> bytes:
+    data = text.encode() + b"\0"
+    return _COUNT.pack(len(data)) + data
+
+
+def _aligned(parts: Sequence[bytes]) -> bytes:
+    """Join CDR fields so that each begins at a multiple of 4 bytes."""
+    return b"".join([part + bytes(-len(part) % 4) for part in parts[:-1]]) + parts[-1]
 
 
 def battery(now: int, name: str, charge: float) -> Any:
@@ -223,16 +269,18 @@ def markers(items: Sequence[Any]) -> Any:
 
 def swarm_markers(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape) -> bytes:
     """Return the MarkerArray of the robots' bodies, each a shape, its frame and whether it is gone, and the links."""
-    head, *tail = _markers_template(bodies, replace(links, points=()), len(links.points))
-    return head + _doubles([each for point in links.points for each in point]) + b"".join(tail)
+    head, *tail = _markers_template(bodies, replace(links, points=(tuple(_PROBE[:3]),) if links.points else ()))
+    if not tail:
+        return head
+    before, _, padding = head.rpartition(_COUNT.pack(1))  # the number of points
+    points = _doubles([each for point in links.points for each in point])
+    return b"".join((before, _COUNT.pack(len(links.points)), padding, points, *tail))
 
 
-@lru_cache(maxsize=256)
-def _markers_template(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape, count: int) -> list[bytes]:
-    probe = np.pi * np.arange(1, 3 * count + 1)
-    last = marker(replace(links, points=probe.reshape(-1, 3).tolist()))
-    message = markers([*(marker(shape, frame, gone=gone) for shape, frame, gone in bodies), last])
-    return _template(message, probe.tolist()) if count else _template(message)
+@lru_cache(maxsize=4)
+def _markers_template(bodies: tuple[tuple[DrawnShape, str, bool], ...], links: DrawnShape) -> list[bytes]:
+    message = markers([*(marker(shape, frame, gone=gone) for shape, frame, gone in bodies), marker(links)])
+    return _template(message, *links.points)
 
 
 def marker(shape: DrawnShape, frame: str = WORLD, *, gone: bool = False) -> Any:

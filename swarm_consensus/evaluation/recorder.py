@@ -1,22 +1,26 @@
 """Records a run as a rosbag2 recording (MCAP) for ``ros2 bag``, Foxglove and PlotJuggler.
 
-Ticks are kept in memory and written at the end of the run, even if it was interrupted. ``recording.mcap`` and
-``metadata.yaml`` are in the run folder itself, so the folder is the bag.
+Each tick is written when it happens. ``recording.mcap`` and ``metadata.yaml`` are in the run folder itself, so the
+folder is the bag. ``metadata.yaml`` is written last; a folder without it needs `recover`.
 """
 
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator, Mapping, Sequence
+import shutil
+import tempfile
+import weakref
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from itertools import islice
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, BinaryIO
 
 import numpy as np
-from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
 from swarm_consensus.evaluation.ground_map import DISCOVERED, MOVING
-from swarm_consensus.evaluation.marker_record import LinkChange, MarkerRecord
+from swarm_consensus.evaluation.marker_record import MarkerRecord
 from swarm_consensus.robot.state import Status
 from swarm_consensus.simulation.physics.rotation import rotate_back
 from swarm_consensus.simulation.physics.world import Truth
@@ -27,11 +31,34 @@ if TYPE_CHECKING:
 
 _STATUS_S = 1.0  # s, between two recorded statuses of a robot
 _MARKERS_HZ = 10  # rate of transforms and markers
-_NOTHING: Mapping[str, int] = {}
+_RECORDING, _METADATA = "recording.mcap", "metadata.yaml"
+_NUMBERS, _DIAGNOSTICS = "std_msgs/msg/Float64MultiArray", "diagnostic_msgs/msg/DiagnosticArray"
+_ODOMETRY, _MARKERS = "nav_msgs/msg/Odometry", "visualization_msgs/msg/MarkerArray"
 
 
-class Recorder:
-    """An `Observer` of the engine that keeps a run and writes it.
+class TrajectoryDigest:
+    """An `Observer` of the engine that hashes the ground truth."""
+
+    def __init__(self) -> None:
+        self._hash = hashlib.sha256()
+
+    def observe(self, path: Array) -> None:
+        """Physics steps are ignored."""
+
+    def record(self, record: TickRecord) -> None:
+        """Take one tick."""
+        truth = record.truth
+        for part in (truth.position, truth.orientation, truth.velocity, truth.angular_velocity):
+            self._hash.update(part.tobytes())
+
+    @property
+    def digest(self) -> str:
+        """SHA-256 of the ground truth so far: equal for two runs if and only if their trajectories are, to the bit."""
+        return self._hash.hexdigest()
+
+
+class Recorder(TrajectoryDigest):
+    """An `Observer` of the engine that writes a run to a file, in constant memory.
 
     Each robot has the topics ``/<robot>/ground_truth``, ``odom``, ``cmd_vel`` and, once a second, ``status``. A world
     with quantities adds ``values`` (all components in world-file order, NaN if unknown) and ``/values_spread`` (the
@@ -46,105 +73,127 @@ class Recorder:
         Ticks per second.
     markers
         Source of ``/swarm/map`` and ``/swarm/markers``; None omits both topics.
+    folder
+        The run folder. With None, the messages go to a temporary file until `write` names a folder.
+    estimates_from
+        For a real sortie, the Unix time of tick 0, ns. The poses are then the robots' own estimates, and there is no
+        topic ``ground_truth``.
     """
 
-    def __init__(self, names: Sequence[str], rate: int, markers: MarkerRecord | None = None) -> None:
+    def __init__(
+        self,
+        names: Sequence[str],
+        rate: int,
+        markers: MarkerRecord | None = None,
+        folder: Path | None = None,
+        *,
+        estimates_from: int | None = None,
+    ) -> None:
+        from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
+
+        super().__init__()
+        self._serialise = bag
         self._markers = markers
         self._names = tuple(names)
         self._rate = rate
-        self._records: list[TickRecord] = []  # stripped of the odometry and of fields that are not written
-        self._odometry: list[Array] = []  # (n, 13) position, orientation, velocities; one array is cheaper than many
-        self._digest = hashlib.sha256()
-
-    def observe(self, path: Array) -> None:
-        """Physics steps are not recorded."""
+        self._folder = folder
+        self._simulated, self._start = estimates_from is None, estimates_from or 0
+        self._paths: list[Array] = []
+        self._file: BinaryIO = tempfile.TemporaryFile() if folder is None else (folder / _RECORDING).open("w+b")  # noqa: SIM115
+        self._close = weakref.finalize(self, _release, self._file)
+        self._bag = bag.Bag(self._file)
+        shared = {"/clock": "rosgraph_msgs/msg/Clock", "/tf": "tf2_msgs/msg/TFMessage", "/diagnostics": _DIAGNOSTICS}
+        if markers is not None:
+            shared |= dict.fromkeys(["/swarm/markers", "/swarm/map"] + [MOVING] * bool(markers.moving), _MARKERS)
+        own = dict.fromkeys(("ground_truth", "odom") if self._simulated else ("odom",), _ODOMETRY)
+        self._declare(shared, own | {"cmd_vel": "geometry_msgs/msg/TwistStamped", "status": _DIAGNOSTICS})
+        if markers is not None:
+            self._bag.publish("/swarm/map", self._start, bag.markers([bag.marker(shape) for shape in markers.ground]))
 
     def record(self, record: TickRecord) -> None:
-        """Keep one tick."""
-        assert record.measured is not None, "the engine provides the measured odometry"
-        self._odometry.append(record.measured)
-        status = record.status if _is_status_tick(record.tick, self._rate) else ()
-        unwritten = {"odometry": (), "measured": None, "passed": None, "held": (), "radio": _NOTHING, "readings": ()}
-        self._records.append(replace(record, status=status, **unwritten))
-        truth = record.truth
-        for part in (truth.position, truth.orientation, truth.velocity, truth.angular_velocity):
-            self._digest.update(part.tobytes())
-
-    @property
-    def digest(self) -> str:
-        """SHA-256 of the ground truth so far: equal for two runs if and only if their trajectories are, to the bit."""
-        return self._digest.hexdigest()
+        """Write one tick."""
+        super().record(record)
+        self._paths.append(record.truth.position)
+        self._declare_optional(record)
+        if self._markers is not None:
+            self._markers.look(record)
+        now = self._time(record.tick)
+        for topic, message in self._messages(record, now):
+            self._bag.publish(topic, now, message)
 
     def paths(self) -> Array:
         """Return the true positions tick by tick, shape (ticks, n, 3), m."""
-        return np.array([record.truth.position for record in self._records]).reshape(-1, len(self._names), 3)
+        return np.array(self._paths).reshape(-1, len(self._names), 3)
 
-    def write(self, folder: Path, links: Sequence[LinkChange] = (), maps: Mapping[int, Grid] | None = None) -> None:
-        """Write ``recording.mcap`` and ``metadata.yaml`` into a run folder.
+    def write(self, folder: Path, maps: Iterable[tuple[int, Grid]] | None = None) -> None:
+        """Finish ``recording.mcap`` and write ``metadata.yaml``. `maps` has the discovered map at some ticks.
 
-        `links` lists the maintained links, and `maps` has the discovered map at some ticks.
+        In the recorder's own folder, this ends the recording. Any other folder gets a copy, and the recording goes on.
         """
-        from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
+        self._bag.flush()
+        if folder == self._folder:
+            self.close()
+        else:
+            self._file.seek(0)
+            with (folder / _RECORDING).open("wb") as copy:
+                shutil.copyfileobj(self._file, copy)
+        _finish(folder, ((self._time(tick), grid) for tick, grid in maps or ()))
 
-        if self._markers is not None:
-            self._markers.follow(links)
-        with bag.create(folder) as out:
-            for topic, kind in self._topics().items():
-                out.add(topic, kind, latched=topic == "/swarm/map")
-            if maps:
-                out.add(DISCOVERED, "nav_msgs/msg/OccupancyGrid", latched=True)
-            for record, measured in zip(self._records, self._odometry, strict=True):
-                now = record.tick * 1_000_000_000 // self._rate
-                for topic, message in self._messages(record, measured, now):
-                    out.write(topic, now, message)
-                if maps and record.tick in maps:
-                    out.write(DISCOVERED, now, bag.occupancy_grid(now, maps[record.tick]))
+    def flush(self) -> None:
+        """Write the ticks so far, so that `recover` finds them."""
+        self._bag.flush()
 
-    def _topics(self) -> dict[str, str]:
-        """Return the message type of each topic."""
-        numbers, diagnostics = "std_msgs/msg/Float64MultiArray", "diagnostic_msgs/msg/DiagnosticArray"
-        shared = {"/clock": "rosgraph_msgs/msg/Clock", "/tf": "tf2_msgs/msg/TFMessage", "/diagnostics": diagnostics}
-        own = dict.fromkeys(("ground_truth", "odom"), "nav_msgs/msg/Odometry")
-        own |= {"cmd_vel": "geometry_msgs/msg/TwistStamped", "status": diagnostics}
-        if any(record.values for record in self._records):
-            shared["/values_spread"] = own["values"] = numbers
-        if any(record.choices for record in self._records):
-            own["choices"] = numbers
-        if any(record.charge is not None for record in self._records):
-            own["battery"] = "sensor_msgs/msg/BatteryState"
-        if self._markers is not None:
-            shared["/swarm/markers"] = shared["/swarm/map"] = "visualization_msgs/msg/MarkerArray"
-            if self._markers.moving:
-                shared[MOVING] = shared["/swarm/map"]
-        return shared | {f"/{name}/{topic}": kind for topic, kind in own.items() for name in self._names}
+    def close(self) -> None:
+        """Release the file without finishing it."""
+        self._close()
 
-    def _messages(self, record: TickRecord, measured: Array, now: int) -> Iterator[tuple[str, object]]:
+    def _time(self, tick: int) -> int:
+        return self._start + tick * 1_000_000_000 // self._rate
+
+    def _declare(self, shared: Mapping[str, str], own: Mapping[str, str]) -> None:
+        """Declare topics with their message types: those of the swarm, and those that each robot has."""
+        topics = {**shared, **{f"/{name}/{topic}": kind for topic, kind in own.items() for name in self._names}}
+        for topic, kind in topics.items():
+            self._bag.declare(topic, kind, latched=topic == "/swarm/map")
+
+    def _declare_optional(self, record: TickRecord) -> None:
+        """Declare the topics of values, choices and batteries at the first tick that has any."""
+        first, declared = f"/{self._names[0]}", self._bag.channels
+        if record.values and "/values_spread" not in declared:
+            self._declare({"/values_spread": _NUMBERS}, {"values": _NUMBERS})
+        if record.choices and f"{first}/choices" not in declared:
+            self._declare({}, {"choices": _NUMBERS})
+        if record.charge is not None and f"{first}/battery" not in declared:
+            self._declare({}, {"battery": "sensor_msgs/msg/BatteryState"})
+
+    def _messages(self, record: TickRecord, now: int) -> Iterator[tuple[str, object]]:
         """Yield the topics and messages of one tick, at a time in ns."""
-        from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
-
-        truth = _states(record.truth).tolist()
+        assert record.measured is not None, "the engine provides the measured odometry"
+        bag, truth = self._serialise, _states(record.truth).tolist()
         yield "/clock", bag.clock(now)
-        for i, name in enumerate(self._names):
-            yield f"/{name}/ground_truth", bag.odometry(now, name, truth[i])
-            yield f"/{name}/odom", bag.odometry(now, name, measured[i].tolist())
-            if record.alive[i]:
-                yield f"/{name}/cmd_vel", bag.command(now, name, record.command[i].tolist())
+        rows = truth, record.measured.tolist(), record.command.tolist(), record.alive.tolist()
+        for name, true, measured, command, alive in zip(self._names, *rows, strict=True):
+            if self._simulated:
+                yield f"/{name}/ground_truth", bag.odometry(now, name, true)
+            if self._simulated or alive:
+                yield f"/{name}/odom", bag.odometry(now, name, measured)
+            if alive:
+                yield f"/{name}/cmd_vel", bag.command(now, name, command)
         if record.values:
             yield "/values_spread", bag.numbers(_spreads(record.values))
-        for topic, rows in (("choices", record.choices), ("values", record.values)):
-            for name, parts in zip(self._names, rows or (), strict=False):
+        for topic, table in (("choices", record.choices), ("values", record.values)):
+            for name, parts in zip(self._names, table or (), strict=False):
                 if parts is not None:
                     yield f"/{name}/{topic}", bag.numbers([each for part in parts for each in part])
         if record.tick % max(1, self._rate // _MARKERS_HZ) == 0:
             yield "/tf", bag.transforms(now, self._names, truth)
             if self._markers is not None:
-                yield from _marker_messages(self._markers, record)
+                yield from self._marker_messages(self._markers, record)
         if _is_status_tick(record.tick, self._rate):
             yield from self._status_messages(record, now)
 
     def _status_messages(self, record: TickRecord, now: int) -> Iterator[tuple[str, object]]:
-        from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
-
+        bag = self._serialise
         statuses = []
         for i, (name, status) in enumerate(zip(self._names, record.status, strict=True)):
             if record.charge is not None:
@@ -155,21 +204,46 @@ class Recorder:
         if statuses:
             yield "/diagnostics", bag.diagnostics(now, statuses)
 
+    def _marker_messages(self, markers: MarkerRecord, record: TickRecord) -> Iterator[tuple[str, object]]:
+        """Yield the markers of one tick. Each message is complete, so that a viewer can seek to any time."""
+        bag = self._serialise
+        if markers.moving:
+            yield MOVING, bag.markers([bag.marker(shape) for shape in markers.moving.at(record.time)])
+        bodies = tuple(
+            (shape, frame, not alive)
+            for (frame, shapes), alive in zip(markers.bodies.items(), record.alive.tolist(), strict=True)
+            for shape in shapes
+        )
+        yield "/swarm/markers", bag.swarm_markers(bodies, markers.links(record))
 
-def _marker_messages(markers: MarkerRecord, record: TickRecord) -> Iterator[tuple[str, object]]:
-    """Yield the markers of one tick. Each message is complete, so that a viewer can seek to any time."""
+
+def recover(folder: Path, rate: int, maps: Iterable[tuple[int, Grid]] | None = None) -> None:
+    """Finish the recording of a run that was killed, without its last two seconds at most.
+
+    `rate` is in ticks per second, and `maps` has the discovered map at some ticks. A finished recording stays as it is.
+    """
+    if not (folder / _METADATA).exists():
+        (folder / _RECORDING).touch()
+        _finish(folder, ((tick * 1_000_000_000 // rate, grid) for tick, grid in maps or ()))
+
+
+def _finish(folder: Path, maps: Iterable[tuple[int, Grid]]) -> None:
+    """Append the discovered map at some times, ns, and the index."""
     from swarm_consensus.evaluation import bag  # noqa: PLC0415 - needs rosbags
 
-    if record.tick == 0:
-        yield "/swarm/map", bag.markers([bag.marker(shape) for shape in markers.ground])
-    if markers.moving:
-        yield MOVING, bag.markers([bag.marker(shape) for shape in markers.moving.at(record.time)])
-    bodies = tuple(
-        (shape, frame, not alive)
-        for (frame, shapes), alive in zip(markers.bodies.items(), record.alive, strict=True)
-        for shape in shapes
-    )
-    yield "/swarm/markers", bag.swarm_markers(bodies, markers.links(record.tick, record.truth.position))
+    with (folder / _RECORDING).open("r+b") as file:
+        out = bag.Bag(file)
+        written = out.counts[out.channels[DISCOVERED].number] if DISCOVERED in out.channels else 0  # before a kill
+        for now, grid in islice(maps, written, None):
+            if DISCOVERED not in out.channels:
+                out.declare(DISCOVERED, "nav_msgs/msg/OccupancyGrid", latched=True)
+            out.publish(DISCOVERED, now, bag.occupancy_grid(now, grid))
+        out.complete(folder / _RECORDING, folder / _METADATA)
+
+
+def _release(file: BinaryIO) -> None:
+    with suppress(OSError):  # a full disk was reported by the write that failed
+        file.close()
 
 
 def _states(truth: Truth) -> Array:

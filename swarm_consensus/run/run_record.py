@@ -123,6 +123,6 @@ class RunRecord:
         self._disks.keep(folder / FOLDER, self.monitor.names)
         maps = _save_map(folder, series) if "map_tiles" in series else None
         with infrequent_collection():
-            self.recorder.write(folder, self.monitor.held_changes, maps)
+            self.recorder.write(folder, maps and maps.items())
             write_report(folder, (self.scenario, verdict, series))
         return _result(folder, self.scenario, verdict, series)

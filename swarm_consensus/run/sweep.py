@@ -9,7 +9,7 @@ from pathlib import Path
 from joblib import Parallel, delayed
 
 from swarm_consensus.evaluation.monitor import Monitor
-from swarm_consensus.evaluation.recorder import Recorder
+from swarm_consensus.evaluation.recorder import TrajectoryDigest
 from swarm_consensus.evaluation.verdict import Verdict, judge
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
@@ -106,7 +106,7 @@ def judged_run(
     simulation = make_engine(Options(world=scenario, seed=seed, physics=physics), scenario)
     robots, world = simulation.robots, simulation.world
     try:
-        monitor, recorder = Monitor(scenario, robots, world.substeps), Recorder([], scenario.control.rate_hz)
+        monitor, recorder = Monitor(scenario, robots, world.substeps), TrajectoryDigest()
         simulation.observers += [monitor, recorder]
         run_in_memory(simulation, make_agent=make_agent)
         return judge(monitor, world.contacts, seed, {"trajectory_sha256": recorder.digest})

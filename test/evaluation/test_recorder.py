@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import tracemalloc
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
+import pytest
 from msgspec import structs
 from rosbags.highlevel import AnyReader
 
+from swarm_consensus.evaluation.ground_map import DISCOVERED
 from swarm_consensus.evaluation.marker_record import MarkerRecord
-from swarm_consensus.evaluation.recorder import Recorder
+from swarm_consensus.evaluation.mcap_file import McapFile
+from swarm_consensus.evaluation.recorder import Recorder, recover
+from swarm_consensus.motion.mapping.grid import Grid
 from swarm_consensus.robot.state import Odometry, Status, Value
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
@@ -120,6 +125,19 @@ def test_a_part_of_a_long_recording_is_found_by_its_time(tmp_path: Path) -> None
     assert found == [tick * 50_000_000 for tick in range(20, 40) for _ in range(20)]
 
 
+def test_statuses_of_any_length_read_back(tmp_path: Path) -> None:
+    names, two = ["a", "bb", "ccc", "dddd", "é"], record(0, np.random.default_rng(0))
+    statuses = tuple(replace(two.status[0], mode=name, lambda2=10.0**number) for number, name in enumerate(names))
+    five = {"truth": Truth(*(np.ones((5, width)) for width in (3, 4, 3, 3))), "command": np.ones((5, 4))}
+    recorder = Recorder(names, rate=20)
+    recorder.record(structs.replace(two, status=statuses, alive=np.ones(5, bool), measured=np.ones((5, 13)), **five))
+    recorder.write(tmp_path)
+    with AnyReader([tmp_path]) as reader:
+        found = {c.topic: reader.deserialize(raw, c.msgtype) for c, _, raw in reader.messages()}
+    read = [(each.level, each.message, each.values[-1].value) for each in found["/diagnostics"].status]
+    assert read == [(1, each.mode, str(each.lambda2)) for each in statuses]
+
+
 def test_the_digest_tells_runs_apart() -> None:
     def digest(seed: int) -> str:
         recorder = Recorder(["a", "b"], rate=20)
@@ -142,8 +160,9 @@ def test_markers_show_the_map_bodies_and_links_but_no_failed_robots(tmp_path: Pa
     records = [record(tick, rng) for tick in range(7)]
     both, one = np.array([True, True]), np.array([True, False])
     for item in records:
-        recorder.record(structs.replace(item, alive=both if item.tick < 4 else one))
-    recorder.write(tmp_path, [(0, 0, 1), (4, 0, 1)])  # held from the start until b dies
+        held = (frozenset({1}), frozenset({0}))
+        recorder.record(structs.replace(item, alive=both if item.tick < 4 else one, held=held))
+    recorder.write(tmp_path)
     with AnyReader([tmp_path]) as reader:
         found: dict[str, list] = {}
         for connection, stamp, raw in reader.messages():
@@ -167,3 +186,72 @@ def test_markers_show_the_map_bodies_and_links_but_no_failed_robots(tmp_path: Pa
     assert begin[f"{names[0]}/body"].header.frame_id == f"{names[0]}/base_link"  # it moves with that
     assert len(found["/diagnostics"]) == 1
     assert [len(found[f"/{name}/{what}"]) for name in "ab" for what in ("odom", "cmd_vel")] == [7, 7, 7, 4]
+
+
+def ticks_in(folder: Path, topic: str = "/clock") -> list[int]:
+    """Return the ticks of a topic's messages, after checking the bag's index against its content."""
+    with AnyReader([folder]) as reader:
+        messages = [(connection.topic, now) for connection, now, _ in reader.messages()]
+        assert reader.message_count == len(messages)
+    return [now // 50_000_000 for name, now in messages if name == topic]
+
+
+def recorded(folder: Path | None, ticks: int) -> Recorder:
+    recorder, item = Recorder(["a", "b"], 20, folder=folder), record(0, np.random.default_rng(0))
+    for tick in range(ticks):
+        recorder.record(structs.replace(item, tick=tick))
+    return recorder
+
+
+def test_a_killed_recording_loses_two_seconds_at_most(tmp_path: Path) -> None:
+    recorded(tmp_path, 119).close()
+    recover(tmp_path, 20)
+    assert ticks_in(tmp_path) == list(range(80))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("tail", [b"", bytes(100)], ids=["cut", "zeros after a power failure"])
+def test_a_recording_is_recovered_wherever_it_ends(tmp_path: Path, tail: bytes) -> None:
+    grid = Grid((0.0, 0.0), 0.1, np.ones((4, 4), dtype=np.uint8))
+    maps = [(5, grid), (50, grid)]
+    recorded(tmp_path, 60).write(tmp_path, maps)
+    whole, lengths = (tmp_path / "recording.mcap").read_bytes(), []
+    ends = [8]  # of the records
+    while ends[-1] < len(whole) - 8:
+        ends.append(ends[-1] + 9 + int.from_bytes(whole[ends[-1] + 1 : ends[-1] + 9], "little"))
+    for size in ends[::5] if tail else [0, *(end - 3 for end in ends[::3]), len(whole)]:
+        (tmp_path / "metadata.yaml").unlink()
+        (tmp_path / "recording.mcap").write_bytes(whole[:size] + tail)
+        recover(tmp_path, 20, maps)
+        ticks = ticks_in(tmp_path)
+        assert ticks == list(range(len(ticks)))
+        assert ticks_in(tmp_path, DISCOVERED) == [5, 50]
+        lengths.append(len(ticks))
+    assert lengths == sorted(lengths)
+    assert set(lengths) == {0, 40, 60}
+    assert (tmp_path / "recording.mcap").read_bytes() == whole
+
+
+def test_a_recording_without_a_folder_is_copied_and_goes_on(tmp_path: Path) -> None:
+    recorder = recorded(None, 3)
+    recorder.write(tmp_path)
+    assert ticks_in(tmp_path) == [0, 1, 2]
+    recorder.record(record(3, np.random.default_rng(0)))
+    recorder.write(tmp_path)
+    assert ticks_in(tmp_path) == [0, 1, 2, 3]
+
+
+def test_the_index_of_a_long_recording_is_not_kept_in_memory(tmp_path: Path) -> None:
+    def peak(chunks: int) -> int:
+        with (tmp_path / "long.mcap").open("w+b") as file:
+            tracemalloc.start()
+            out = McapFile(file)
+            out.add("/topic", "std_msgs/msg/Empty", "", "[]")
+            for second in range(0, 2 * chunks, 2):
+                out.write("/topic", second * 10**9, bytes(8))
+            out.finish("rosbag2", {})
+            most = tracemalloc.get_traced_memory()[1]
+            tracemalloc.stop()
+        return most
+
+    assert peak(900) < peak(300) + 600 * 8  # less than one pointer for each further chunk
