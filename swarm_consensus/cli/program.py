@@ -300,7 +300,8 @@ def _import(args: argparse.Namespace) -> int:
         raise InputError([f"--out {out}: exists; name another file"])
     origin = None if args.origin is None else origin_at(*args.origin)
     inside = None if args.inside is None else (args.inside[0], args.inside[1])
-    text, notes = imported(Path(args.map), args.tolerance, origin, inside, [Path(mask) for mask in args.keep_out])
+    masks = [Path(mask) for mask in args.keep_out]
+    text, notes = imported(Path(args.map), args.tolerance, origin, inside, masks, out)
     sys.stderr.writelines(f"swarm: note: {note}\n" for note in notes)
     if out is None:
         sys.stdout.write(text)

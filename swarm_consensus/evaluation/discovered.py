@@ -1,4 +1,4 @@
-"""The map that the robots discovered during a run, from its series. Import it only if they have ``map_tiles``."""
+"""The map that the robots discovered, from the series of a run (if they have ``map_tiles``) and for the page."""
 
 from __future__ import annotations
 
@@ -36,17 +36,31 @@ def maps_over_time(series: Mapping[str, Any]) -> Iterator[tuple[int, Grid]]:
 
 
 def for_replay(series: Mapping[str, Any], period: float) -> dict[str, Any]:
-    """Return a tile's ``side``, m, and ``cells`` per side, and ``changes``: time, s, tile, and states as digits.
+    """Return a tile's ``side``, m, and ``cells`` per side, and ``changes``: time, s, tile, and `digits_of` it.
 
-    The digits run in rows from the north-western corner. `period` is the duration of a tick, s.
+    `period` is the duration of a tick, s.
     """
     changes = series["map_changes"].tolist()
     every = max(1, -(-len(changes) // _SHOWN))
     last = {(i, j): number for number, (_, i, j) in enumerate(changes)}
     numbers = sorted({*range(0, len(changes), every), *last.values()})
-    digits = (series["map_tiles"][numbers].transpose(0, 2, 1)[:, ::-1] + ord("0")).astype(np.uint8)
     rows = [
-        [round(changes[number][0] * period, 2), *changes[number][1:], tile.tobytes().decode()]
-        for number, tile in zip(numbers, digits, strict=True)
+        [round(changes[number][0] * period, 2), *changes[number][1:], digits_of(series["map_tiles"][number])]
+        for number in numbers
     ]
     return {"side": SIDE, "cells": TILE, "changes": rows}
+
+
+def digits_of(cells: Cells) -> str:
+    """Return a tile's states for the page: digits in rows from the north-western corner."""
+    return (cells.T[::-1] + ord("0")).astype(np.uint8).tobytes().decode()
+
+
+def tiles_of(grid: Grid) -> Iterator[tuple[Key, Cells]]:
+    """Yield the tiles of a grid made by `grid_of` that have a known cell, at the grid's resolution."""
+    count = max(1, round(SIDE / grid.resolution))
+    west, south = (round(each / SIDE) for each in grid.origin)
+    columns, rows = (size // count for size in grid.cells.shape)
+    tiles = grid.cells[: columns * count, : rows * count].reshape(columns, count, rows, count)
+    for i, j in np.argwhere(tiles.any(axis=(1, 3))).tolist():
+        yield (west + i, south + j), tiles[i, :, j]

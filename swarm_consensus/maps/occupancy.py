@@ -29,6 +29,7 @@ _FORMATS = ("PNG", "PPM", "BMP", "JPEG", "TIFF", "GIF", "WEBP", "TGA")  # of oth
 _WHITE = 255.0
 _LETHAL = 100  # in raw mode, the value of an occupied cell; brighter pixels are unknown
 _GREY = 205  # unknown in trinary mode, although Nav2's default free_thresh of 0.25 would classify it as free
+_UNKNOWN = 24  # shade of unknown space in `read_shades`
 _STRIP = 200_000  # pixels classified at once, so that a large image needs little more memory than its pixels
 _TRUTH = {"true": True, "y": True, "yes": True, "on": True, "false": False, "n": False, "no": False, "off": False}
 _LISTED = 10  # problems of one file
@@ -74,12 +75,33 @@ def read_cells(content: dict[str, Any], path: Path, *, keep_out: bool = False) -
         at_most(count, CORNERS, "corners in the outlines of its image", path, f"remove speckles, {_SMALLER}")
     points = np.concatenate(corners)
     at_most(_least_holes(points, marked), SHAPES, "separate obstacles", path, f"remove speckles, {_SMALLER}")
-    x, y, yaw = (*plan.origin, 0.0)[:3]
-    axes = plan.resolution * np.array([[np.cos(yaw), np.sin(yaw)], [np.sin(yaw), -np.cos(yaw)]])
+    axes, origin = _placement(plan)
     shapes = [shapely.box(0, 0, width, height), *_areas(points, marked)]
-    frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + (x, y))
+    frame, *areas = shapely.transform(shapes, lambda pixel: (pixel - (0, height)) @ axes + origin)
     notes = [f"{plan.image}: {pixels:,} pixels {note}" for note, pixels in doubtful.items() if pixels]
     return Cells(sorted(areas, key=lambda area: -area.area), frame, notes)
+
+
+def read_shades(content: dict[str, Any], path: Path) -> tuple[Image.Image, Array, Array]:
+    """Return a map's pixels as 0 (free), 255 (occupied) or a dark grey, and their place; else raise `InputError`.
+
+    The point at (column, row) lies at ``(column, row) @ axes + corner``, m, with the second and third result.
+    """
+    plan = _plan(content, path)
+    image = _image(plan, path)
+    shades, rows = Image.new("L", image.size), max(_STRIP // image.width, 1)
+    for top in range(0, image.height, rows):
+        strip = image.crop((0, top, image.width, min(top + rows, image.height)))
+        free, occupied = (_classified(strip, partial(rule, plan), path)[0] for rule in (_free, _forbidden))
+        shades.paste(Image.fromarray(np.select([free, occupied], [0, 255], _UNKNOWN).astype(np.uint8)), (0, top))
+    axes, origin = _placement(plan)
+    return shades, axes, origin - image.height * axes[1]
+
+
+def _placement(plan: _Plan) -> tuple[Array, Array]:
+    """Return the steps to the next column and to the next row, (2, 2), and the image's lower left corner, m."""
+    x, y, yaw = (*plan.origin, 0.0)[:3]
+    return plan.resolution * np.array([[np.cos(yaw), np.sin(yaw)], [np.sin(yaw), -np.cos(yaw)]]), np.array([x, y])
 
 
 def _plan(content: dict[str, Any], path: Path) -> _Plan:

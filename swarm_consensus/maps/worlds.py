@@ -47,6 +47,7 @@ def imported(
     origin: Origin | None = None,
     inside: Place | None = None,
     keep_out: Sequence[Path] = (),
+    out: Path | None = None,
 ) -> tuple[str, tuple[str, ...]]:
     """Return the text of a world file for a map, and notes on all that the import left out or had to assume.
 
@@ -62,6 +63,8 @@ def imported(
         A point that belongs to the site: m in the world frame or, for a map in degrees, longitude and latitude.
     keep_out
         The YAML files of Nav2 keep-out masks.
+    out
+        Where the world file will be saved. A Nav2 map in or below its folder is recorded by a relative path.
 
     Raises
     ------
@@ -96,6 +99,7 @@ def imported(
         expect=Expect(connected=True, contacts=0, inside_fence=True),
         duration_s=30.0,
         origin=site.origin,
+        floor_plan=_recorded(path, out) if site.origin is None else "",
     )
     text = dump(scenario)
     parse(text, str(path))
@@ -120,6 +124,14 @@ def _site(path: Path, tolerance: float, origin: Origin | None, inside: Place | N
     if origin is not None:
         raise InputError([f"{path}: --origin is for maps in degrees, and this is a floor plan in metres"])
     return floor_plan(read_cells(content, path), [_mask(mask) for mask in masks], path, tolerance, inside)
+
+
+def _recorded(path: Path, out: Path | None) -> str:
+    """Return a floor plan's path for the world file."""
+    path = path.parent.resolve() / path.name
+    if out is not None and path.is_relative_to(folder := out.parent.resolve()):
+        return path.relative_to(folder).as_posix()
+    return str(path)
 
 
 def _mask(path: Path) -> Cells:

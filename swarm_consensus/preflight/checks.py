@@ -246,7 +246,7 @@ def settings_digest(scenario: Scenario) -> str:
     """Return a digest of all that robots read from a world file. Comments and added robots do not change it."""
     founders = [entry for entry in scenario.robots if not entry.added]
     # the fingerprint covers the founders' vehicles, and the parameter `seal` overrides `security`
-    return digest(dump(structs.replace(scenario, robots=founders, vehicles={}, security=None)).encode())
+    return digest(dump(structs.replace(scenario, robots=founders, vehicles={}, security=None, floor_plan="")).encode())
 
 
 def digest(data: bytes) -> str:

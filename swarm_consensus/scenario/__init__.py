@@ -107,6 +107,7 @@ class Scenario(Strict, frozen=True):
     description: str = ""
     altitude_m: tuple[Number, Number] = (0.3, 3.0)  # band for the centres of multirotors
     origin: Origin | None = None  # geodetic position of the world frame
+    floor_plan: str = ""  # YAML file of a Nav2 map, which the console shows as its background; robots never read it
     obstacles: list[Obstacle] = []
     parking_m: list[list[Point]] = []  # polygons in which switched-off robots stand, with `control.starts: anywhere`
     people: People | None = None  # None: robots take all obstacles to stand still

@@ -40,7 +40,7 @@ from swarm_consensus.scenario.placement import PlacedRobot
 # Robots with different `security` cannot read each other's frames, and the node's parameter `seal` overrides it.
 IGNORED: dict[type, str] = {
     Scenario: "file_version name description duration_s expect pedestrians faults gusts sortie lies commands attackers "
-    "mission external systems shared_map bundle battery security notices",
+    "mission external systems shared_map bundle battery security notices floor_plan",
     Radio: "loss delay_s jitter_s duplicate reorder partitions",
     Obstacle: "known from_s until_s",
     ScannerModel: "no_return last_beam_first cloud_heights",

@@ -6,6 +6,8 @@ import os
 import sys
 from pathlib import Path
 
+from msgspec import structs
+
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.reading.loading import parse
@@ -48,11 +50,18 @@ def find_world(name: str | Path) -> Path:
 
 
 def load(path: str | Path, judged: bool = True) -> Scenario:
-    """Read a world file as `swarm_consensus.scenario.reading.loading.parse` does, or raise `InputError`."""
+    """Read a world file as `swarm_consensus.scenario.reading.loading.parse` does, or raise `InputError`.
+
+    A relative ``floor_plan`` is made absolute, so that a run folder's copy of the world still finds it.
+    """
     path = Path(path)
     if not _is_file(path):
         raise InputError([_unreadable(path)])
-    return parse(read_text(path), str(path), judged)
+    scenario = parse(read_text(path), str(path), judged)
+    if not scenario.floor_plan:
+        return scenario
+    folder = os.path.dirname(os.path.realpath(path))
+    return structs.replace(scenario, floor_plan=os.path.normpath(os.path.join(folder, scenario.floor_plan)))
 
 
 def _is_file(path: Path) -> bool:
