@@ -18,7 +18,7 @@ from swarm_consensus.moved import MOVED, successor
 ROOT = Path(__file__).parents[1] / "swarm_consensus"
 # Each top-level package may import itself and those in a lower layer.
 LAYERS = [
-    {"compiled", "errors", "installed", "arrays", "geodesy", "plugins", "moved"},
+    {"compiled", "errors", "installed", "arrays", "geodesy", "plugins", "moved", "block_file"},
     {"graph", "network"},
     {"consensus", "motion", "agreement", "optimization"},
     {"robot"},
@@ -26,10 +26,10 @@ LAYERS = [
     {"simulation"},
     {"evaluation"},
     {"systems"},
-    {"member"},
+    {"member", "flight_record"},
     {"run", "maps", "console", "fleet", "preflight"},
-    {"ros", "api"},
-    {"runner", "rl"},
+    {"ros", "api", "debrief"},
+    {"runner", "rl", "play"},
     {"cli"},
 ]
 LAYER = {package: number for number, packages in enumerate(LAYERS) for package in packages}

@@ -3,24 +3,23 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from swarm_consensus.console.alarms import Concern
 from swarm_consensus.robot.state import Status
 from swarm_consensus.systems.operators.commands import ABOUT, RESTRAINTS
-from swarm_consensus.systems.operators.order_syntax import Fence, Goto, words_of
 from swarm_consensus.systems.operators.order_syntax import order as make_order
 from swarm_consensus.systems.operators.roles import ALL, ALWAYS, Body, Order, Ruling, addressed, concerns
 
 KEPT = 20  # number of orders shown
+UNANSWERED_S = 5.0  # s without a ruling, after which an order raises an alarm
 WAITING = 8  # maximum queue length; further orders are refused, except a halt
 
 
-def _places(body: Body) -> list[Sequence[float]]:
-    """Return the points of an order to draw on the map, [x, y] in m: its goal or the corners of its geofence."""
-    words = words_of(body) if isinstance(body, Order) else None
-    return [words.goal[:2]] if isinstance(words, Goto) else [*words.corners] if isinstance(words, Fence) else []
+def _is_halt(body: Body) -> bool:
+    return isinstance(body, Order) and body.action == ALWAYS
 
 
 @dataclass(slots=True)
@@ -71,7 +70,7 @@ class OrderBook:
 
     def give(self, words: str, body: Body, now: float) -> str:
         """Queue an order; return the reason for refusing it, or ''."""
-        halts = isinstance(body, Order) and body.action == ALWAYS
+        halts = _is_halt(body)
         if len(self._waiting) >= WAITING and not halts:
             return f"{WAITING} orders are already pending"
         order = GivenOrder(self._next, words, body, now)
@@ -132,6 +131,12 @@ class OrderBook:
                 if order.ruling is not None and order.ruling.index in entries:
                     order.obeyed.add(robot)
 
+    def concerns(self, now: float) -> Iterator[Concern]:
+        """Yield an alarm if the order that was sent last has had no ruling for long."""
+        if self._sent is not None and now - (order := self._sent.orders[-1]).time >= UNANSWERED_S:
+            text = f"'{order.words}' is not confirmed by the log after {now - order.time:.0f} s; the station repeats it"
+            yield Concern("", "unanswered", "error" if _is_halt(order.body) else "warning", text)
+
     def lines(self, names: Sequence[str], status: Mapping[int, Status], now: float) -> list[dict[str, Any]]:
         """Return the orders, newest first, each with the robots that executed it, refused it or have not answered."""
         return [self._line(order, names, status, now) for order in reversed(self._given)]
@@ -151,7 +156,6 @@ class OrderBook:
         return {
             "number": order.number,
             "words": order.words,
-            "places": _places(body),
             "age": round(now - order.time),
             "state": self._state(order),
             "why": "" if ruling is None else ruling.why,

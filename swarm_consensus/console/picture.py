@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import deque
 from collections.abc import Sequence
 from typing import Any
 
@@ -16,6 +17,7 @@ from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import PlacedRobot
 
 SILENT_S = 3.0  # s without a frame, after which a robot counts as out of radio range
+RECEPTION_S = 5.0  # s over which the share of received frames is measured
 _MIN_SPEED = 0.02  # m/s; a slower robot keeps its last heading
 
 
@@ -28,7 +30,11 @@ class SwarmPicture:
     def __init__(self, scenario: Scenario, robots: Sequence[PlacedRobot]) -> None:
         self.names: tuple[str, ...] = ()
         self.map: dict[str, Any] = {}
-        self._place: list[tuple[float, float, float] | None] = []  # m
+        self.frames: dict[int, Frame] = {}  # the latest of each robot
+        self._rate = scenario.control.rate_hz
+        self._tick = 0  # of the frame that arrived last
+        self._arrivals: list[deque[float]] = []  # s, of each robot's frames within `RECEPTION_S`
+        self._first: dict[int, float] = {}  # s, arrival of each robot's first frame
         self._heading: list[float] = []  # rad, direction of the last observed motion
         self._received: list[float] = []  # s, arrival of each robot's last frame
         self._maintained: list[frozenset[int]] = []
@@ -43,7 +49,7 @@ class SwarmPicture:
         more = len(robots) - len(self.names)
         self.names = tuple(robot.name for robot in robots)
         self.map.update(map_of(scenario, robots))
-        self._place += [None] * more
+        self._arrivals += [deque(maxlen=math.ceil(RECEPTION_S * self._rate)) for _ in range(more)]
         self._heading += [0.0] * more
         self._received += [-math.inf] * more
         self._maintained += [frozenset()] * more
@@ -54,7 +60,10 @@ class SwarmPicture:
         robot = frame.sender
         if robot >= len(self.names):
             return
-        self._place[robot], self._received[robot] = frame.position, now
+        self.frames[robot], self._received[robot] = frame, now
+        self._arrivals[robot].append(now)
+        self._first.setdefault(robot, now)
+        self._tick = frame.tick
         east, north, _ = frame.velocity
         if math.hypot(east, north) > _MIN_SPEED:
             self._heading[robot] = math.atan2(north, east)
@@ -65,6 +74,29 @@ class SwarmPicture:
             robot = self.names.index(name)
             self.status[robot], self._status_at[robot] = status, now
             self._stages = dict(status.members)
+
+    def has_restarted(self, frame: Frame) -> bool:
+        """Return whether a frame, not yet taken, shows that a simulation has begun again."""
+        return frame.tick < self._tick - SILENT_S * self._rate
+
+    def age(self, robot: int, now: float) -> float:
+        """Return the time since a robot's last frame, s; infinite before the first."""
+        return now - self._received[robot]
+
+    def heard(self, now: float) -> list[int]:
+        """Return the robots that are in radio range."""
+        return [robot for robot, at in enumerate(self._received) if now - at <= SILENT_S]
+
+    def fresh_status(self, robot: int, now: float) -> Status | None:
+        """Return a robot's status, unless it is older than `SILENT_S`."""
+        return self.status[robot] if now - self._status_at.get(robot, -math.inf) <= SILENT_S else None
+
+    def reception(self, robot: int, now: float) -> float | None:
+        """Return the share of a robot's frames that have arrived lately; None in its first second."""
+        span = min(now - self._first.get(robot, now), RECEPTION_S)
+        if span < 1.0:
+            return None
+        return min(1.0, sum(at > now - span for at in self._arrivals[robot]) / (span * self._rate))
 
     def gone(self, now: float) -> list[str]:
         """Return 'left', 'away' or 'retired' for each robot that is silent for that reason, and '' for the others."""
@@ -88,15 +120,10 @@ class SwarmPicture:
         Each robot has x, y, z in m, heading in rad, data age in s and the index of its connected component, or None if
         it is away or has not been heard. ``links`` lists the pairs in which both robots report the link as maintained.
         """
-        links = [
-            (one, other)
-            for one, held in enumerate(self._maintained)
-            for other in held
-            if one < other < len(self.names) and one in self._maintained[other]
-        ]
-        in_range = [robot for robot, at in enumerate(self._received) if now - at <= SILENT_S]
-        parts = self._components_of(links, in_range)
-        places = [None if stage == "away" else place for stage, place in zip(self.gone(now), self._place, strict=True)]
+        frames = [None if stage == "away" else self.frames.get(i) for i, stage in enumerate(self.gone(now))]
+        places = [None if frame is None else frame.position for frame in frames]
+        links = self._links()
+        parts = self._components_of(links, self.heard(now))
         return {
             "robots": [
                 None
@@ -106,6 +133,18 @@ class SwarmPicture:
             ],
             "links": links,
         }
+
+    def parts(self, now: float) -> list[int]:
+        """Return the component of each robot in the graph of maintained links; see `_components_of`."""
+        return self._components_of(self._links(), self.heard(now))
+
+    def _links(self) -> list[tuple[int, int]]:
+        return [
+            (one, other)
+            for one, held in enumerate(self._maintained)
+            for other in held
+            if one < other < len(self.names) and one in self._maintained[other]
+        ]
 
     def _components_of(self, links: Sequence[tuple[int, int]], in_range: Sequence[int]) -> list[int]:
         """Return the index of each robot's connected component, largest first; -1 for a robot that is out of range."""
@@ -121,23 +160,3 @@ class SwarmPicture:
                 found[robot] = order.index(label)
             self._parts = key, found
         return self._parts[1]
-
-    def statuses(self, now: float) -> list[dict[str, Any] | None]:
-        """Return each robot's status for the list beside the map; None for a robot that has not sent one."""
-        return [
-            None if robot not in self.status else _for_page(self.status[robot], now - self._status_at[robot])
-            for robot in range(len(self.names))
-        ]
-
-
-def _for_page(status: Status, age: float) -> dict[str, Any]:
-    return {
-        "age": round(age, 1),
-        "state": status.state.value,
-        "reason": status.reason.value,
-        "mode": status.text,
-        "why": status.held_up_by,
-        "errand": status.errand,
-        "charge": None if status.charge is None else round(status.charge, 3),
-        "lambda2": None if status.lambda2 is None else round(status.lambda2, 3),
-    }

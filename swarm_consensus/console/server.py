@@ -9,16 +9,20 @@ from __future__ import annotations
 import asyncio
 import hmac
 import ipaddress
-import json
 import logging
 import secrets
 import socket
-from collections.abc import Mapping, Sequence
+from collections.abc import AsyncIterator, Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from importlib import resources
+from pathlib import PurePath
 from typing import Any, Protocol
 
+import msgspec
 from aiohttp import WSCloseCode, WSMsgType, web
 
+from swarm_consensus.console.actions import Action, ActionRequest
+from swarm_consensus.errors import UNREADABLE, SwarmError
 from swarm_consensus.evaluation.ground_map import PAGE, page_file
 
 _LOG = logging.getLogger(__name__)
@@ -26,34 +30,54 @@ PICTURES_S = 10  # map updates per second
 LISTS_S = 2  # list updates per second
 TRIES = 5  # failed logins after which the page must be reloaded
 TRY_S = 1.0  # s, delay after a failed login
-LONGEST = 4096  # bytes, maximum size of a message from a page
-_FILES = {"index.html": "text/html", "page.js": "text/javascript", "style.css": "text/css", **PAGE}
-_HEADERS = {
-    "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
-    " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-    "X-Content-Type-Options": "nosniff",
-    "Referrer-Policy": "no-referrer",
-    "Cache-Control": "no-cache",
-}
+LONGEST = 32768  # bytes, maximum size of a message from a page; an order may name 256 robots
+_TYPES = {".html": "text/html", ".js": "text/javascript", ".css": "text/css"}
+_OWN = {file.name: file for file in resources.files(__package__).joinpath("page").iterdir()}
+_FILES = {name: _TYPES[suffix] for name in _OWN if (suffix := PurePath(name).suffix) in _TYPES} | PAGE
+_POLICY = (
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none';"
+    " form-action 'none'; frame-ancestors 'none'; img-src 'self' data:"
+)
+_HEADERS = {"X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer", "Cache-Control": "no-cache"}
 
 
 class PageStation(Protocol):
-    """The ground station behind the page. All methods are called in the server's thread."""
+    """What the server needs of a `swarm_consensus.console.station.Station`."""
 
-    def moment(self) -> Mapping[str, Any]:
-        """Return the robots' positions and links."""
+    operator: str
+    actions: list[Action]
 
-    def lists(self) -> Mapping[str, Any]:
-        """Return the lists that are shown beside the map."""
+    def moment(self) -> Mapping[str, Any]: ...
+    def lists(self) -> Mapping[str, Any]: ...
+    def give(self, words: Sequence[str], to: Sequence[str]) -> str: ...
+    def act(self, request: ActionRequest) -> str: ...
+    def acknowledge(self, alarms: Collection[int]) -> None: ...
+    def dismiss(self, place: Sequence[float]) -> None: ...
+    def read_journal(self, robot: str) -> None: ...
 
-    def give(self, words: Sequence[str], to: Sequence[str]) -> str:
-        """Submit an order for the robots named in `to`; return the reason for refusing it, or ''."""
 
-    def dismiss(self, place: Sequence[float]) -> None:
-        """Discard a proposed goal."""
+class PageBackground(Protocol):
+    """What the server needs of a `swarm_consensus.console.background.Background`."""
 
-    def read_journal(self, robot: str) -> None:
-        """Start to fetch a robot's journal (any robot's if `robot` is ''); the result appears in `lists`."""
+    def routes(self) -> Iterable[web.AbstractRouteDef]: ...
+    def describe(self) -> Mapping[str, Any]: ...
+    def image_sources(self) -> Sequence[str]: ...
+    def update(self) -> Any: ...
+
+
+@dataclass(slots=True, eq=False)
+class _Page:
+    socket: web.WebSocketResponse
+    robots: int  # in the plan that it has received
+    known: bool = False  # logged in
+    tries: int = 0  # failed logins
+    sending: asyncio.Task[None] | None = None
+
+    async def send(self, message: Mapping[str, Any] | str) -> None:
+        try:
+            await self.socket.send_str(message if isinstance(message, str) else _json(message))
+        except (ConnectionError, RuntimeError):
+            _LOG.debug("a page has disconnected")
 
 
 def new_code() -> str:
@@ -74,6 +98,14 @@ class ConsoleServer:
         The login code; '' makes the page read-only.
     run
         The recorded run to replay.
+    background
+        What the map shows beneath the walls.
+
+    Attributes
+    ----------
+    token : str
+        Logs a page in, like the code. A page keeps it across reloads, and reads it from a URL that ends in
+        ``#token=...``. It is not a cookie, which the browser would send to every server on this host.
     """
 
     def __init__(
@@ -82,69 +114,99 @@ class ConsoleServer:
         station: PageStation | None,
         code: str = "",
         run: Mapping[str, Any] | None = None,
+        background: PageBackground | None = None,
     ) -> None:
-        self._plan, self._station, self._code, self._run = plan, station, code, run
-        self._pages: dict[web.WebSocketResponse, int] = {}  # each with the number of robots in its plan
+        self._plan, self._station, self._code, self._run, self._background = plan, station, code, run, background
+        self.token = secrets.token_urlsafe(16)
+        self._pages: list[_Page] = []
+        self._action: asyncio.Task[None] | None = None  # the last one started
+        images = () if background is None else background.image_sources()
+        self._headers = {"Content-Security-Policy": " ".join([_POLICY, *images]), **_HEADERS}
 
     def app(self) -> web.Application:
         """Return the web application, which sends updates to all pages while it runs."""
-        app = web.Application()
+        app = web.Application(middlewares=[_only_our_host])
         app.router.add_get("/", self._file)
         app.router.add_get("/air", self._live)
+        app.router.add_routes(() if self._background is None else self._background.routes())
         app.router.add_get("/{name}", self._file)
+        app.on_response_prepare.append(self._add_headers)
         app.cleanup_ctx.append(self._sending)
         app.on_shutdown.append(self._leave)
         return app
 
+    async def _add_headers(self, _: web.Request, response: web.StreamResponse) -> None:
+        for name, value in self._headers.items():
+            response.headers.setdefault(name, value)
+
     async def _file(self, request: web.Request) -> web.Response:
         name = request.match_info.get("name", "index.html")
-        if name not in _FILES or not _is_ours(request.host):
+        if name not in _FILES:
             raise web.HTTPNotFound
-        own = resources.files(__package__).joinpath("page", name)
-        text = page_file(name) if name in PAGE else own.read_text(encoding="utf-8")
-        return web.Response(text=text, content_type=_FILES[name], headers=_HEADERS)
+        text = page_file(name) if name in PAGE else _OWN[name].read_text(encoding="utf-8")
+        return web.Response(text=text, content_type=_FILES[name])
 
     async def _live(self, request: web.Request) -> web.WebSocketResponse:
         origin = request.headers.get("Origin", "")
-        if not _is_ours(request.host) or origin.partition("://")[2] != request.host:
+        if origin.partition("://")[2] != request.host:
             raise web.HTTPForbidden(text=f"requests from origin {origin or '(none)'} are not allowed")
-        page = web.WebSocketResponse(max_msg_size=LONGEST, heartbeat=10.0)
-        await page.prepare(request)
-        played = {} if self._run is None else {"run": self._run}
-        count = len(self._plan.get("robots", ()))
-        await page.send_json({"plan": self._plan, "commands": bool(self._code), **played})
-        self._pages[page] = count
+        page = _Page(web.WebSocketResponse(max_msg_size=LONGEST, heartbeat=10.0), 0)
+        await page.socket.prepare(request)
+        page.robots = len(self._plan.get("robots", ()))
+        await page.send(self._greeting() | ({} if self._run is None else {"run": self._run}))
+        self._pages.append(page)
         try:
-            await self._listen(page)
+            async for message in page.socket:
+                if message.type is WSMsgType.TEXT:
+                    await self._handle(page, _read(message.data))
         finally:
-            del self._pages[page]
-        return page
+            self._pages.remove(page)
+        return page.socket
 
-    async def _listen(self, page: web.WebSocketResponse) -> None:
-        known, tries = False, 0
-        async for message in page:
-            if message.type is not WSMsgType.TEXT:
-                continue
-            asked = _read(message.data)
-            if "code" in asked:
-                typed = str(asked["code"]).strip().encode()
-                known = bool(self._code) and hmac.compare_digest(typed, self._code.encode())
-                if not known:
-                    tries += 1
-                    await asyncio.sleep(TRY_S)
-                await page.send_json(
-                    {"known": known, "why": "" if known else "wrong code: type the one shown in the terminal"}
-                )
-                if tries >= TRIES:
-                    await page.close(code=WSCloseCode.POLICY_VIOLATION)
-            elif "order" in asked:
-                await page.send_json({"refused": self._ordered(asked) if known else "log in first"})
-            elif "dismiss" in asked and known and self._station is not None:
-                self._station.dismiss(asked["dismiss"])
-            elif "journal" in asked and self._station is not None:
-                self._station.read_journal(str(asked["journal"]))
+    def _greeting(self) -> dict[str, Any]:
+        station, background = self._station, None if self._background is None else self._background.describe()
+        return {
+            "plan": {**self._plan, **({} if background is None else {"background": background})},
+            "commands": bool(self._code),
+            "operator": "" if station is None else station.operator,
+            "actions": [] if station is None else [action.for_page() for action in station.actions],
+        }
 
-    def _ordered(self, asked: Mapping[str, Any]) -> str:
+    async def _handle(self, page: _Page, asked: Mapping[str, Any]) -> None:
+        station = self._station
+        if "code" in asked or "token" in asked:
+            await self._log_in(page, asked)
+        elif "order" in asked:
+            await page.send({"refused": await self._order(asked) if page.known else "log in first"})
+        elif station is None:
+            return
+        elif "journal" in asked:
+            station.read_journal(str(asked["journal"]))
+        elif "action" in asked:
+            await self._start_action(page, station, asked)
+        elif not page.known:
+            await page.send({"refused": "log in first"})
+        elif "dismiss" in asked:
+            station.dismiss(asked["dismiss"])
+        elif isinstance(asked.get("acknowledge"), list):
+            station.acknowledge(asked["acknowledge"])
+
+    async def _log_in(self, page: _Page, asked: Mapping[str, Any]) -> None:
+        typed = "code" in asked
+        given, secret = (asked["code"], self._code) if typed else (asked["token"], self.token)
+        page.known = bool(self._code) and hmac.compare_digest(str(given).strip().encode(), secret.encode())
+        if page.known:
+            await page.send({"known": True, "why": "", "token": self.token})
+            return
+        page.tries += 1
+        if typed:  # a token cannot be guessed
+            await asyncio.sleep(TRY_S)
+        why = "wrong code" if typed else "the console has been restarted"
+        await page.send({"known": False, "why": f"{why}: type the code shown in the terminal"})
+        if page.tries >= TRIES:
+            await page.socket.close(code=WSCloseCode.POLICY_VIOLATION)
+
+    async def _order(self, asked: Mapping[str, Any]) -> str:
         """Submit an order; return the reason for refusing it, or ''."""
         words, to = asked["order"], asked.get("to", [])
         for each in (words, to):
@@ -152,49 +214,78 @@ class ConsoleServer:
                 return "an order must be a list of strings"
         if self._station is None or not words:
             return "this console is read-only" if words else "an order must not be empty"
-        return self._station.give(words, to)
+        # Checking a route takes time, in which the other pages keep working. A page's own orders stay in sequence.
+        return await asyncio.to_thread(self._station.give, words, to)
 
-    async def _sending(self, _: web.Application) -> Any:
+    async def _start_action(self, page: _Page, station: PageStation, asked: Mapping[str, Any]) -> None:
+        """Start an action without waiting for it, so that it cannot delay a halt."""
+        if page.known and (self._action is None or self._action.done()):
+            self._action = asyncio.create_task(_act(page, station, asked))
+            return
+        why = "another action is still under way; try again when it has ended" if page.known else "log in first"
+        await page.send({"outcome": {"action": str(asked["action"]), "ok": False, "text": why}})
+
+    async def _sending(self, _: web.Application) -> AsyncIterator[None]:
         task = asyncio.create_task(self._send_all())
         yield
         task.cancel()
 
     async def _leave(self, _: web.Application) -> None:
         """Close all pages before the server waits for them."""
-        await asyncio.gather(*(page.close(code=WSCloseCode.GOING_AWAY) for page in tuple(self._pages)))
+        await asyncio.gather(*(page.socket.close(code=WSCloseCode.GOING_AWAY) for page in tuple(self._pages)))
 
     async def _send_all(self) -> None:
-        """Send updates. A slow page skips updates and does not delay the others."""
-        sending: dict[web.WebSocketResponse, asyncio.Task[None]] = {}
-        number, station = 0, self._station
-        while station is not None:
-            await asyncio.sleep(1.0 / PICTURES_S)
-            sending = {page: task for page, task in sending.items() if not task.done()}
-            free = [page for page in self._pages if page not in sending]
+        """Send updates at a fixed rate. A slow page skips updates and does not delay the others."""
+        clock = asyncio.get_running_loop().time
+        due, number = clock(), 0
+        while self._station is not None:
+            due = max(due + 1.0 / PICTURES_S, clock())
+            await asyncio.sleep(due - clock())
+            free = [page for page in self._pages if page.sending is None or page.sending.done()]
             if free:
-                lists_due = station.lists() if number % (PICTURES_S // LISTS_S) == 0 else {}
-                update, count = {"moment": station.moment(), **lists_due}, len(self._plan.get("robots", ()))
-                if any(self._pages[page] != count for page in free):
-                    update |= {"plan": self._plan, "commands": bool(self._code)}
-                    self._pages |= dict.fromkeys(free, count)
-                text = json.dumps(update, separators=(",", ":"))
-                sending |= {page: asyncio.create_task(_send(page, text)) for page in free}
+                try:
+                    self._send_update(self._station, free, with_lists=number % (PICTURES_S // LISTS_S) == 0)
+                except Exception:  # the next update may succeed; meanwhile the page marks its picture as old
+                    _LOG.exception("the console could not make an update")
             number += 1
 
+    def _send_update(self, station: PageStation, pages: Sequence[_Page], *, with_lists: bool) -> None:
+        update = {"moment": station.moment(), **(station.lists() if with_lists else {})}
+        if with_lists and self._background is not None:
+            update["discovered"] = self._background.update()
+        count = len(self._plan.get("robots", ()))
+        if any(page.robots != count for page in pages):
+            update |= self._greeting()
+        text = _json(update)
+        for page in pages:
+            page.robots, page.sending = count, asyncio.create_task(page.send(text))
 
-async def _send(page: web.WebSocketResponse, text: str) -> None:
+
+async def _act(page: _Page, station: PageStation, asked: Mapping[str, Any]) -> None:
     try:
-        await page.send_str(text)
-    except (ConnectionError, RuntimeError):  # the page has closed
-        _LOG.debug("a page has disconnected")
+        ok, text = True, await asyncio.to_thread(station.act, msgspec.convert(asked, ActionRequest))
+    except (SwarmError, OSError, msgspec.ValidationError) as error:
+        ok, text = False, str(error)
+    await page.send({"outcome": {"action": str(asked["action"]), "ok": ok, "text": text}})
+
+
+def _json(message: Mapping[str, Any]) -> str:
+    """Encode a message. NaN becomes null, which the page can parse; numpy values become plain ones."""
+    return msgspec.json.encode(message, enc_hook=lambda value: value.tolist()).decode()
 
 
 def _read(data: str) -> dict[str, Any]:
     try:
-        asked = json.loads(data)
-    except ValueError:
+        return msgspec.json.decode(data, type=dict[str, Any])
+    except UNREADABLE:
         return {}
-    return asked if isinstance(asked, dict) else {}
+
+
+@web.middleware
+async def _only_our_host(request: web.Request, handler: Any) -> Any:
+    if not _is_ours(request.host):
+        raise web.HTTPNotFound
+    return await handler(request)
 
 
 def _is_ours(host: str) -> bool:

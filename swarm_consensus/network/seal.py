@@ -208,6 +208,11 @@ def inside(data: bytes) -> bytes:
     return data[_HEADER.size : len(data) - tail]
 
 
+def claimed_sender(data: bytes) -> int | None:
+    """Return the robot index in a packet's header without verifying it; None if it has no such header."""
+    return data[4] if data[:2] == MAGIC and len(data) >= _HEADER.size else None
+
+
 def with_other(data: bytes, content: bytes, prove: Callable[[bytes], bytes]) -> bytes:
     """Replace a packet's payload and authenticate it again, to simulate a Byzantine member."""
     body = data[: _HEADER.size] + content

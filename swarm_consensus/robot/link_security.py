@@ -93,9 +93,13 @@ class FrameVerifier:
     def frame(self, packet: bytes, now: int = 0) -> Frame | None:
         """Return the frame in a packet, or None if it is not authentic."""
         try:
-            return decode(packet) if self._opener is None else self._opener.frame(packet, now)
+            return self.verified(packet, now)
         except (SealError, FrameError):
             return None
+
+    def verified(self, packet: bytes, now: int = 0) -> Frame:
+        """Return the frame in a packet, or raise `SealError` or `FrameError` with the reason."""
+        return decode(packet) if self._opener is None else self._opener.frame(packet, now)
 
 
 def opener(own: int, trust: Trust, group: bytes, shelf: MarkShelf) -> Opener:

@@ -52,6 +52,9 @@ class Obeyed:
     author: str
     action: str
     tick: int  # of the robot's clock
+    to_all: bool = True  # False: it addresses some robots
+    points: tuple[tuple[float, ...], ...] = ()  # m: the goal, the waypoints, or the corners of the geofence
+    altitude: tuple[float, float] | None = None  # m, lowest and highest; equal for the order `altitude`
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +118,8 @@ class Status:
     reason: Reason = Reason.NONE  # why it is not under way on its mission
     detail: str = ""  # the robot, operator, link or wall that the reason concerns
     members: tuple[tuple[str, str], ...] = ()  # robots that are not members: "joining", "left", "away" or "retired"
+    vehicle: VehicleState | None = None  # the driver's last report; None without one
+    reception: float | None = None  # share of a neighbour's frames received lately, for the worst link; None: no link
 
     def reports_of(self, kind: type[_Report]) -> list[_Report]:
         """Return the reports of one class, in the order of the world file."""

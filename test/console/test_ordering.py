@@ -43,7 +43,7 @@ def test_each_robot_is_listed_as_obeying_refusing_or_silent() -> None:
     status = {0: told(7), 1: told(denied="alice: goto: roles are 45 ticks old"), 2: told(6)}
     book.update(status)
     (line,) = book.lines(NAMES, status, 3.0)
-    assert (line["obeyed"], line["refused"], line["silent"], line["places"]) == (["a"], ["b"], ["c"], [[1.0, 2.0]])
+    assert (line["obeyed"], line["refused"], line["silent"]) == (["a"], ["b"], ["c"])
     book.update({0: told(9), 1: told(7)})  # a newer one took its place on the first
     (line,) = book.lines(NAMES, {}, 3.0)
     assert line["obeyed"] == ["a", "b"]

@@ -45,16 +45,6 @@ def test_a_silent_robot_is_in_no_component_and_stays_on_the_map(picture: SwarmPi
     assert (x, y, heading, age, part) == (0.0, 0.5, 1.57, 2 * SILENT_S, -1)
 
 
-def test_a_robot_that_never_reported_has_no_status(picture: SwarmPicture) -> None:
-    nothing = np.zeros(3)
-    status = Status("halted by alice", nothing, nothing, nothing, (), (), (), 0, charge=0.5)
-    picture.take_status(picture.names[1], status, 2.0)
-    picture.take_status("a stranger", status, 2.0)
-    told = picture.statuses(3.5)
-    assert told[0] is None
-    assert (told[1]["mode"], told[1]["why"], told[1]["charge"], told[1]["age"]) == ("halted by alice",) * 2 + (0.5, 1.5)
-
-
 def test_the_roster_grows_and_a_robot_that_is_away_leaves_the_map() -> None:
     scenario, nothing = load(WORLDS / "swap.yaml"), np.zeros(3)
     robots = place(scenario, np.random.default_rng(0))[:3]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from typing import Any
@@ -15,16 +16,19 @@ from aiohttp import ClientSession, WSServerHandshakeError, web
 from aiohttp.test_utils import TestServer
 
 from swarm_consensus.console import server
+from swarm_consensus.console.actions import ActionRequest
 from swarm_consensus.console.server import TRIES, ConsoleServer, new_code
+from swarm_consensus.errors import SwarmError
 
 CODE = "1234-5678"
+RELEASED = threading.Event()
 
 
 class NotedStation:
     """Notes what the page wants of it."""
 
     def __init__(self, given: list[Any]) -> None:
-        self.given = given
+        self.given, self.operator, self.actions = given, "alice", []
 
     def moment(self) -> dict[str, Any]:
         return {"robots": []}
@@ -35,6 +39,17 @@ class NotedStation:
     def give(self, words: Sequence[str], to: Sequence[str]) -> str:
         self.given.append((words, to))
         return "" if words[0] == "halt" else "no"
+
+    def act(self, request: ActionRequest) -> str:
+        self.given.append(request)
+        if request.action == "slow":
+            RELEASED.wait(60.0)
+        if request.action == "impossible":
+            raise SwarmError("not here")
+        return "done"
+
+    def acknowledge(self, alarms: Sequence[int]) -> None:
+        self.given.append(alarms)
 
     def dismiss(self, place: Sequence[float]) -> None:
         self.given.append(place)
@@ -99,8 +114,55 @@ def test_dismissing_a_proposal_needs_a_login_and_the_journal_does_not() -> None:
             await page.send_json({"code": CODE})
             await page.send_json({"dismiss": [3, 4]})
             await page.send_json({"order": ["halt"]})
-            await answer(page, "refused")
+            assert (await answer(page, "refused"))["refused"] == "log in first"
+            assert (await answer(page, "refused"))["refused"] == ""
         assert given == ["a", [3, 4], (["halt"], [])]
+
+    run(test)
+
+
+def test_the_token_of_a_login_logs_in_again_but_not_on_another_console() -> None:
+    async def log_in(session: ClientSession, host: str, **secret: str) -> Any:
+        async with session.ws_connect(f"http://{host}/air", origin=f"http://{host}") as page:
+            assert "token" not in await answer(page, "plan")
+            await page.send_json(secret)
+            return await answer(page, "known")
+
+    async def test(session: ClientSession, host: str, _: list[Any]) -> None:
+        token = (await log_in(session, host, code=CODE))["token"]
+        assert (await log_in(session, host, token=token))["known"]
+        async with served([]) as restarted:
+            for wrong in (token, CODE, ""):
+                reply = await log_in(*restarted, token=wrong)
+                assert (reply["known"], "token" in reply) == (False, False)
+
+    run(test)
+
+
+def test_actions_and_acknowledgements_need_a_login_and_a_slow_action_does_not_delay_a_halt() -> None:
+    async def test(session: ClientSession, host: str, given: list[Any]) -> None:
+        async with session.ws_connect(f"http://{host}/air", origin=f"http://{host}") as page:
+
+            async def outcome(**request: Any) -> tuple[bool, str]:
+                await page.send_json(request)
+                reply = (await answer(page, "outcome"))["outcome"]
+                return reply["ok"], reply["text"]
+
+            await page.send_json({"acknowledge": [1]})
+            assert await outcome(action="drop") == (False, "log in first")
+            assert not given
+            await page.send_json({"code": CODE})
+            await page.send_json({"acknowledge": [2]})
+            assert await outcome(action="drop", point=[1, 2]) == (True, "done")
+            assert await outcome(action="impossible") == (False, "not here")
+            assert not (await outcome(action="drop", point=[1e99, "x"]))[0]
+            assert given[:2] == [[2], ActionRequest("drop", point=(1.0, 2.0))]
+            await page.send_json({"action": "slow"})
+            await page.send_json({"order": ["halt"]})
+            assert (await answer(page, "refused"))["refused"] == ""
+            assert (await outcome(action="drop"))[1].startswith("another action is still under way")
+            RELEASED.set()
+            assert (await answer(page, "outcome"))["outcome"] == {"action": "slow", "ok": True, "text": "done"}
 
     run(test)
 

@@ -26,7 +26,6 @@ from std_msgs.msg import String, UInt8MultiArray
 
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.network import key_files
-from swarm_consensus.network.frame import Frame, notes_of
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, run_main, session, visit
 from swarm_consensus.ros.parameter_services import offer_parameters
@@ -35,13 +34,10 @@ from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.wire import WORLD_FRAME, frame_from_ros, frame_to_ros
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.systems.operators.order_syntax import Goto, order
-from swarm_consensus.systems.operators.orders import RULING, packet_of, read_answer
-from swarm_consensus.systems.operators.roles import ALWAYS, Body, Order, Ruling, sign
+from swarm_consensus.systems.operators.requester import AGAIN_S, Requester
+from swarm_consensus.systems.operators.roles import Body, Ruling
 from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, said
 
-AGAIN_S = 0.5
-# ms, maximum clock lead of another station; stops a Byzantine robot from exhausting the request numbers
-AHEAD = 10 * 365 * 86_400_000
 AIR = "/swarm/air"
 PARAMETERS = {
     "scenario": (str, "World file with placed robots, the same as on the robots"),
@@ -53,6 +49,26 @@ PARAMETERS = {
 }
 
 
+class Radio:
+    """A station's connection to the robots' radio. `on_packet` is called with each packet that arrives."""
+
+    def __init__(self, node: Node, robots: Sequence[str], on_packet: Callable[[bytes], None]) -> None:
+        """Use the topics of the simulated `robots`, or the radio topic if there are none."""
+        topics = [(f"/{each}/rx", f"/{each}/tx") for each in robots] or [(AIR, AIR)]
+        self._publishers = [node.create_publisher(UInt8MultiArray, out, CLOCK.air) for out, _ in topics]
+        for _, topic in topics:
+            node.create_subscription(
+                UInt8MultiArray, topic, lambda data: on_packet(frame_from_ros(data)), CLOCK.air, raw=True
+            )
+
+    def send(self, packet: bytes | None) -> None:
+        """Transmit a packet, if there is one."""
+        if packet:
+            message = frame_to_ros(packet)
+            for publisher in self._publishers:
+                publisher.publish(message)
+
+
 class GroundStation(Node):
     """Sends one signed request at a time.
 
@@ -61,11 +77,9 @@ class GroundStation(Node):
     side
         The operator's key and the verifier of the robots' frames.
     robot
-        The simulated robot or robots whose topics to use; '' for the radio topic.
+        The simulated robot whose topics to use; '' for the radio topic.
     on_ruling
         Called with each reply.
-    on_frame
-        Called with each authenticated frame.
     goals
         Whether to sign every goal on ``/goal_pose``, regardless of its publisher.
     """
@@ -73,24 +87,16 @@ class GroundStation(Node):
     def __init__(
         self,
         side: OperatorStation,
-        robot: str | Sequence[str] = "",
+        robot: str = "",
         on_ruling: Callable[[Ruling], None] = lambda _: None,
-        on_frame: Callable[[Frame], None] = lambda _: None,
         goals: bool = True,
         **node: Any,
     ) -> None:
         super().__init__("ground_station", start_parameter_services=False, **node)
-        self._side, self._ruling_callback, self._frame_callback = side, on_ruling, on_frame
-        self._number = 0
-        self._packet = b""
-        self._sending = False
-        self._heeded: set[int] = set()  # robots whose reply caused a re-signing; once each, as one may be Byzantine
-        robots = [robot] if isinstance(robot, str) else robot
-        topics = [(f"/{each}/rx", f"/{each}/tx") if each else (AIR, AIR) for each in robots]
-        self._tx = [self.create_publisher(UInt8MultiArray, out, CLOCK.air) for out, _ in topics]
+        self._ears, self._ruling_callback = side.ears, on_ruling
+        self.requester = Requester(side.key, side.swarm)
+        self._radio = Radio(self, [robot] if robot else [], self._on_packet)
         self._ruling = self.create_publisher(String, "ruling", 10)
-        for _, comes in topics:
-            self.create_subscription(UInt8MultiArray, comes, self._on_frame, CLOCK.air, raw=True)
         if goals:
             self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
         # A halt must be repeated even if simulated time stands still.
@@ -98,43 +104,21 @@ class GroundStation(Node):
         if side.body is not None:
             self.ask(side.body)
 
-    def ask(self, body: Body, after: int = 0) -> None:
-        """Sign a request and repeat it until it is answered. It replaces any pending request.
-
-        `after` is the number of an earlier request by the same operator, possibly from another station.
-        """
-        self._body = body
-        if not after:
-            self._heeded.clear()
-        self._number = max(self._number + 1, after + 1, _now())  # strictly increasing, also across restarts
-        self._packet = frame_to_ros(packet_of(sign(self._side.key, self._number, body, self._side.swarm)))
-        self._sending = True
+    def ask(self, body: Body) -> None:
+        """Sign a request and repeat it until it is answered. It replaces any pending request."""
+        self.requester.ask(body)
         self._send()
 
     def _send(self) -> None:
-        for air in self._tx if self._sending else ():
-            air.publish(self._packet)
+        self._radio.send(self.requester.packet)
 
-    def _on_frame(self, data: bytes) -> None:
-        frame = self._side.ears.frame(frame_from_ros(data), int(time.time()))
-        if frame is None:
-            return
-        self._frame_callback(frame)
-        for note in notes_of(frame, RULING):
-            answer = read_answer(note)
-            if answer is None or (answer[0].author, answer[0].number) != (self._side.key.public.raw, self._number):
-                continue
-            # A request is not signed again above one that another station signed since: that is newer and may be a
-            # halt. The exceptions are the stops that cannot lift a halt; otherwise any later order would cancel them.
-            stops = isinstance(self._body, Order) and self._body.action in (ALWAYS, "disarm")
-            ahead = (self._number if stops else max(self._number, _now())) < answer[0].newest < _now() + AHEAD
-            if self._sending and not answer[1].index and ahead and frame.sender not in self._heeded:
-                self._heeded.add(frame.sender)
-                self.ask(self._body, answer[0].newest)
-            elif self._sending:
-                self._sending = not answer[1].index
-                self._ruling.publish(String(data=said(answer[1])))
-                self._ruling_callback(answer[1])
+    def _on_packet(self, packet: bytes) -> None:
+        frame, number = self._ears.frame(packet, int(time.time())), self.requester.number
+        for ruling in () if frame is None else self.requester.rulings(frame):
+            self._ruling.publish(String(data=said(ruling)))
+            self._ruling_callback(ruling)
+        if self.requester.number != number:  # signed again
+            self._send()
 
     def _on_goal(self, message: PoseStamped) -> None:
         frame, place = message.header.frame_id, message.pose.position
@@ -143,11 +127,6 @@ class GroundStation(Node):
             self.get_logger().warning(words)
             return
         self.ask(order("goto", Goto([float(place.x), float(place.y)])))
-
-
-def _now() -> int:
-    """Return the Unix time in ms, which numbers the requests."""
-    return round(time.time() * 1000.0)
 
 
 def run(arguments: list[str]) -> None:

@@ -13,12 +13,12 @@ from swarm_consensus.network.frame import Frame, Note, encode, packed
 from swarm_consensus.network.keys import PrivateKey
 from swarm_consensus.network.replay import MemoryMarks
 from swarm_consensus.robot.link_security import FrameVerifier
-from swarm_consensus.ros.station import ground_station
-from swarm_consensus.ros.station.ground_station import AHEAD, GroundStation
-from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.ros.station.ground_station import GroundStation
+from swarm_consensus.systems.operators import requester
 from swarm_consensus.systems.operators.commands import read_request
 from swarm_consensus.systems.operators.order_syntax import order
 from swarm_consensus.systems.operators.orders import MAGIC, RULING, OrderReply
+from swarm_consensus.systems.operators.requester import AHEAD
 from swarm_consensus.systems.operators.roles import Ruling
 from swarm_consensus.systems.operators.station import OperatorStation
 
@@ -29,11 +29,11 @@ def answer(number: int, newest: int, index: int = 0) -> bytes:
     ruling = msgspec.msgpack.encode(Ruling(index, "ada", "halt", bool(index), ""))
     said = msgspec.msgpack.encode(OrderReply(ADA.public.raw, number, ruling, newest))
     note = packed(Note(RULING, Raw(said)))
-    return frame_to_ros(encode(Frame(0, 1, 1, (0.0,) * 3, (0.0,) * 3, b"", False, (note,))))
+    return encode(Frame(0, 1, 1, (0.0,) * 3, (0.0,) * 3, b"", False, (note,)))
 
 
 def number_of(station: GroundStation) -> int:
-    request = read_request(frame_from_ros(station._packet)[len(MAGIC) :])
+    request = read_request(station.requester.packet[len(MAGIC) :])
     assert request is not None
     return request.number
 
@@ -55,15 +55,15 @@ def test_request_is_re_signed_above_a_station_with_a_fast_clock(
 ) -> None:
     heard: list[Ruling] = []
     clock = [1.8e9]
-    monkeypatch.setattr(ground_station.time, "time", lambda: clock[0])
+    monkeypatch.setattr(requester.time, "time", lambda: clock[0])
     side = OperatorStation(ADA, "swarm", FrameVerifier(None, b"", MemoryMarks()), order(what))
     station = GroundStation(side, on_ruling=heard.append, enable_rosout=False)
     first = number_of(station)
     clock[0] += 1.0
-    station._on_frame(answer(first, first + ahead))
+    station._on_packet(answer(first, first + ahead))
     assert number_of(station) == (max(first + ahead + 1, first + 1000) if signs_again else first)
     assert len(heard) == (not signs_again)
-    station._on_frame(answer(number_of(station), number_of(station), index=7))
+    station._on_packet(answer(number_of(station), number_of(station), index=7))
     assert heard[-1].index == 7
     station.destroy_node()
 
@@ -75,7 +75,7 @@ def test_byzantine_robot_cannot_cause_endless_re_signing(ros: Any) -> None:
     for _ in range(10):
         number = number_of(station)
         signed.add(number)
-        station._on_frame(answer(number, number + 5000))
+        station._on_packet(answer(number, number + 5000))
     assert len(signed) == 2
     station.destroy_node()
 
@@ -86,5 +86,5 @@ def test_goal_outside_the_world_frame_is_not_signed(ros: Any) -> None:
     for frame, number in (("base_link", 0), ("map", 1)):
         goal.header.frame_id = frame
         station._on_goal(goal)
-        assert bool(station._number) == number
+        assert bool(station.requester.number) == number
     station.destroy_node()

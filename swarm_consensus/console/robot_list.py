@@ -1,0 +1,120 @@
+"""The list beside the map: one row per robot, and the conditions that raise alarms."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import Any, TypeAlias
+
+from swarm_consensus.console import condition
+from swarm_consensus.console.alarms import Concern
+from swarm_consensus.console.picture import SILENT_S, SwarmPicture
+from swarm_consensus.robot.state import Status
+from swarm_consensus.robot.states import LifeState
+
+Checks: TypeAlias = Sequence[tuple[bool, str]]
+"""Preflight results: whether each check has passed, and its text."""
+
+_GONE = {"left": "shut down", "away": "away from the site", "retired": "retired"}
+
+
+class RobotList:
+    """The robots of a picture at the time `now`, s.
+
+    `refused` are the robots whose frames are being refused, and `checks` the preflight results by name.
+    """
+
+    def __init__(
+        self, picture: SwarmPicture, refused: Collection[int | None], checks: Mapping[str, Checks], now: float
+    ) -> None:
+        self._picture, self._refused, self._checks, self._now = picture, refused, checks, now
+        self._gone = picture.gone(now)
+
+    def rows(self) -> list[dict[str, Any]]:
+        """Return the rows in roster order. A value that is not known is None."""
+        return [self._row(robot, name) for robot, name in enumerate(self._picture.names)]
+
+    def concerns(self) -> Iterator[Concern]:
+        """Yield the conditions of all robots that are expected to run."""
+        picture, now = self._picture, self._now
+        expected = [robot for robot, gone in enumerate(self._gone) if not gone]
+        silent = [robot for robot in expected if self._silence(robot)]
+        if len(silent) == len(expected) > 1:
+            yield Concern("", "silent", "error", "no robot is heard")
+        else:
+            yield from (Concern(picture.names[robot], "silent", "error", self._silence(robot)) for robot in silent)
+        for robot in expected:
+            if (status := picture.fresh_status(robot, now)) is not None:
+                yield from condition.concerns(picture.names[robot], status)
+        if (parts := len({part for part in picture.parts(now) if part >= 0})) > 1 and self._are_all_in_swarm():
+            yield Concern("", "partition", "warning", f"the maintained links form {parts} separate groups")
+
+    def _are_all_in_swarm(self) -> bool:
+        """Return whether every robot that is heard maintains links, which one on the ground does not."""
+        statuses = [self._picture.fresh_status(robot, self._now) for robot in self._picture.heard(self._now)]
+        return all(status is not None and status.state is LifeState.IN_SWARM for status in statuses)
+
+    def _silence(self, robot: int) -> str:
+        """Return why no frame of a robot is accepted; '' if one is, or if it has no position to send yet."""
+        age, status = self._picture.age(robot, self._now), self._picture.fresh_status(robot, self._now)
+        if age <= SILENT_S:
+            return ""
+        if robot in self._refused or None in self._refused:
+            return "its frames are refused"
+        if status is not None and status.state in (LifeState.BOOTING, LifeState.PREFLIGHT):
+            return ""
+        return "never heard" if math.isinf(age) else f"not heard for {age:.0f} s"
+
+    def _row(self, robot: int, name: str) -> dict[str, Any]:
+        picture, now, gone = self._picture, self._now, self._gone[robot]
+        status, frame, age = picture.status.get(robot), picture.frames.get(robot), picture.age(robot, now)
+        speed = 0.0 if frame is None else math.hypot(*frame.velocity)
+        if gone:
+            level, activity = "idle", _GONE.get(gone, gone)
+        elif silence := self._silence(robot):
+            level, activity = "error", silence
+        elif status is None or picture.fresh_status(robot, now) is None:
+            level, activity = "warning", "its status is not received"
+        else:
+            level, activity = condition.level(name, status, speed), condition.activity(status, speed)
+        checks = self._checks.get(name) or _own_checks(status)
+        return {
+            "name": name,
+            "activity": activity,
+            "level": level,
+            "gone": gone,
+            "age": _rounded(age, 1),
+            "altitude": None if frame is None else round(frame.position[2], 1),
+            "speed": round(speed, 2) if age <= SILENT_S else None,
+            "link": {
+                "station": _rounded(picture.reception(robot, now), 2),
+                "neighbours": None if status is None else _rounded(status.reception, 2),
+                "count": None if status is None else len(status.held),
+            },
+            "preflight": [{"passed": passed, "text": text} for passed, text in checks] or None,
+            **_reported(status),
+        }
+
+
+def _reported(status: Status | None) -> dict[str, Any]:
+    if status is None:
+        return dict.fromkeys(("state", "reason", "charge", "lambda2", "gnss"))
+    gnss = None
+    if (vehicle := status.vehicle) is not None:
+        bounds = {"horizontal": vehicle.horizontal, "vertical": vehicle.vertical}
+        gnss = {"fix": vehicle.fix.value, **{axis: _rounded(bound or None, 2) for axis, bound in bounds.items()}}
+    numbers = {"charge": _rounded(status.charge, 3), "lambda2": _rounded(status.lambda2, 3)}
+    return {"state": status.state.value, "reason": status.reason.value, "gnss": gnss, **numbers}
+
+
+def _own_checks(status: Status | None) -> Checks:
+    """Return the outcome of the checks that a robot makes itself before it arms."""
+    if status is not None and status.state in (LifeState.BOOTING, LifeState.PREFLIGHT):
+        return [(False, status.text)]
+    is_ready = status is not None and status.state in (LifeState.READY, LifeState.LANDED)
+    return [(True, "ready to arm")] if is_ready else []
+
+
+def _rounded(value: float | None, digits: int) -> float | None:
+    """Round a number for JSON, which has no NaN or infinity."""
+    return round(value, digits) if value is not None and math.isfinite(value) else None

@@ -1,0 +1,33 @@
+"""The orders in force in a swarm, from what each robot reports of its copy of the log."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from swarm_consensus.robot.state import Obeyed, OrdersStatus
+
+
+def in_force(reports: Mapping[int, OrdersStatus]) -> list[dict[str, Any]]:
+    """Return each order that a robot obeys, oldest first, for the console and the replay.
+
+    `reports` are the latest ones by robot index. A robot that is cut off may obey an older order than the others, so
+    each order lists its ``robots``. ``all`` is True if it addresses all robots, and all that report obey it.
+    """
+    found: dict[tuple[int, str, str], tuple[Obeyed, list[int]]] = {}
+    for robot, report in sorted(reports.items()):
+        for order in report.obeyed:
+            if order.action != "resume":
+                found.setdefault((order.index, order.author, order.action), (order, []))[1].append(robot)
+    return [
+        {
+            "index": order.index,
+            "author": order.author,
+            "action": order.action,
+            "all": order.to_all and len(robots) == len(reports),
+            "robots": robots,
+            "points": [list(point) for point in order.points],
+            "altitude": None if order.altitude is None else list(order.altitude),
+        }
+        for _, (order, robots) in sorted(found.items())
+    ]
