@@ -126,7 +126,7 @@ class OrderBook:
     def update(self, status: Mapping[int, Status]) -> None:
         """Record which robots report that they have executed each order."""
         for robot, report in status.items():
-            entries = set() if report.orders is None else {each.index for each in report.orders.obeyed}
+            entries = set() if report.orders is None else {each.index for each in report.orders.obeyed} - {0}
             for order in self._given:
                 if order.ruling is not None and order.ruling.index in entries:
                     order.obeyed.add(robot)

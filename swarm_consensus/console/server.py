@@ -184,11 +184,9 @@ class ConsoleServer:
             station.read_journal(str(asked["journal"]))
         elif "action" in asked:
             await self._start_action(page, station, asked)
-        elif not page.known:
-            await page.send({"refused": "log in first"})
-        elif "dismiss" in asked:
+        elif page.known and "dismiss" in asked:
             station.dismiss(asked["dismiss"])
-        elif isinstance(asked.get("acknowledge"), list):
+        elif page.known and isinstance(asked.get("acknowledge"), list):
             station.acknowledge(asked["acknowledge"])
 
     async def _log_in(self, page: _Page, asked: Mapping[str, Any]) -> None:
