@@ -72,6 +72,11 @@ class BlockWriter:
         """Wait until the blocks are on the disk."""
         os.fsync(self._file.fileno())
 
+    def start_sync(self) -> None:
+        """Have the kernel start writing. Unlike `sync`, this forces no journal commit that others must wait for."""
+        if hasattr(os, "posix_fadvise"):
+            os.posix_fadvise(self._file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
     def close(self) -> None:
         self._file.close()
 

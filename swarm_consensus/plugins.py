@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import sys
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
 from types import ModuleType
@@ -14,6 +16,7 @@ from swarm_consensus.errors import SwarmError, nearest
 
 _OURS = str(Path(__file__).parent)
 _Part = TypeVar("_Part")
+_restriction: ContextVar[tuple[Collection[str], list[str]] | None] = ContextVar("restriction", default=None)
 
 
 class PluginError(SwarmError):
@@ -30,8 +33,22 @@ def offered(group: str) -> dict[str, str]:
 def load(name: str) -> tuple[ModuleType, str, Any]:
     """Return the module, the name and the object (or None) of ``package.module:name``, or raise `PluginError`."""
     path, _, attribute = name.partition(":")
+    if (restriction := _restriction.get()) is not None and path not in restriction[0]:
+        restriction[1].append(path)
+        raise PluginError(f"the module {path!r} is imported only with consent: if you trust it, add --allow {path}")
     module = _imported(path)
     return module, attribute, getattr(module, attribute, None)
+
+
+@contextmanager
+def restricted(allowed: Collection[str] | None) -> Iterator[list[str]]:
+    """Let `load` import only these modules (None: any), for names from another computer. Yield those refused."""
+    refused: list[str] = []
+    before = _restriction.set(None if allowed is None else (allowed, refused))
+    try:
+        yield refused
+    finally:
+        _restriction.reset(before)
 
 
 def missing(module: ModuleType, name: str) -> PluginError:

@@ -1,0 +1,189 @@
+"""An agent that records every call that it gets."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Any, Protocol, TypeVar
+
+from msgspec import Raw
+
+from swarm_consensus.flight_record import events
+from swarm_consensus.flight_record.events import Answer, Event, SessionHeader, encode
+from swarm_consensus.flight_record.surroundings import TappedDisk, TappedKey, TappedLog, TappedMarks
+from swarm_consensus.network.seal import group_name
+from swarm_consensus.robot.agent import Agent
+from swarm_consensus.robot.component import Switch
+from swarm_consensus.robot.config import AgentConfig
+from swarm_consensus.robot.disk import Disk, MemoryDisk
+from swarm_consensus.robot.identity import Secrets
+from swarm_consensus.robot.local_orders import LocalOrder
+from swarm_consensus.robot.state import Goal, TickInput, TickOutput
+
+_Result = TypeVar("_Result")
+_NOTHING = Raw(encode(None))
+_TICKED = events.Ticked.__struct_config__.tag
+
+
+class EventSink(Protocol):
+    """Stores a session. No method may wait for long or raise."""
+
+    def begin(self, header: SessionHeader) -> None: ...
+
+    def put(self, event: bytes) -> None: ...
+
+    def fail(self, why: str) -> None:
+        """Note that an event is lost."""
+
+    def close(self, clean: bool, raised: bool) -> None:
+        """End the session. `raised`: a call to the agent has raised an exception."""
+
+
+class RecordedAgent(Agent):
+    """An `Agent` whose calls go to `sink`.
+
+    `world` is the text of the world file that `config` comes from, and `signed` as in `SessionHeader`. Use `tick`:
+    separate calls of `perceive` and `act` are not recorded.
+    """
+
+    def __init__(
+        self,
+        config: AgentConfig,
+        storage: Any = None,
+        secrets: Secrets | None = None,
+        disk: Disk | None = None,
+        *,
+        sink: EventSink,
+        world: str,
+        signed: bool = False,
+    ) -> None:
+        self._sink, self._recorded = sink, 0
+        self._answered: list[Answer] = []  # during the present call
+        self._was_told_to_leave = self._has_raised = False
+        sink.begin(_header(config, storage is not None, secrets, world, signed))
+        tap = self._tap
+        if secrets is not None:
+            key = TappedKey(tap, secrets.key, secrets.key.public)
+            secrets = replace(secrets, key=key, shelf=TappedMarks(tap, secrets.shelf))
+        log, files = None if storage is None else TappedLog(tap, storage), TappedDisk(tap, disk or MemoryDisk())
+        try:
+            self._call(events.Booted, (), partial(super().__init__, config, log, secrets, files))
+        except BaseException:
+            sink.close(False, True)
+            raise
+        if self.takes_commands:
+            from swarm_consensus.systems.external.component import ExternalControl  # noqa: PLC0415 - few robots have it
+
+            if (control := self.part(ExternalControl)) is not None:
+                control.refusal = partial(self._check_goal, control.refusal)  # type: ignore[method-assign]
+
+    def tick(self, tick_input: TickInput, *, report: bool = True) -> TickOutput:
+        given = (self._encoded(tick_input), self.unready, report)  # first, since the tick may change its input
+        try:
+            output = super().tick(tick_input, report=report)
+        except BaseException as error:
+            self._note(_TICKED, (*given, None, b"", None, {}), error)
+            raise
+        status, entries = output.status, {}
+        if status is not None and status.reports:
+            entries = {key: text for each in status.reports for key, text in each.entries().items()}
+            status = replace(status, reports=())
+        self._note(_TICKED, (*given, output.command, output.frame, self._encoded(status) or None, entries))
+        return output
+
+    def order(self, order: LocalOrder) -> None:
+        self._call(events.Ordered, (order,), partial(super().order, order))
+
+    def leave(self) -> None:
+        self._was_told_to_leave = True
+        self._call(events.Ordered, ("leave",), super().leave)
+
+    def answer(self, question: bytes, now: float) -> bytes | None:
+        return self._call(events.Queried, (question, now), partial(super().answer, question, now))
+
+    def switches(self) -> Mapping[str, Switch]:
+        return {name: partial(self._switch, name, switch) for name, switch in super().switches().items()}
+
+    def close(self) -> None:
+        clean = self._was_told_to_leave and not self._has_raised
+        try:
+            self._call(events.Ended, (clean,), super().close)
+        finally:
+            self._sink.close(clean, self._has_raised)
+
+    def _switch(self, name: str, switch: Switch, on: bool) -> tuple[bool, str]:
+        return self._call(events.Switched, (name, on), partial(switch, on))
+
+    def _check_goal(self, refusal: Callable[[Goal], str], goal: Goal) -> str:
+        return self._call(events.GoalChecked, (goal,), partial(refusal, goal))
+
+    def _call(self, kind: type[Event], fields: tuple[Any, ...], call: Callable[[], _Result]) -> _Result:
+        try:
+            result = call()
+        except BaseException as error:
+            self._note(kind.__struct_config__.tag, fields, error)
+            raise
+        self._note(kind.__struct_config__.tag, fields)
+        return result
+
+    def _note(self, tag: object, fields: tuple[Any, ...], error: BaseException | None = None) -> None:
+        """Store an event, as the tuple that its class decodes. The last thing that a call does."""
+        self._has_raised = self._has_raised or error is not None
+        answers, self._answered = self._answered, []
+        number, self._recorded = self._recorded, self._recorded + 1
+        if any(type(each) is Raw and not each for each in (*fields[:1], *[answer.value for answer in answers])):
+            return  # a part could not be encoded
+        if event := self._encoded((tag, number, answers, "" if error is None else described(error), *fields)):
+            self._sink.put(bytes(event))
+
+    def _encoded(self, value: object) -> Raw:
+        """Return an empty result for a value that cannot be encoded: the recorder must never stop a robot."""
+        try:
+            return Raw(encode(value))
+        except Exception as error:
+            self._sink.fail(str(error))
+            return Raw(b"")
+
+    def _tap(self, name: str, _: object, call: Callable[[], Any]) -> Any:
+        try:
+            value = call()
+        except Exception as error:
+            self._answered.append(Answer(name, _NOTHING, (type(error).__name__, _printable(str(error)))))
+            raise
+        self._answered.append(Answer(name, _NOTHING if value is None else self._encoded(value)))
+        return value
+
+
+def described(error: BaseException) -> str:
+    """Return an exception as `Event.error` has it."""
+    return _printable(f"{type(error).__name__}: {error}")
+
+
+def _printable(text: str) -> str:
+    return text.encode(errors="replace").decode()
+
+
+def _header(config: AgentConfig, has_storage: bool, secrets: Secrets | None, world: str, signed: bool) -> SessionHeader:
+    is_group = config.trust is not None and config.trust.seal == "group"
+    return SessionHeader(
+        session=os.urandom(8).hex(),
+        started=time.time(),
+        software=events.software(),
+        world=world,
+        signed=signed,
+        index=config.index,
+        roster=config.roster,
+        rate=config.rate,
+        fingerprint="" if config.fingerprint is None else config.fingerprint.digest.hex(),
+        rejoin=config.restarted,
+        room=config.room,
+        additions=config.additions,
+        trust=config.trust,
+        key=None if secrets is None else secrets.key.public,
+        epoch=0 if secrets is None else secrets.epoch,
+        group=group_name(secrets.group) if secrets is not None and is_group else b"",
+        has_storage=has_storage,
+    )
