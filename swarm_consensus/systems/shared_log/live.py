@@ -48,7 +48,7 @@ class Call:
 
 def call(
     robot: str,
-    scenario_file: str | Path,
+    scenario_file: str | Path | Scenario,
     wanted: Wanted,
     seal: Seal = "identity",
     keys: Path | None = None,
@@ -60,7 +60,7 @@ def call(
     Parameters
     ----------
     scenario_file
-        The robots' world file, or the name of a shipped world.
+        The robots' world file, the name of a shipped world, or a loaded world.
     seal
         How robots authenticate. ``simulated`` uses the world file's setting and its publicly known keys.
     keys
@@ -77,7 +77,10 @@ def call(
     KeyFault
         If the robot's public key is missing or has expired.
     """
-    scenario = load(find_world(scenario_file))
+    if isinstance(scenario_file, Scenario):
+        scenario, scenario_file = scenario_file, scenario_file.name
+    else:
+        scenario = load(find_world(scenario_file))
     names = tuple(robot_names(scenario))
     if robot not in names:
         hint = nearest(robot, names) or f"; its robots are {', '.join(names)}"
