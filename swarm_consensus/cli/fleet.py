@@ -59,6 +59,7 @@ def add_fleet(subcommands: Any) -> None:
     for each in (retire, away):
         force = "without a quorum: you have made sure that no robot is running out of radio range"
         each.add_argument("--force", action="store_true", help=force)
+        each.add_argument("--sim-time", action="store_true", help="the robots run in simulated time (/clock)")
         each.add_argument("--wait", type=seconds, default=WAIT_S, metavar="S", help=f"timeout, s (default: {WAIT_S:g})")
 
 
@@ -122,7 +123,7 @@ def _tell(args: argparse.Namespace, kinds: Sequence[WordKind]) -> int:
     from swarm_consensus.fleet.courier import Courier  # noqa: PLC0415
     from swarm_consensus.ros.sim.runner import check_ros  # noqa: PLC0415
 
-    courier = Courier(Path(args.fleet), args.name, kinds, args.force)
+    courier = Courier(Path(args.fleet), args.name, kinds, args.force, args.sim_time)
     check_ros("swarm fleet " + ("retire" if "retire" in kinds else "away"))
     from swarm_consensus.ros.station.courier_node import deliver  # noqa: PLC0415 - ROS is optional
 

@@ -33,7 +33,7 @@ _REFUSED = {
     NoticeOutcome.UNKNOWN: "it knows no robot {name}. Its folder is from another 'swarm fleet make': copy it again",
     NoticeOutcome.EXPIRED: (
         f"this computer's clock differs from the robots' by {{ahead:+.0f}} s, must be within {VALID_S} s."
-        " Synchronise the clocks"
+        " Synchronise the clocks; in a simulation, add --sim-time"
     ),
     NoticeOutcome.FORGED: f"its keys/{FLEET}.pub is missing or not this fleet's. Copy its folder again, and restart it",
 }
@@ -54,6 +54,9 @@ class Courier:
         The words, in order.
     force
         The operator states that no robot is running out of radio range.
+    sim_time
+        Date the words by the robots' frames, for a simulation. On real robots, one with a wrong clock could thereby
+        obtain a word that becomes valid later.
 
     Raises
     ------
@@ -61,7 +64,9 @@ class Courier:
         If the fleet cannot change, has no such robot, or lacks a key.
     """
 
-    def __init__(self, fleet: Path, name: str, kinds: Sequence[WordKind], force: bool = False) -> None:
+    def __init__(
+        self, fleet: Path, name: str, kinds: Sequence[WordKind], force: bool = False, sim_time: bool = False
+    ) -> None:
         record, scenario = open_fleet(fleet)
         self._names, keys, self._swarm = robot_names(scenario), fleet / GROUND / KEYS, swarm_of(scenario)
         if name not in self._names:
@@ -84,11 +89,16 @@ class Courier:
         self._refused_at: float | None = None
         self._ahead: float | None = None  # s, of this clock relative to the last frame; None: no frame yet
         self._rejected = False  # a frame could not be verified
+        self._sim_time = sim_time
 
     def packets(self, now: float) -> list[bytes]:
         """Return the packets to send now."""
         if not self._pending:
             return []
+        if self._sim_time:
+            if self._ahead is None:
+                return []
+            now -= self._ahead
         second = int(now) - int(now) % (VALID_S // 4)
         packet = pack_notice(Word(second, self._name, self._pending[0], self._force), self._key, self._swarm)
         self._sent.add(notice_id(packet))

@@ -257,6 +257,15 @@ def test_running_robots_accept_an_added_robot_and_still_know_it_after_a_restart(
     assert ("e", "retired") in robots.status["b"].members
 
 
+def test_words_reach_robots_in_simulated_time(fleet: Path) -> None:
+    robots = Robots(fleet, "ab")
+    robots.tick = 0
+    assert "add --sim-time" in robots.tell("c", ["retire"], ahead=time.time())
+    courier = Courier(fleet, "c", ["retire"], sim_time=True)
+    robots.run(6.0, courier, ahead=time.time())
+    assert courier.accepted == ["retire"]
+
+
 def test_every_reply_is_explained(fleet: Path) -> None:
     robots = Robots(fleet, "")
     assert "no robot is in range: no frame arrived in 6 s in ROS_DOMAIN_ID 7" in robots.tell("c", ["away"])
