@@ -54,7 +54,7 @@ from swarm_consensus.robot.sortie import SortieControl
 from swarm_consensus.robot.stall_monitor import GENTLE, StallMonitor
 from swarm_consensus.robot.start_check import StartCheck
 from swarm_consensus.robot.state import STOP, Odometry, Status, TickInput, TickOutput, VelocityCommand
-from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason
+from swarm_consensus.robot.states import Hold, LifeState, Motors, Reason, VehicleState
 from swarm_consensus.robot.supervisor import ALONE, cut_off, is_alone, out_of_contact
 from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.tick_decision import TickDecision
@@ -97,10 +97,9 @@ class Agent:
         self._membership = Membership(config, disk, self._grow) if config.anywhere else None
         self._link_security = LinkSecurity(config.index, config.trust, secrets)
         self.names = tuple(peer.name for peer in config.roster)
-        me = config.roster[config.index]
         self._own: int = config.index
         self._dims = config.vehicle.dims
-        self._speed: float = me.speed
+        self._speed: float = config.roster[config.index].speed
         self._period: float = config.period
         self._safety = Safety(config)
         self._components, self._active_orders = Components(), ActiveOrders(config.task)
@@ -148,6 +147,7 @@ class Agent:
         self._perception = Perception(config, self._safety.lookout) if config.vehicle.scanners else None
         self._no_scan: Hold | None = None
         self._charge: float | None = None
+        self._vehicle: VehicleState | None = None  # the driver's report in this tick
         self.sensed: Odometry | None = None  # the usable odometry of this tick
         self._blind = ""  # status text for missing odometry
         self._reference: Point | None = None
@@ -252,7 +252,7 @@ class Agent:
     def perceive(self, tick_input: TickInput) -> None:
         """Run the first half of `tick`: update the robot's knowledge of itself and of the others."""
         tick = self._now = tick_input.tick
-        self._charge = tick_input.charge
+        self._charge, self._vehicle = tick_input.charge, tick_input.vehicle
         pose = self._pose = self._usable(tick_input)
         odometry = self.sensed = None if pose is None else pose.odometry
         neighbours = self._wake(tick, pose)
@@ -737,6 +737,7 @@ class Agent:
         )
         status.lambda2 = neighbours.link_state.lambda2
         status.refused, status.charge = refused, self._charge
+        status.vehicle, status.reception = self._vehicle, neighbours.reception
         status.tail, status.strays, status.faulty = self._body.tail, self._body.room, decision.faulty
         for name, reported in self._components.status().items():
             setattr(status, name, reported)

@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     from swarm_consensus.robot.link_sight import SensedSight
 
 FIRST_STEPS: Final = 0.5  # s of travel: a robot stays this near its start until all others know of it (`RollCall`)
+RECEPTION_S: Final = 2  # over which `Neighbours.reception` is measured
 _SPLIT: Final = 3  # epochs; for fewer, late advertisements can make a connected swarm look split
 _NOISE: Final = 0.05  # m
 _PEEK: Final = 0.1  # m of extra wall clearance; a link with less is not formed, and is dropped even if it is short
@@ -62,6 +63,10 @@ class Neighbours:
         self._link_frames = [DecodedFrame()] * count  # last frame in which its links changed
         self._epochs: vec[i64] = vec[i64]([NEVER] * count)  # epoch of that frame
         self._floors: vec[i64] = vec[i64]([0] * count)  # older states are obsolete: the robot was taken elsewhere
+        self._received: vec[i64] = vec[i64]([0] * count)  # number of its frames since the boot
+        self._received_before = [0] * count  # the same when `reception` was last measured
+        self._reception_due: i64 = boot + RECEPTION_S * config.rate  # tick
+        self.reception: float | None = None  # share of frames received from the worst neighbour; None: it has none
         self._departed: dict[int, int] = {}  # robots that have left or are away, with a tick by which they had stopped
         self.parking_closed = False  # a robot whose position is unknown may be in a parking area
         self.extra_errors = [0.0] * count  # m, extra tracking error that each robot reports
@@ -106,6 +111,8 @@ class Neighbours:
         self._frames.append(DecodedFrame())
         self._link_frames.append(DecodedFrame())
         self.extra_errors.append(0.0)
+        self._received = append(self._received, 0)
+        self._received_before.append(0)
         self._epochs, self._floors = append(self._epochs, NEVER), append(self._floors, 0)
         self.apart, self.contact = append(self.apart, 0.0), append(self.contact, 0.0)
         self.wide, self.high, self.reach = append(self.wide, 0.0), append(self.high, 0.0), append(self.reach, 0.0)
@@ -151,6 +158,7 @@ class Neighbours:
             self.links.topology.note_links(sender, tick - 1, frame.links, frame.anchor)
             self.link_state.note_frame(frame)
         self._frames[sender] = frame
+        self._received[sender] += 1
         places = self.places
         ticks, stays = places.ticks, tick + frame.stays
         if places.trails[sender]:  # its position comes in a message, together with its tail
@@ -335,6 +343,8 @@ class Neighbours:
         if self.absent:
             self._place_absent_drones(self.here.z)
         self.places.measure(tick)
+        if tick >= self._reception_due:
+            self._measure_reception(tick)
         if self.sensed is not None:
             self.sensed.update(tick, self._is_placed(self._own) and not self.links.suspended)
         if self.links.topology.is_due(tick):
@@ -349,6 +359,19 @@ class Neighbours:
         seeks = self._split >= _SPLIT or (not self.links.held and (self.walls is not None or self.sensed is not None))
         self.aside = self._into_sight(np.array(reference), tick) if seeks else None
         return self.view
+
+    def _measure_reception(self, tick: int) -> None:
+        """Update `reception` from the maintained links or, without any, from the robots in range.
+
+        Each robot sends one frame per tick. One whose first frame came during this period is left out.
+        """
+        before, period = self._received_before, RECEPTION_S * self._config.rate
+        received = [int(self._received[robot]) for robot in range(len(before))]
+        in_range = [robot for robot in self._known if self.places.distance[robot] <= self.reach[robot]]
+        robots = [robot for robot in list(self.links.held) or in_range if before[robot] or not received[robot]]
+        counts = [received[robot] - before[robot] for robot in robots]
+        self.reception = min(min(counts) / (period + tick - int(self._reception_due)), 1.0) if counts else None
+        self._received_before, self._reception_due = received, tick + period
 
     def _place_absent_drones(self, altitude: float) -> None:
         """Assume the nearest possible altitude for absent drones: they may be in the air or on the ground."""

@@ -11,7 +11,9 @@ import json
 import math
 from array import array
 from collections.abc import Mapping, Sequence
+from typing import Annotated, Any
 
+import msgspec
 import numpy as np
 from diagnostic_msgs.msg import DiagnosticArray, DiagnosticStatus, KeyValue
 from sensor_msgs.msg import BatteryState
@@ -36,6 +38,8 @@ UNKNOWN = "unknown"  # instead of a number in a status
 _REFUSED = "refused "
 _SYSTEM = "system "  # key prefix of a system's values
 _SILENT = [math.nan] * 13
+_Point = Annotated[tuple[float, ...], msgspec.Meta(min_length=2, max_length=3)]
+_DETAILS = msgspec.json.Decoder(list[tuple[bool, tuple[_Point, ...], tuple[float, float] | None]])  # refuses NaN
 UNIT_TOLERANCE = 1e-2  # of a quaternion's squared length
 
 
@@ -129,10 +133,14 @@ def vehicle_state_to_ros(vehicle: VehicleState) -> dict[str, str]:
 
 def vehicle_state_from_ros(message: DiagnosticStatus) -> VehicleState | None:
     """Read what `vehicle_state_to_ros` wrote; None if the driver reports no valid state."""
-    values = {pair.key: pair.value for pair in message.values}
+    return _vehicle({pair.key: pair.value for pair in message.values}, "state")
+
+
+def _vehicle(values: Mapping[str, str], state: str) -> VehicleState | None:
+    """Read a driver's report, whose state has the key `state`."""
     try:
         horizontal, vertical = map(float, values.get("localisation_m", "0 0").split())
-        vehicle = VehicleState(LifeState(values["state"]), Fix(values.get("fix", Fix.GOOD)), horizontal, vertical)
+        vehicle = VehicleState(LifeState(values[state]), Fix(values.get("fix", Fix.GOOD)), horizontal, vertical)
     except (KeyError, ValueError):
         return None
     return vehicle if 0.0 <= horizontal <= FARTHEST and 0.0 <= vertical <= FARTHEST else None
@@ -157,6 +165,12 @@ def status_to_ros(status: Status, tick: int, rate: int, name: str) -> Diagnostic
     }
     if status.charge is not None:
         values["charge"] = repr(float(status.charge))
+    if status.reception is not None:
+        values["reception"] = repr(float(status.reception))
+    if status.vehicle is not None:
+        reported = vehicle_state_to_ros(status.vehicle)
+        values["vehicle_state"] = reported.pop("state")
+        values |= reported
     if status.members:
         values["members"] = "; ".join(f"{robot} {stage}" for robot, stage in status.members)
     values |= _body_values(status)
@@ -207,13 +221,15 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
             ),
             active=tuple(filter(None, values["active"].split("; "))),
             dropped=int(values["frames_dropped"]),
-            lambda2=None if values["lambda2"] == UNKNOWN else float(values["lambda2"]),
+            lambda2=None if values["lambda2"] == UNKNOWN else _finite(values["lambda2"]),
             reports=read_reports(values),
             orders=_orders(values),
             refused=tuple(
                 (key.removeprefix(_REFUSED), int(value)) for key, value in values.items() if key.startswith(_REFUSED)
             ),
-            charge=float(values["charge"]) if "charge" in values else None,
+            charge=_share(values.get("charge")),
+            reception=_share(values.get("reception")),
+            vehicle=_vehicle(values, "vehicle_state"),
             errand=values.get("errand", ""),
             armed=values.get("armed", "armed"),
             tail=_vector(values["tail_m"]) if "tail_m" in values else None,
@@ -229,7 +245,7 @@ def status_from_ros(message: DiagnosticArray) -> Status | None:
                 for text in (values[f"value {name}"],)
             ),
         )
-    except (LookupError, ValueError, TypeError):
+    except (LookupError, ValueError, TypeError, RecursionError):
         return None
 
 
@@ -244,13 +260,18 @@ def _body_values(status: Status) -> dict[str, str]:
 
 
 def _order_values(orders: OrdersStatus) -> dict[str, str]:
-    """Return the state of orders. ``orders_obeyed`` lists log index, author, action and tick of each."""
+    """Return the state of orders.
+
+    ``orders_obeyed`` lists log index, author, action and tick of each, and ``orders_details`` the remaining fields.
+    """
+    details = [(each.to_all, each.points, each.altitude) for each in orders.obeyed]
     goal = {} if orders.goal is None else {"ordered_goal_m": " ".join(map(repr, orders.goal))}
     return goal | {
         "armed": orders.armed,
         "fence": orders.fence,
         "orders_denied": orders.denied,
         "orders_obeyed": "; ".join(f"{each.index} {each.author} {each.action} {each.tick}" for each in orders.obeyed),
+        "orders_details": json.dumps(details, separators=(",", ":")),
         "journal_lines": str(orders.lines),
     }
 
@@ -258,11 +279,28 @@ def _order_values(orders: OrdersStatus) -> dict[str, str]:
 def _orders(values: Mapping[str, str]) -> OrdersStatus | None:
     if "orders_denied" not in values:
         return None
-    each = [words.split() for words in values["orders_obeyed"].split("; ") if words]
-    obeyed = tuple(Obeyed(int(index), author, action, int(tick)) for index, author, action, tick in each)
+    texts = [text for text in values["orders_obeyed"].split("; ") if text]
+    # robots of 0.2.0 report no details
+    details: Sequence[Any] = (
+        _DETAILS.decode(values["orders_details"]) if "orders_details" in values else [()] * len(texts)
+    )
+    obeyed = tuple(_obeyed(text, rest) for text, rest in zip(texts, details, strict=True))
     lines, goal = int(values["journal_lines"]), values.get("ordered_goal_m")  # robots of 0.1.0 report no goal
     place = None if goal is None else (float(goal.split()[0]), float(goal.split()[1]))
     return OrdersStatus(values["orders_denied"], obeyed, lines, values["armed"], values["fence"], place)
+
+
+def _obeyed(text: str, details: Sequence[Any]) -> Obeyed:
+    index, *author, action, tick = text.split(" ")  # an author can be "bob (dismissed)"
+    return Obeyed(int(index), " ".join(author), action, int(tick), *details)
+
+
+def _finite(text: str) -> float | None:
+    return number if math.isfinite(number := float(text)) else None
+
+
+def _share(text: str | None) -> float | None:
+    return None if text is None or not 0.0 <= float(text) <= 1.0 else float(text)
 
 
 def _numbers(vector: Array) -> str:

@@ -79,3 +79,28 @@ def test_long_chain_keeps_its_quorum_under_packet_loss(orders: Orders) -> None:
             said.append(response.frame)
         frames = said
     assert np.linalg.norm(places - goals, axis=1).max() < 0.3
+
+
+def receptions(table: Neighbours, every: dict[int, int], ticks: range) -> float | None:
+    """Let each robot's frames arrive at every n-th tick, and return the share that the table reports."""
+    for tick in ticks:
+        for sender in (sender for sender, n in every.items() if tick % n == 0):
+            table.update(said(sender, tick + 1))
+        table.view_from(HERE, tick)
+    return table.reception
+
+
+def test_reception_is_that_of_the_worst_maintained_link(orders: Orders) -> None:
+    table = Neighbours(orders(count=3, start_links=frozenset({1, 2})), boot=0)
+    assert receptions(table, {1: 1, 2: 1}, range(41)) is None  # their first frames came during the period
+    assert receptions(table, {1: 1, 2: 1}, range(41, 81)) == 1.0
+    assert receptions(table, {1: 1, 2: 4}, range(81, 121)) == 0.25
+    assert receptions(table, {1: 1}, range(121, 161)) == 0.0
+    assert receptions(table, {1: 2}, range(161, 281)) == 0.5  # 2 is lost, and its link is dropped
+    assert receptions(table, {}, range(281, 441)) is None
+
+
+def test_reception_without_maintained_links_is_that_of_the_robots_in_range(orders: Orders) -> None:
+    for radio_range, expected in ((6.0, 0.5), (2.0, None)):  # the other robot is 3 m away
+        table = Neighbours(orders(redundancy=0, radio_range=radio_range), boot=0)
+        assert receptions(table, {1: 2}, range(81)) == expected

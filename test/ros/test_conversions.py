@@ -27,7 +27,7 @@ from swarm_consensus.robot.state import (
     Value,
     VelocityCommand,
 )
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.states import Fix, LifeState, Reason, VehicleState
 from swarm_consensus.ros.conversions import (
     charge_from_ros,
     charge_to_ros,
@@ -53,6 +53,7 @@ FINITE = SPECIAL | st.floats(allow_nan=False, allow_infinity=False)
 PLACES = SPECIAL | st.floats(-FARTHEST, FARTHEST)
 SPEEDS = SPECIAL | st.floats(-FASTEST, FASTEST)
 NAMES = st.lists(st.from_regex(r"[A-Za-z][A-Za-z0-9_]{0,63}", fullmatch=True), max_size=4).map(tuple)
+BOUNDS = st.floats(0.0, 100.0)
 BROKEN = [math.nan, math.inf, -math.inf]
 LEVEL = np.array([0.0, 0.0, 0.0, 1.0])
 
@@ -258,6 +259,8 @@ LEASES = st.builds(
             unique_by=lambda value: value.name,
         ).map(tuple),
         lambda2=st.none() | st.floats(0.0, 256.0),
+        reception=st.none() | st.floats(0.0, 1.0),
+        vehicle=st.none() | st.builds(VehicleState, st.sampled_from(LifeState), st.sampled_from(Fix), BOUNDS, BOUNDS),
         reports=st.tuples(LOGS, DECISIONS, BUNDLES, LEASES).map(lambda parts: sum(parts, ())),
         orders=st.none()
         | st.builds(
@@ -267,9 +270,12 @@ LEASES = st.builds(
                 st.builds(
                     Obeyed,
                     index=st.integers(1, 2**53),
-                    author=st.sampled_from(["carol", "bob"]),
+                    author=st.sampled_from(["carol", "bob (dismissed)"]),
                     action=st.sampled_from(["disarm", "goto"]),
                     tick=st.integers(0, 2**53),
+                    to_all=st.booleans(),
+                    points=st.lists(st.lists(FINITE, min_size=2, max_size=3).map(tuple), max_size=3).map(tuple),
+                    altitude=st.none() | st.tuples(FINITE, FINITE),
                 ),
                 max_size=3,
             ).map(tuple),
@@ -284,7 +290,7 @@ def test_a_status_keeps_every_bit_and_name(status: Status) -> None:
     assert found is not None
     for name in ("reference", "desired", "velocity"):
         assert bits(getattr(found, name)) == bits(getattr(status, name)), name
-    for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders"):
+    for name in ("mode", "held", "lost", "active", "dropped", "lambda2", "reports", "orders", "reception", "vehicle"):
         assert getattr(found, name) == getattr(status, name)
     assert [(each.name, bits(each.value), each.spread) for each in found.values] == [
         (each.name, bits(each.value), each.spread) for each in status.values
@@ -323,6 +329,13 @@ GOOD = {
     "frames_dropped": "0",
     "lambda2": "unknown",
 }
+ORDERS_0_2_0 = {
+    "orders_denied": "",
+    "orders_obeyed": "4 ada fence 80",
+    "journal_lines": "1",
+    "armed": "armed",
+    "fence": "inside",
+}
 LIES = [{key: None} for key in GOOD] + [
     {"reference_m": "1.0 2.0"},
     {"reference_m": "1.0 2.0 3.0 4.0"},
@@ -334,6 +347,11 @@ LIES = [{key: None} for key in GOOD] + [
     {"value heat": "1.0"},
     {"value heat": "warm", "spread heat": "0.0"},
     {"lambda2": "large"},
+    {"system deep": "[" * 5000},
+    *(
+        ORDERS_0_2_0 | {"orders_details": text}
+        for text in ("[]", "[[true,[[NaN,0]],null]]", "[[true,[[1e999,0]],null]]", "[[true,[[1]],null]]", "{")
+    ),
     {"decision q": "abort"},
     {"decision q": "abort", "view q": "one", "liars q": ""},
     {"bundle_name": "map"},
@@ -347,10 +365,25 @@ def told(values: dict[str, str]) -> DiagnosticArray:
     )
 
 
-@pytest.mark.parametrize("lie", LIES, ids=str)
+@pytest.mark.parametrize("lie", LIES, ids=lambda lie: str(lie)[-60:])
 def test_a_status_that_we_did_not_write_is_none(lie: dict[str, str | None]) -> None:
     assert status_from_ros(told(GOOD)) is not None
     assert status_from_ros(told({key: value for key, value in (GOOD | lie).items() if value is not None})) is None
+
+
+def test_a_status_of_version_0_2_0_has_orders_without_details() -> None:
+    status = status_from_ros(told(GOOD | ORDERS_0_2_0))
+    assert status is not None
+    assert status.orders is not None
+    assert (status.orders.obeyed, status.vehicle, status.reception) == ((Obeyed(4, "ada", "fence", 80),), None, None)
+
+
+@pytest.mark.parametrize("number", ["nan", "inf", "-inf"])
+def test_telemetry_that_is_not_finite_is_unknown(number: str) -> None:
+    values = dict.fromkeys(("lambda2", "charge", "reception"), number)
+    status = status_from_ros(told(GOOD | values | {"vehicle_state": "ready", "localisation_m": f"{number} 1"}))
+    assert status is not None
+    assert (status.lambda2, status.charge, status.reception, status.vehicle) == (None,) * 4
 
 
 def test_a_status_without_an_entry_is_none() -> None:
