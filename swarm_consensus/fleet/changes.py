@@ -9,7 +9,7 @@ from msgspec import structs
 
 from swarm_consensus.errors import InputError, nearest
 from swarm_consensus.fleet.folders import Made, write_fleet
-from swarm_consensus.fleet.record import GROUND, RECORD, WORLD, Record, read_record, write_record
+from swarm_consensus.fleet.record import GROUND, KEYS, RECORD, WORLD, Record, read_record, write_record
 from swarm_consensus.fleet.world_text import with_robot
 from swarm_consensus.network.key_files import PUBLIC
 from swarm_consensus.robot.presets import presets
@@ -49,6 +49,9 @@ def add(fleet: Path, name: str, vehicle: str, known: Path | None = None) -> Made
         raise InputError([f"{name} is in the fleet already; choose another name"])
     if known is not None and not (known / (name + PUBLIC)).exists():
         raise InputError([f"--keys {known}: has no {name}{PUBLIC}; 'swarm keys new {name}' on the robot creates it"])
+    for robot in robot_names(scenario):  # a robot without a folder would get a new key, which the others refuse
+        if robot not in record.retired and not (fleet / robot / KEYS / (robot + PUBLIC)).exists():
+            raise InputError([f"{fleet}: has no {robot}/{KEYS}/{robot}{PUBLIC}; restore the folders of all robots"])
     vehicle, defined = _vehicle(vehicle, name, scenario, record.world)
     text = with_robot(record.world, {"name": name, "vehicle": vehicle, "added": True}, defined)
     parse(text, f"with {name} added")

@@ -185,6 +185,14 @@ def test_damaged_fleet_takes_no_robot(fleet: Path, file: str, text: str | None, 
     assert contents(fleet) == before
 
 
+def test_add_gives_no_new_key_to_a_robot_whose_folder_is_missing(fleet: Path) -> None:
+    shutil.rmtree(fleet / "b")
+    before = contents(fleet)
+    with pytest.raises(InputError, match=r"has no b/keys/b\.pub; restore"):
+        add(fleet, "d", "rover")
+    assert contents(fleet) == before
+
+
 def test_make_keeps_added_robots_and_does_not_bring_retired_ones_back(fleet: Path) -> None:
     add(fleet, "d", "wide.yaml")
     add(fleet, "e", "wide")
