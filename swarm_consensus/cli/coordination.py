@@ -5,9 +5,11 @@ from __future__ import annotations
 import argparse
 import importlib.util
 import sys
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from swarm_consensus.cli.background import add_background, background_of
 from swarm_consensus.cli.live import add_live, is_live, live_jobs, live_journal, live_locks, live_log
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, day, seconds
 from swarm_consensus.errors import InputError, SwarmError
@@ -122,6 +124,8 @@ def _add_console(parser: argparse.ArgumentParser) -> None:
         metavar="IP",
         help="listen address (default: 127.0.0.1; 0.0.0.0 for all)",
     )
+    parser.add_argument("--sim-time", action="store_true", help="the robots run in simulated time (/clock)")
+    add_background(parser)
     parser.set_defaults(command=_console)
 
 
@@ -142,11 +146,12 @@ def _console(args: argparse.Namespace) -> int:
         play(Path(args.world), args.address, args.port, announce)
         return SUCCESS
     check_ros("swarm console")
-    from swarm_consensus.ros.station.console_node import ConsoleOptions, serve  # noqa: PLC0415 - ROS is optional
+    from swarm_consensus.ros.station.console_files import ConsoleOptions  # noqa: PLC0415
+    from swarm_consensus.ros.station.console_node import serve  # noqa: PLC0415 - ROS is optional
 
     keys = None if args.keys is None else Path(args.keys)
     where = find_world(args.world), args.operator, args.seal, keys, args.swarm, args.address, args.port
-    serve(ConsoleOptions(*where), announce)
+    serve(ConsoleOptions(*where, args.sim_time), announce, partial(background_of, args))
     return SUCCESS
 
 

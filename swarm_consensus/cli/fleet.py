@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarm_consensus.cli.parser import FAILED, SUCCESS, Parser, seconds, whole
-from swarm_consensus.fleet.starter import HOME, SETUPS
+from swarm_consensus.fleet.starter import HOME, SETUPS, copy_command
 
 if TYPE_CHECKING:
     from swarm_consensus.fleet.folders import Made
@@ -90,7 +90,7 @@ def _make(args: argparse.Namespace) -> int:
 
 
 def _say_copy(made: Made, what: str, robot: str, user: str, elsewhere: Sequence[str]) -> None:
-    sys.stdout.write(f"Copy {what}: rsync -a {made.folder / robot}/ {user}@{robot}:{HOME}\n")
+    sys.stdout.write(f"Copy {what}: {copy_command(made.folder, robot, user)}\n")
     for name in elsewhere:
         sys.stderr.write(f"swarm: note: the private key of {name} was made elsewhere; copy it into {HOME}/keys there\n")
 

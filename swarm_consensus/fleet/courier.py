@@ -17,6 +17,7 @@ from swarm_consensus.scenario.identities import swarm_of
 from swarm_consensus.scenario.roster import robot_names
 from swarm_consensus.systems.operators.station import listener
 
+AGAIN_S = 0.25  # between two transmissions
 SETTLE_S = 2.0  # after a refusal, for which another robot may still accept
 _SEALS: dict[str, Sealing] = {"seal:=identity": "identity", "seal:=group": "group", "seal:=none": "none"}
 _DONE: dict[WordKind, str] = {
@@ -28,7 +29,7 @@ _REFUSED = {
     NoticeOutcome.RUNNING: "{name} is running. Stop it, move it, wait {lost:g} s and repeat",
     NoticeOutcome.NO_QUORUM: (
         "the robots in range are no quorum, so others may be moving out of range. Start more robots; or, if you have"
-        " made sure that all others are switched off, repeat with --force"
+        " made sure that all others are switched off, repeat on the command line with --force"
     ),
     NoticeOutcome.UNKNOWN: "it knows no robot {name}. Its folder is from another 'swarm fleet make': copy it again",
     NoticeOutcome.EXPIRED: (

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from dataclasses import dataclass
+from pathlib import Path
 
 from swarm_consensus.errors import InputError
 
@@ -89,6 +90,11 @@ def files(robot: str, how: Starting) -> dict[str, str]:
         START: _SCRIPT.format(robot=robot, setups=setups, variables=variables, arguments=arguments),
         UNIT: _SERVICE.format(home=HOME, unit=UNIT, start=START, robot=robot, user=how.user),
     }
+
+
+def copy_command(fleet: Path, robot: str, user: str) -> str:
+    """Return the shell command that copies a robot's folder to it."""
+    return f"rsync -a {shlex.quote(f'{fleet / robot}/')} {user}@{robot}:{HOME}"
 
 
 def robot_of(script: str) -> str:

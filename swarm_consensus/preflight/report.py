@@ -31,6 +31,14 @@ def page(
     return table, [*_sentences(found), *_links(reports), *_modes(modes)]
 
 
+def check_list(report: Readiness, offset: float | None, found: Sequence[Problem]) -> list[tuple[bool, str]]:
+    """Return one robot's row as lines, each with whether it has passed: errors, warnings, then the other checks."""
+    wrong = sorted(found, key=lambda each: not each.red)
+    lines = [(not each.red, f"{each.check}{'' if each.red else ' (warning)'}: {each.words}") for each in wrong]
+    values, failed = _values(report, offset), {each.check for each in found}
+    return lines + [(True, f"{check}: {values[check]}") for check in CHECKS if check in values.keys() - failed]
+
+
 def _cell(value: str, wrong: Sequence[Problem]) -> Text:
     if not wrong:
         return Text(value, style="" if value == "-" else "green")

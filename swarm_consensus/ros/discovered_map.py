@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from array import array
 from typing import TYPE_CHECKING
 
+import numpy as np
 from nav_msgs.msg import OccupancyGrid
 from rclpy.node import Node
 
 from swarm_consensus.motion.mapping.grid import Grid, grid_of
 from swarm_consensus.motion.mapping.merge import SharedLayers
-from swarm_consensus.motion.mapping.tiles import Cells, Key
+from swarm_consensus.motion.mapping.tiles import CELL, FREE, OCCUPIED, SIDE, UNKNOWN, Cells, Key
 from swarm_consensus.motion.safety.obstacles import fence_corners
+from swarm_consensus.network.frame import FARTHEST
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.ros.qos import LATCHED
 from swarm_consensus.ros.ticks import write_stamp
@@ -24,6 +27,7 @@ from swarm_consensus.systems.shared_map.replica import MapReplica
 if TYPE_CHECKING:  # a robot does not import the simulator
     from swarm_consensus.simulation.record import TickRecord
 
+TOPIC = "discovered_map"
 PERIOD_S = 2  # between two messages
 MOST_CELLS = 1_100_000  # about 100 x 100 m at full resolution
 
@@ -39,12 +43,24 @@ def grid_message(grid: Grid, tick: int, rate: int) -> OccupancyGrid:
     return message
 
 
+def grid_from_ros(message: OccupancyGrid) -> Grid | None:
+    """Read what `grid_message` wrote; None if the size, resolution or origin is not one that a robot's map has."""
+    info, values = message.info, np.frombuffer(message.data, dtype=np.int8)
+    origin, resolution = (info.origin.position.x, info.origin.position.y), round(info.resolution, 4)  # 32 bits
+    is_placed = CELL <= resolution <= SIDE and math.hypot(*origin) <= FARTHEST
+    if not (is_placed and 0 < len(values) == info.width * info.height <= MOST_CELLS):
+        return None
+    cells = np.full(len(values), UNKNOWN, dtype=np.uint8)
+    cells[values == 0], cells[values > 0] = FREE, OCCUPIED
+    return Grid(origin, resolution, cells.reshape(info.height, info.width).T)
+
+
 class MapOutput:
     """A robot's topic ``discovered_map``. It is kept current without subscribers: a saver takes the first message."""
 
     def __init__(self, node: Node, agent: Agent) -> None:
         self._map, self._rate = agent.part(SharedMapComponent), agent.config.rate
-        self._publisher = node.create_publisher(OccupancyGrid, "discovered_map", LATCHED)
+        self._publisher = node.create_publisher(OccupancyGrid, TOPIC, LATCHED)
         self._due, self._version = 0, -1
 
     def update(self, tick: int) -> None:

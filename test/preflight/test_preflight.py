@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,7 @@ from rich.console import Console
 from swarm_consensus.network.frame import Frame, encode
 from swarm_consensus.preflight.checks import BLOCKING, allowed_offset, problems, reason_to_wait, settings_digest
 from swarm_consensus.preflight.computer import free_bytes, store_time
+from swarm_consensus.preflight.live import AGAIN_S, WAIT_S, LivePreflight, LocalWorld
 from swarm_consensus.preflight.meter import WINDOW_S, OdometryMeter, RadioMeter
 from swarm_consensus.preflight.readiness import LinkStats, OdometryStats, Readiness, decode
 from swarm_consensus.preflight.readiness import encode as told
@@ -22,7 +24,8 @@ from swarm_consensus.preflight.swarm_checks import clock_offsets, swarm_problems
 from swarm_consensus.robot.agent import Agent
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.state import Odometry, Status, TickInput
-from swarm_consensus.robot.states import Reason
+from swarm_consensus.robot.states import LifeState, Reason
+from swarm_consensus.robot.vehicle import VEHICLES
 from swarm_consensus.scenario import Battery, Mission, Radio, Robot, Scenario
 from swarm_consensus.scenario.configuration import agent_configs
 from swarm_consensus.scenario.placement import place
@@ -291,3 +294,50 @@ def test_disk_probe_leaves_no_file(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
     (tmp_path / "file").touch()
     assert store_time(tmp_path / "file") is None
+
+
+MOVING = Status("moving", np.zeros(3), np.zeros(3), np.zeros(3), NAMES, (), (), 0)
+PARKED = replace(MOVING, mode="not armed so far", state=LifeState.READY)
+
+
+def results(live: LivePreflight) -> dict[str, list[tuple[bool, str]]]:
+    return dict(iter(live.evaluate, None))
+
+
+def test_console_asks_a_rover_again_only_while_it_is_stopped_or_fails() -> None:
+    live, running = LivePreflight(LocalWorld(orders(), "t", "")), {"a": MOVING, "b": MOVING, "c": PARKED}
+    assert live.ask(running, 0.0) == {"a", "b", "c"}
+    for report in (healthy(0), healthy(1, charge=0.1, synchronised=False), healthy(2)):
+        live.take(report, 4.0)
+    found = results(live)
+    assert found["b"][:2] == [
+        (False, "battery: battery is at 10%: charge it"),
+        (True, "clock (warning): clock is not synchronised: check 'timedatectl'"),
+    ]
+    assert all(passed for passed, _ in found["a"])
+    assert {(True, "odometry: 20 Hz"), (True, "clock: +0 ms")} < set(found["a"])
+    assert live.ask(running, 4.0) == set()
+    assert live.ask(running, 4.0 + AGAIN_S) == {"b", "c"}
+    assert live.ask({"b": MOVING}, 5.0 + AGAIN_S) == {"b"}
+    assert results(live) == {"a": [], "c": []}  # the results of a robot that has fallen silent are withdrawn
+
+
+def test_console_asks_no_drone_in_the_air() -> None:
+    drones = [replace(config, vehicle=VEHICLES["multirotor"]) for config in orders()]
+    live = LivePreflight(LocalWorld(drones, "t", ""))
+    assert live.ask({"a": replace(MOVING, mode="halted"), "b": PARKED}, 0.0) == {"b"}
+    assert live.ask({"b": replace(PARKED, state=LifeState.TAKING_OFF)}, 1.0) == set()
+
+
+def test_console_asks_robots_in_turn_also_if_they_do_not_report(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("swarm_consensus.preflight.live.AT_ONCE", 1)
+    live, running = LivePreflight(LocalWorld(orders(), "t", "")), dict.fromkeys(NAMES, PARKED)
+    assert [live.ask(running, turn * WAIT_S) for turn in range(4)] == [{"a"}, {"b"}, {"c"}, {"a"}]
+
+
+@pytest.mark.parametrize(("status", "passes"), [(PARKED, False), (replace(MOVING, held=("c",)), True)])
+def test_console_expects_no_frames_from_a_first_neighbour_that_was_left_behind(status: Status, passes: bool) -> None:
+    live = LivePreflight(LocalWorld(orders(), "t", ""))
+    live.ask({"a": status}, 0.0)
+    live.take(healthy(air={"c": healthy().air["c"]}), 4.0)
+    assert all(passed for passed, _ in results(live)["a"]) == passes

@@ -1,117 +1,119 @@
 """The operator console on ROS: a ground station that receives all frames, and a web page that shows them on a map.
 
-===========================  ===============================  ======================================================
-in ``/goal_pose``            geometry_msgs/PoseStamped        m; a proposed goal, to be confirmed on the page
-in ``/<robot>/status``       diagnostic_msgs/DiagnosticArray  each robot's status
-out, in ``asked``, ``told``  std_msgs/UInt8MultiArray         journal queries and replies, for one robot at a time
-in, out ``/swarm/air``       std_msgs/UInt8MultiArray         frames and signed requests; in simulation ``rx`` and
-                                                              ``tx`` of each robot instead
-===========================  ===============================  ======================================================
+==============================  ===============================  ===================================================
+in ``/goal_pose``               geometry_msgs/PoseStamped        m; a proposed goal, to be confirmed on the page
+in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray  each robot's status
+in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray  measurements, of a few robots at a time
+in ``/<robot>/discovered_map``  nav_msgs/OccupancyGrid           of one robot at a time
+out, in ``asked``, ``told``     std_msgs/UInt8MultiArray         journal queries and replies, of one robot at a time
+in, out ``/swarm/air``          std_msgs/UInt8MultiArray         frames, signed requests and notices; in simulation
+                                                                 ``rx`` and ``tx`` of each robot instead
+==============================  ===============================  ===================================================
 
 ROS runs in the main thread and the web server in another.
 """
 
 from __future__ import annotations
 
-import secrets
 import time
 from collections.abc import Callable, Sequence
-from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
 from typing import Any
 
-import numpy as np
 from diagnostic_msgs.msg import DiagnosticArray
 from geometry_msgs.msg import PoseStamped
 from rclpy.clock import Clock, ClockType
 from rclpy.node import Node
 from std_msgs.msg import String
 
+from swarm_consensus.console.background import Background
+from swarm_consensus.console.picture import SILENT_S
 from swarm_consensus.console.server import ConsoleServer, new_code
 from swarm_consensus.console.server_thread import ServerThread
 from swarm_consensus.console.station import Station
 from swarm_consensus.errors import SwarmError
 from swarm_consensus.network import key_files
-from swarm_consensus.network.keys import PrivateKey
+from swarm_consensus.preflight.live import LivePreflight
+from swarm_consensus.robot.state import Status
 from swarm_consensus.ros.conversions import status_from_ros
 from swarm_consensus.ros.environment import client_environment
 from swarm_consensus.ros.executor import EventLoop, session
 from swarm_consensus.ros.parameter_services import offer_parameters
 from swarm_consensus.ros.qos import CLOCK
 from swarm_consensus.ros.scenery import publish_map
+from swarm_consensus.ros.station.console_files import Additions, ConsoleFiles, ConsoleOptions, read_files
+from swarm_consensus.ros.station.fleet_actions import FleetActions, fleet_of
 from swarm_consensus.ros.station.ground_station import PARAMETERS, Radio
 from swarm_consensus.ros.station.journal_reader import JournalReader
+from swarm_consensus.ros.station.map_feed import MapFeed
+from swarm_consensus.ros.station.preflight import PreflightFeed
 from swarm_consensus.ros.wire import WORLD_FRAME
 from swarm_consensus.scenario import Scenario
-from swarm_consensus.scenario.placement import place
-from swarm_consensus.scenario.reading.find import load
-from swarm_consensus.scenario.roster import robot_names
-from swarm_consensus.systems.operators.roles import Order
-from swarm_consensus.systems.operators.station import OperatorStation, Seal, desk, listener, said
+from swarm_consensus.systems.operators.station import listener, said
 from swarm_consensus.systems.shared_log.live import Call
 from swarm_consensus.systems.shared_log.live import call as journal_call
 
 POLL_S = 0.02  # s, polling period for orders, which bounds the latency of a halt
-WORLD_S = 2.0  # s, polling period for the world file
+EVALUATE_S = 0.1  # s between the preflight evaluations of two robots
+REVIEW_S = 0.5  # s, period with which the subscriptions follow the roster and the running robots
 
 
 class ConsoleNode(Node):
-    """Connects a `Station` to the robots' topics.
+    """Connects a `Station` and the map's background to the robots' topics. `fleet` changes the fleet, if permitted."""
 
-    Parameters
-    ----------
-    call
-        Creates the query for a robot's journal.
-    topics
-        The simulated robots whose topics to use; empty for the radio topic.
-    """
-
-    def __init__(self, station: Station, call: Callable[[str], Call], topics: Sequence[str] = (), **node: Any) -> None:
+    def __init__(
+        self,
+        options: ConsoleOptions,
+        files: ConsoleFiles,
+        station: Station,
+        background: Background,
+        fleet: FleetActions | None = None,
+        **node: Any,
+    ) -> None:
         super().__init__("ground_station", start_parameter_services=False, **node)
-        self._station = station
-        self._radio = Radio(self, topics, station.take_packet)
-        self._journal = JournalReader(self, call)
+        self._options, self._station, self._fleet = options, station, fleet
+        simulated = options.seal == "simulated"
+        self._radio = Radio(self, files.names if simulated else (), self._on_packet)
+        if fleet is not None:
+            fleet.send = self._radio.send
+        self._journal = JournalReader(self, self._journal_call)
         self._ruling = self.create_publisher(String, "ruling", 10)
         station.on_ruling = lambda ruling: self._ruling.publish(String(data=said(ruling)))
         self.create_subscription(PoseStamped, "/goal_pose", self._on_goal, 10)
-        self._follow(station.picture.names)
-        # A halt must be sent even if simulated time stands still.
-        self.create_timer(POLL_S, self._poll, clock=Clock(clock_type=ClockType.STEADY_TIME))
+        self._statuses: dict[str, tuple[float, Status]] = {}  # the last of each robot, with its time of arrival
+        self._follow(files.names)
+        self._map = MapFeed(self, background.show) if any(robot.model.scanners for robot in files.robots) else None
+        self._preflight = None if files.preflight is None else PreflightFeed(self, LivePreflight(files.preflight))
+        grows = files.scenario.control.starts == "anywhere" and not simulated
+        self._additions = Additions(options, files.names) if grows else None
+        steady = Clock(clock_type=ClockType.STEADY_TIME)  # a halt must be sent even if simulated time stands still
+        for period, callback in ((POLL_S, self._poll), (EVALUATE_S, self._evaluate), (REVIEW_S, self._review)):
+            self.create_timer(period, callback, clock=steady)
 
     def _follow(self, names: Sequence[str]) -> None:
         for name in names:
             report = partial(self._on_status, name)
             self.create_subscription(DiagnosticArray, f"/{name}/status", report, CLOCK.report)
 
-    def follow_additions(self, options: ConsoleOptions) -> None:
-        """Watch the world file, and include the robots that ``swarm fleet add`` appends to it."""
-        seen = 0
-
-        def look() -> None:
-            nonlocal seen
-            with suppress(OSError, SwarmError):  # the file is being edited, or a key has not been written yet
-                changed, known = options.scenario.stat().st_mtime_ns, self._station.picture.names
-                if changed != seen:
-                    scenario = load(options.scenario)
-                    names = tuple(robot_names(scenario))
-                    if names != known == names[: len(known)]:
-                        robots = place(scenario, np.random.default_rng(0))
-                        self._station.grow(scenario, robots, _side(options, scenario, names))
-                        self._follow(names[len(known) :])
-                    seen = changed
-
-        self.create_timer(WORLD_S, look)
+    def _on_packet(self, packet: bytes) -> None:
+        self._station.take_packet(packet)
+        if self._fleet is not None:
+            self._fleet.take_packet(packet)
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
         status = status_from_ros(message)
         if status is not None:
+            self._statuses[name] = time.monotonic(), status
             self._station.take_status(name, status)
 
     def _on_goal(self, message: PoseStamped) -> None:
         if message.header.frame_id in ("", WORLD_FRAME):
             self._station.propose(float(message.pose.position.x), float(message.pose.position.y))
+
+    def _journal_call(self, robot: str) -> Call:
+        options = self._options
+        where = options.seal, options.keys, options.swarm
+        return journal_call(robot, options.scenario, "journal", *where, int(time.time()))
 
     def _poll(self) -> None:
         self._radio.send(self._station.outgoing())
@@ -120,45 +122,49 @@ class ConsoleNode(Node):
         self._journal.poll()
         self._station.journal = self._journal.latest
 
+    def _evaluate(self) -> None:
+        if self._preflight is not None and (result := self._preflight.live.evaluate()):
+            self._station.take_preflight(*result)
 
-@dataclass(frozen=True, slots=True)
-class ConsoleOptions:
-    """The console's address and operator."""
+    def _review(self) -> None:
+        if self._additions is not None and (files := self._additions.poll()):
+            self._grow(files)
+        now = time.monotonic()
+        running = {name: status for name, (at, status) in self._statuses.items() if now - at <= SILENT_S}
+        if self._preflight is not None:
+            self._preflight.update(running, now)
+        if self._map is not None:
+            self._map.update(list(running), now)
 
-    scenario: Path  # world file with placed robots, the same as on the robots
-    operator: str = ""  # operator whose private key signs orders; '': read-only
-    seal: Seal = "identity"  # frame authentication; ``simulated`` for a local real-time simulation
-    keys: Path | None = None  # key directory
-    swarm: str = ""  # swarm name that signatures are bound to
-    address: str = "127.0.0.1"  # address on which the server listens
-    port: int = 8765
+    def _grow(self, files: ConsoleFiles) -> None:
+        known = len(self._station.picture.names)
+        self._station.grow(files.scenario, files.robots, files.side)
+        if self._preflight is not None and files.preflight is not None:
+            self._preflight.live.world = files.preflight
+        self._follow(files.names[known:])
 
 
-def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
+def serve(
+    options: ConsoleOptions, tell: Callable[[str], None], background_of: Callable[[Scenario], Background] = Background
+) -> None:
     """Serve the console until SIGINT or SIGTERM. `tell` receives the lines to print once the server is up.
 
-    Raises `SwarmError` if a key is missing, the world file is invalid, or the address cannot be bound.
+    Raises `SwarmError` if a key is missing, the world file or background is invalid, or the address cannot be bound.
     """
-    scenario = load(options.scenario)
-    robots = place(scenario, np.random.default_rng(0))
-    names, simulated = tuple(robot_names(scenario)), options.seal == "simulated"
-    listen = partial(listener, scenario, names, "simulated", None) if simulated else None
-    station = Station(scenario, robots, _side(options, scenario, names), options.operator, listen=listen)
+    files = read_files(options)
+    scenario, background = files.scenario, background_of(files.scenario)
+    listen = partial(listener, scenario, files.names, "simulated", None) if options.seal == "simulated" else None
+    station = Station(scenario, files.robots, files.side, options.operator, listen=listen)
+    fleet, note = _fleet(options, scenario)
+    station.actions = [] if fleet is None else fleet.actions()
     code = new_code() if options.operator else ""
-
-    def call(robot: str) -> Call:
-        where = options.seal, options.keys, options.swarm
-        return journal_call(robot, options.scenario, "journal", *where, int(time.time()))
-
     with client_environment(), session([]):
-        node = ConsoleNode(station, call, names if simulated else ())
+        node = ConsoleNode(options, files, station, background, fleet)
         keys = key_files.folder(None if options.keys is None else str(options.keys))
         used = {"scenario": str(options.scenario), "operator": options.operator, "keys": str(keys)}
         offer_parameters(node, PARAMETERS, used | {"swarm": options.swarm or scenario.name, "seal": options.seal})
         publish_map(node, scenario)
-        if scenario.control.starts == "anywhere" and not simulated:
-            node.follow_additions(options)
-        console = ConsoleServer(station.picture.map, station, code)
+        console = ConsoleServer(station.picture.map, station, code, background=background)
         server = ServerThread(console.app(), options.address, options.port)
         loop = EventLoop()
         loop.add(node)
@@ -166,15 +172,21 @@ def serve(options: ConsoleOptions, tell: Callable[[str], None]) -> None:
             tell(f"http://{options.address}:{server.start()}")
             if options.operator:
                 tell(f"To give orders as {options.operator} log in with {code}")
+            if note:
+                tell(f"The page cannot add or retire robots: {note}")
             loop.run()
         finally:
+            if fleet is not None:
+                fleet.close()
             server.stop()
             loop.close()
 
 
-def _side(options: ConsoleOptions, scenario: Scenario, names: Sequence[str]) -> OperatorStation:
-    if options.operator:
-        return desk(options.scenario, options.operator, (), options.seal, options.keys, options.swarm)
-    ears = listener(scenario, names, options.seal, options.keys, options.swarm)
-    unused = PrivateKey(secrets.token_bytes(32))  # a read-only console sends nothing
-    return OperatorStation(unused, b"", ears, None, lambda *_: Order("look"))
+def _fleet(options: ConsoleOptions, scenario: Scenario) -> tuple[FleetActions | None, str]:
+    """Return the actions on the fleet; or None and, if the operator may expect them, the reason."""
+    if not options.operator or options.seal == "simulated" or scenario.control.starts != "anywhere":
+        return None, ""
+    try:
+        return FleetActions(fleet_of(options.scenario), options.operator, options.sim_time), ""
+    except SwarmError as error:
+        return None, str(error)

@@ -1,4 +1,4 @@
-"""Collects the measurements of all robots for `swarm preflight`.
+"""Collects the measurements of all robots for `swarm preflight` and the console.
 
 ==============================  =================================  ==========================================
 in ``/<robot>/preflight``       diagnostic_msgs/DiagnosticArray    measurements, published while subscribed
@@ -8,7 +8,7 @@ in ``/<robot>/status``          diagnostic_msgs/DiagnosticArray    the robot's s
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -18,6 +18,7 @@ from rclpy.node import Node
 from rclpy.parameter import Parameter
 
 from swarm_consensus.errors import SwarmError
+from swarm_consensus.preflight.live import LivePreflight
 from swarm_consensus.preflight.readiness import Readiness, decode
 from swarm_consensus.preflight.swarm_checks import gone
 from swarm_consensus.robot.state import Status
@@ -50,9 +51,7 @@ class PreflightNode(Node):
         self.create_timer(POLL_S, self._look, clock=Clock(clock_type=ClockType.STEADY_TIME))
 
     def _on_report(self, name: str, message: DiagnosticArray) -> None:
-        values = {pair.key: pair.value for status in message.status[:1] for pair in status.values}
-        measured = decode(values.get(MEASURED, ""))
-        if measured is not None and measured.robot == name:
+        if (measured := _measurements(name, message)) is not None:
             self.readiness[name] = measured
 
     def _on_status(self, name: str, message: DiagnosticArray) -> None:
@@ -66,6 +65,34 @@ class PreflightNode(Node):
         self.paused = self._stopwatch.is_paused() and self._wall() >= self._discovered
         if (complete and complete | absent >= set(self._names)) or self._stopwatch() >= self._until or self.paused:
             self._end()
+
+
+class PreflightFeed:
+    """Subscribes to the robots that `live` asks to measure, and hands it their reports."""
+
+    def __init__(self, node: Node, live: LivePreflight) -> None:
+        self._node, self.live = node, live
+        self._subscriptions: dict[str, Any] = {}
+        self._now = 0.0
+
+    def update(self, running: Mapping[str, Status], now: float) -> None:
+        """Adjust the subscriptions to the statuses of the running robots; `now` is monotonic time, s."""
+        asked, self._now = self.live.ask(running, now), now
+        for name in self._subscriptions.keys() - asked:
+            self._node.destroy_subscription(self._subscriptions.pop(name))
+        for name in asked - self._subscriptions.keys():
+            topic, report = f"/{name}/{TOPIC}", partial(self._on_report, name)
+            self._subscriptions[name] = self._node.create_subscription(DiagnosticArray, topic, report, CLOCK.report)
+
+    def _on_report(self, name: str, message: DiagnosticArray) -> None:
+        if (measured := _measurements(name, message)) is not None:
+            self.live.take(measured, self._now)
+
+
+def _measurements(name: str, message: DiagnosticArray) -> Readiness | None:
+    values = {pair.key: pair.value for status in message.status[:1] for pair in status.values}
+    measured = decode(values.get(MEASURED, ""))
+    return measured if measured is not None and measured.robot == name else None
 
 
 def listen(names: Sequence[str], wait: float, sim_time: bool = False) -> tuple[dict[str, Readiness], dict[str, Status]]:
