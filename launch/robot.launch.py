@@ -85,6 +85,11 @@ def generate_launch_description() -> LaunchDescription:
                 "scan_frames", default_value="", description="frame_id of each scanner that has no tf, comma-separated"
             ),
             DeclareLaunchArgument(
+                "record", default_value="", choices=["", "true", "false"], description="false: no flight record"
+            ),
+            DeclareLaunchArgument("record_folder", default_value="", description="folder for the flight records"),
+            DeclareLaunchArgument("record_mb", default_value="", description="size limit of the flight records, MB"),
+            DeclareLaunchArgument(
                 "driver",
                 default_value="",
                 choices=["", *DRIVERS],
@@ -136,9 +141,13 @@ def _robot(context: LaunchContext) -> list[LaunchDescriptionEntity]:
         if not params.is_file():  # ROS would start the node without it
             raise InputError([f"params_file {params}: no such file"])
     texts = {"scenario": str(scenario), "robot": robot}  # these override params_file
-    texts |= {name: argument(name) for name in ("seal", "keys", "scan_frames") if argument(name)}
+    texts |= {name: argument(name) for name in ("seal", "keys", "scan_frames", "record_folder") if argument(name)}
     own: dict[str, object] = {name: ParameterValue(value, value_type=str) for name, value in texts.items()}
-    own |= {name: argument(name) == "true" for name in ("rejoin", "goals") if argument(name)}
+    own |= {name: argument(name) == "true" for name in ("rejoin", "goals", "record") if argument(name)}
+    if size := argument("record_mb"):
+        if not size.isdecimal():
+            raise InputError([f"record_mb:={size}: not a whole number of MB"])
+        own["record_mb"] = int(size)
     clock = [{"use_sim_time": argument("use_sim_time").lower() == "true"}] if argument("use_sim_time") else []
     failed: list[str] = []  # one message per node that exited unexpectedly
 

@@ -90,6 +90,7 @@ class BlockReader:
     def __init__(self, path: Path, kind: str, version: int) -> None:
         self.path = path
         self.damage = ""  # why the last iteration ended before the end of the file
+        self.is_corrupt = False  # it ended at a damaged block, not at an incomplete one
         try:
             if not path.is_file():  # opening a pipe would block
                 raise BlockFileError(f"{path}: no such file")
@@ -108,7 +109,7 @@ class BlockReader:
             )
 
     def __iter__(self) -> Iterator[bytes]:
-        self.damage = ""
+        self.damage, self.is_corrupt = "", False
         try:
             with self.path.open("rb") as file:
                 file.seek(self._start)
@@ -133,5 +134,5 @@ class BlockReader:
                     data = inflater.decompress(body, LARGEST_BLOCK + 1)
                     if inflater.eof and len(data) <= LARGEST_BLOCK:
                         return data
-        self.damage = f"the block at byte {offset} is damaged"
+        self.damage, self.is_corrupt = f"the block at byte {offset} is damaged", True
         return None

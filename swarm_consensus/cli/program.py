@@ -29,6 +29,7 @@ from swarm_consensus.cli.parser import (
     whole,
 )
 from swarm_consensus.cli.preflight import add_preflight
+from swarm_consensus.cli.replay import add_replay
 from swarm_consensus.errors import InputError, SwarmError
 from swarm_consensus.run.options import Physics
 
@@ -86,6 +87,7 @@ def build_parser() -> argparse.ArgumentParser:
     report = subcommands.add_parser("report", help="regenerate the HTML report of a run")
     report.add_argument("folder", metavar="DIR", help="run folder")
     report.set_defaults(command=_report)
+    add_replay(subcommands)
     add_coordination(subcommands)
     add_fleet(subcommands)
     add_preflight(subcommands)

@@ -28,6 +28,7 @@ class RecordGap:
     """Events are missing at this place."""
 
     why: str
+    is_corrupt: bool = False  # a file is damaged, and not merely cut short or deleted
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,19 +46,19 @@ class FlightSession:
 
     def events(self) -> Iterator[AnyEvent | RecordGap]:
         """Yield all intact events, and a `RecordGap` wherever some are missing. One block is in memory at a time."""
-        expected, damage = 0, ""
+        expected, damage = 0, None
         for path in self.segments:
             for event in _events(path):
                 if isinstance(event, RecordGap):
-                    damage = event.why
+                    damage = damage or event
                 elif event.number >= expected:
                     if event.number > expected:
                         lost = f"{event.number - expected} events were dropped, or deleted to make room"
-                        yield RecordGap(damage or lost)
-                    expected, damage = event.number + 1, ""
+                        yield damage or RecordGap(lost)
+                    expected, damage = event.number + 1, None
                     yield event
         if damage:
-            yield RecordGap(damage)
+            yield damage
 
     def ticks(self) -> Iterator[Ticked]:
         return (event for event in self.events() if isinstance(event, Ticked))
@@ -114,7 +115,7 @@ def _events(path: Path) -> Iterator[AnyEvent | RecordGap]:
     except BlockFileError as error:  # a running recorder may have deleted it
         yield RecordGap(str(error))
     except (*UNREADABLE, KeyError, TypeError) as error:
-        yield RecordGap(f"{path}: an event is unreadable: {error}")
+        yield RecordGap(f"{path}: an event is unreadable: {error}", True)
     else:
         if reader.damage:
-            yield RecordGap(f"{path}: {reader.damage}")
+            yield RecordGap(f"{path}: {reader.damage}", reader.is_corrupt)

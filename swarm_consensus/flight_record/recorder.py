@@ -44,8 +44,7 @@ class FlightRecorder:
     @property
     def trouble(self) -> str:
         """Why events are not reaching the disk; '' if they are."""
-        since = self._writing_since
-        slow = self._overflows or (since is not None and time.monotonic() - since > SLOW_S)
+        slow = self._overflows or self._busy_for() > SLOW_S
         return self._fault or ("the disk is too slow" if slow else self._unencodable)
 
     def begin(self, header: SessionHeader) -> None:
@@ -71,14 +70,15 @@ class FlightRecorder:
         self._closed.set()
         if self._period is None:
             self._finish()
-        else:
-            self._thread.join(CLOSE_S)
+        else:  # a write that hangs already is not waited for
+            self._thread.join(max(CLOSE_S - self._busy_for(), 0.0))
 
     def flush(self) -> None:
         """Write the queued events. After a failure they stay queued."""
         waiting = len(self._queue)
         while waiting:
-            events, size = [], 0
+            events: list[bytes] = []
+            size = 0
             while len(events) < waiting and size < BLOCK:
                 events.append(self._queue.popleft())
                 size += len(events[-1])
@@ -93,6 +93,11 @@ class FlightRecorder:
             finally:
                 self._writing_since = None
             self._written, self._fault, waiting = self._written + size, "", waiting - len(events)
+
+    def _busy_for(self) -> float:
+        """Return for how long the present write has lasted, s."""
+        since = self._writing_since
+        return 0.0 if since is None else time.monotonic() - since
 
     def _run(self) -> None:
         while not self._closed.wait(self._period):

@@ -34,6 +34,7 @@ from swarm_consensus.scenario.placement import place
 from swarm_consensus.systems.external.component import ExternalControl
 
 _ERRORS = {kind.__name__: kind for kind in (StorageError, KeyFault, BundleFault)}
+_FROM_OUTSIDE = ("KeyboardInterrupt", "MemoryError")
 _ABSENT: Any = None  # the real storage and key
 _decoder = cache(events.decoder)
 
@@ -46,7 +47,12 @@ class ReplayResult:
     frames: str = ""  # where the frames first differ, if they do
     raised: str = ""  # traceback of the last exception in the replay
     gap: str = ""  # why the rest of the session cannot be replayed
+    is_corrupt: bool = False  # the cause is a damaged file
     ended: bool = False  # the record includes the node's shutdown
+
+
+class NoBeginningError(FlightRecordError):
+    """The first segment of a session is missing."""
 
 
 class _Unanswered(BaseException):
@@ -81,7 +87,10 @@ def replay(
     with restricted(plugins) as refused:
         for event in session.events():
             if isinstance(event, RecordGap):
-                result.gap = event.why
+                result.gap, result.is_corrupt = event.why, event.is_corrupt
+                break
+            if event.error.startswith(_FROM_OUTSIDE):
+                result.gap = f"the robot was interrupted by {event.error}"
                 break
             if isinstance(event, events.Booted) != (event.number == 0):
                 raise FlightRecordError(f"{session.segments[0]}: event {event.number} is out of place")
@@ -93,7 +102,7 @@ def replay(
             f"the robot was ordered to run {refused[0]!r}: if you trust it, add --allow {refused[0]}"
         )
     if not run.has_begun:
-        raise FlightRecordError(
+        raise (FlightRecordError if result.is_corrupt else NoBeginningError)(
             f"{session.segments[0]}: the beginning of this session is missing ({result.gap or 'it has no events'}); "
             "a replay needs the session's folder with its first segment"
         )
@@ -106,8 +115,9 @@ def _config(session: FlightSession, plugins: Collection[str]) -> AgentConfig:
         configs = agent_configs(scenario, place(scenario, np.random.default_rng(0)), rejoin=header.rejoin)
     if header.index >= len(configs):
         raise FlightRecordError(f"{session.segments[0]}: its world has no robot {header.robot!r}")
-    config = configs[header.index]
-    return replace(config, roster=header.roster, additions=header.additions, trust=header.trust, room=header.room)
+    return replace(
+        configs[header.index], roster=header.roster, additions=header.additions, trust=header.trust, room=header.room
+    )
 
 
 def _group_key(header: SessionHeader, keys: Path | None) -> bytes:
@@ -139,7 +149,7 @@ class _Replay:
         if header.key is not None:
             secrets = Secrets(TappedKey(tap, _ABSENT, header.key), header.epoch, TappedMarks(tap, _ABSENT), group)
         log = TappedLog(tap, _ABSENT) if header.has_storage else None
-        self._boot = lambda: make(config, log, secrets, TappedDisk(tap, _ABSENT))
+        self._boot: Callable[[], Agent] = lambda: make(config, log, secrets, TappedDisk(tap, _ABSENT))
         self._agent: Agent = _ABSENT
 
     def take(self, event: AnyEvent) -> None:
@@ -170,10 +180,11 @@ class _Replay:
                 self._agent = self._boot()
             case Ticked():
                 return self._tick(event)
-            case events.Ordered(order="leave"):
-                agent.leave()
             case events.Ordered(order=order):
-                agent.order(order)
+                if order == "leave":
+                    agent.leave()
+                else:
+                    agent.order(order)
             case events.Switched():
                 agent.switches()[event.name](event.on)
             case events.Queried():

@@ -53,6 +53,9 @@ from std_srvs.srv import Trigger
 from visualization_msgs.msg import MarkerArray
 
 from swarm_consensus import __version__
+from swarm_consensus.flight_record.folder import RecordFolder
+from swarm_consensus.flight_record.recorded_agent import RecordedAgent
+from swarm_consensus.flight_record.recorder import FlightRecorder
 from swarm_consensus.motion.planning.path_planner import load_graph_search
 from swarm_consensus.preflight.checks import settings_digest
 from swarm_consensus.robot.agent import Agent
@@ -87,8 +90,10 @@ from swarm_consensus.ros.robot.robot_parameters import (
     Pace,
     RobotParameters,
     check_parameters,
+    is_recorded,
     load_agent,
     read_scenario,
+    record_folder,
     scan_frames,
     values_in_force,
     warning,
@@ -100,7 +105,10 @@ from swarm_consensus.ros.stopwatch import Stopwatch
 from swarm_consensus.ros.switches import offer_switch
 from swarm_consensus.ros.ticks import tick_at
 from swarm_consensus.ros.wire import frame_from_ros, frame_to_ros
+from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.checks.sortie import has_autopilot
+from swarm_consensus.scenario.reading.loading import dump
+from swarm_consensus.scenario.text_file import read_text
 
 if TYPE_CHECKING:
     from swarm_consensus.ros.discovered_map import MapOutput
@@ -187,6 +195,8 @@ class RobotNode(Node):
         self._seen = -1  # tick at the last watchdog call
         self._leaves_until: float | None = None  # s, monotonic; set once the robot leaves
         self.on_left: Callable[[], None] = lambda: None  # called when it has left, after `leave` or its retirement
+        self.recorder: FlightRecorder | None = None  # that of the agent, for the status
+        self._unrecorded = False  # its trouble has been logged
         self._mode = ""  # last logged mode
         self._warnings: set[str] = set()  # of the systems, in the last status
         self._logged_causes: set[str] = set()  # rejection causes already logged
@@ -353,15 +363,29 @@ class RobotNode(Node):
             self.get_logger().warning(
                 f"rejects frames ({causes}): run 'swarm preflight' to see the senders and which keys to copy"
             )
+        trouble = self._recorder_trouble()
         subscribed = self._diagnostics.get_subscription_count() > 0
         if self._wants(self._status) or subscribed:
             message = status_to_ros(status, tick, self._rate, self._name)
             if self._external is not None:
                 message.status[0].values.append(KeyValue(key="input_refused", value=self._external.faults()))
+            if self.recorder is not None:
+                message.status[0].values.append(KeyValue(key="recorder", value=trouble or "recording"))
             self._status.publish(message)
             if subscribed:
                 self._diagnostics.publish(message)
         self._show(status, tick)
+
+    def _recorder_trouble(self) -> str:
+        """Return why the flight recorder cannot write, or ''. The beginning and the end of an outage are logged."""
+        trouble = "" if self.recorder is None else self.recorder.trouble
+        if trouble and not self._unrecorded:
+            words = f"the flight recorder cannot write, and keeps trying; the robot continues: {trouble}"
+            self.get_logger().warning(words, throttle_duration_sec=60.0)
+        elif self._unrecorded and not trouble:
+            self.get_logger().info("the flight recorder is writing again", throttle_duration_sec=60.0)
+        self._unrecorded = bool(trouble)
+        return trouble
 
     def _show(self, status: Status, tick: int) -> None:
         """Publish markers on the topics that have subscribers."""
@@ -440,7 +464,7 @@ def run(arguments: list[str]) -> None:
 
 def _serve(orders: RobotParameters) -> None:
     scenario = read_scenario(orders)
-    agent = load_agent(orders, scenario)
+    agent, recorder = _recorded_agent(orders, scenario) if is_recorded(orders) else (load_agent(orders, scenario), None)
     model = agent.config.vehicle
     simulated = orders.pace == "lockstep" and has_autopilot(model) and scenario.sortie is not None
     bound, frames = model.tracking + model.localisation[0], scan_frames(orders)
@@ -448,12 +472,20 @@ def _serve(orders: RobotParameters) -> None:
     node = RobotNode(
         agent, orders.pace, orders.stamped, orders.cmd_vel_frame, drivers, orders.goals, namespace=orders.robot
     )
+    node.recorder = recorder
     used = values_in_force(orders, agent.config) | {"stamped": node.is_stamped}
     offer_parameters(node, PARAMETERS, used, on_demand=orders.seal == "simulated")
-    if orders.pace == "clock" and orders.seal != "simulated":
+    if orders.is_real:
         clock, settings = node.stopwatch, settings_digest(scenario)
         PreflightProbe(node, agent, orders, clock, simulated=clock.is_simulated, scans=node.scans, settings=settings)
     serve(node, agent, orders, leaves=orders.pace == "clock")
+
+
+def _recorded_agent(orders: RobotParameters, scenario: Scenario) -> tuple[Agent, FlightRecorder]:
+    recorder = FlightRecorder(RecordFolder(record_folder(orders) / f"{orders.robot}.flights", orders.record_mb * 10**6))
+    world = read_text(orders.scenario) if orders.scenario.is_file() else dump(scenario)  # a pipe can be read once
+    make = partial(RecordedAgent, sink=recorder, world=world, signed=orders.seal == "identity")
+    return load_agent(orders, scenario, make), recorder
 
 
 def serve(node: RobotNode, agent: Agent, orders: RobotParameters, leaves: bool = False) -> None:
@@ -481,7 +513,7 @@ def serve(node: RobotNode, agent: Agent, orders: RobotParameters, leaves: bool =
 def notes(orders: RobotParameters, config: AgentConfig) -> list[str]:
     """Return the start-up warnings, about authentication, multicast and an even number of voters."""
     words = [warning(orders)]
-    if orders.pace == "clock" and orders.seal != "simulated":
+    if orders.is_real:
         words.append(multicast_warning())
     if config.anywhere and config.trust is not None and config.trust.seal != "none" and config.trust.fleet is None:
         words.append(

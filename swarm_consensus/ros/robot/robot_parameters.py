@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -14,6 +14,7 @@ from msgspec import structs
 
 from swarm_consensus.errors import SwarmError, nearest
 from swarm_consensus.fleet.additions import load_additions
+from swarm_consensus.flight_record.folder import DEFAULT_MB, LEAST_MB
 from swarm_consensus.network import key_files
 from swarm_consensus.network.frame import LARGEST_NETWORK, SMALLEST_NETWORK, room_in
 from swarm_consensus.network.keys import KeyFault
@@ -53,7 +54,15 @@ class RobotParameters:
     swarm: str = ""
     goals: bool = True
     scan_frames: str = ""
+    record: bool | None = None
+    record_folder: Path | None = None
+    record_mb: int = DEFAULT_MB
     disk: int = 0  # no ROS parameter: added to the disk ID of a simulated robot whose computer was replaced
+
+    @property
+    def is_real(self) -> bool:
+        """Whether the node runs as on a real robot."""
+        return self.pace == "clock" and self.seal != "simulated"
 
 
 PARAMETERS = {
@@ -72,6 +81,9 @@ PARAMETERS = {
     "swarm": (str, "Swarm name for signatures and for the group key; default: the world's name"),
     "goals": (bool, "Whether to serve goal_pose and navigate_to_pose while no other node does; false with Nav2"),
     "scan_frames": (str, "frame_id of each scanner, comma-separated, to use the world file's mounting pose and not tf"),
+    "record": (bool, "Whether to keep a flight record; default: true, except in lockstep or with seal simulated"),
+    "record_folder": (str, "Folder in which the flight recorder keeps ROBOT.flights; default: storage"),
+    "record_mb": (int, "Size limit of the robot's flight records, MB"),
 }
 
 
@@ -103,6 +115,9 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
     packet = given.get("mtu", 1500)
     if not SMALLEST_NETWORK <= packet <= LARGEST_NETWORK:
         raise SwarmError(f"parameter mtu is {packet}, must be from {SMALLEST_NETWORK} to {LARGEST_NETWORK}")
+    record_mb = given.get("record_mb", DEFAULT_MB)
+    if record_mb < LEAST_MB:
+        raise SwarmError(f"parameter record_mb is {record_mb}, must be at least {LEAST_MB}; record:=false keeps none")
     return RobotParameters(
         scenario=Path(given["scenario"]),
         robot=robot,
@@ -119,12 +134,25 @@ def check_parameters(given: Mapping[str, Any], namespace: str) -> RobotParameter
         swarm=given.get("swarm", ""),
         goals=given.get("goals", True),
         scan_frames=given.get("scan_frames", ""),
+        record=given.get("record"),
+        record_folder=Path(given["record_folder"]) if given.get("record_folder") else None,
+        record_mb=record_mb,
     )
 
 
 def scan_frames(orders: RobotParameters) -> tuple[str, ...]:
     """Return the frames in the parameter ``scan_frames``, in the order of the scanners."""
     return tuple(name.strip().lstrip("/") for name in orders.scan_frames.split(",")) if orders.scan_frames else ()
+
+
+def is_recorded(orders: RobotParameters) -> bool:
+    """Return whether the node keeps a flight record."""
+    return orders.is_real if orders.record is None else orders.record
+
+
+def record_folder(orders: RobotParameters) -> Path:
+    """Return the folder that holds the robot's folder of flight records."""
+    return (orders.record_folder or orders.storage or orders.scenario.parent / FOLDER).absolute()
 
 
 def values_in_force(orders: RobotParameters, config: AgentConfig) -> dict[str, Any]:
@@ -135,6 +163,8 @@ def values_in_force(orders: RobotParameters, config: AgentConfig) -> dict[str, A
         "storage": str((orders.storage or orders.scenario.parent / FOLDER).absolute()),
         "keys": str(_key_folder(orders).absolute()),
         "swarm": orders.swarm if config.trust is None else config.trust.swarm.decode(),
+        "record": is_recorded(orders),
+        "record_folder": str(record_folder(orders)),
     }
 
 
@@ -160,7 +190,7 @@ def with_start_checks(orders: RobotParameters) -> RobotParameters:
     return replace(orders, rejoin=may_rejoin(disk, orders.rejoin))
 
 
-def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Agent:
+def load_agent(orders: RobotParameters, scenario: Scenario | None = None, make: Callable[..., Agent] = Agent) -> Agent:
     """Create the agent of one robot.
 
     Parameters
@@ -169,6 +199,8 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
         The robot node's parameters.
     scenario
         The result of `read_scenario`; None to load it here.
+    make
+        Takes the arguments of `Agent`.
 
     Raises
     ------
@@ -202,7 +234,7 @@ def load_agent(orders: RobotParameters, scenario: Scenario | None = None) -> Age
         # keeps simulations reproducible
         number = NUMBERED + config.index + orders.disk if orders.pace == "lockstep" else None
         storage = open_disk(folder, orders.robot, config.founders, number)
-    return Agent(config, storage, secrets, FolderDisk(folder / orders.robot))
+    return make(config, storage, secrets, FolderDisk(folder / orders.robot))
 
 
 def warning(orders: RobotParameters) -> str:
