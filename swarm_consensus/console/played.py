@@ -6,15 +6,25 @@ import signal
 from collections.abc import Callable
 from pathlib import Path
 
+from swarm_consensus.console.background import Background
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.console.server_thread import ServerThread
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation.replay import replay
 from swarm_consensus.evaluation.report import read_run
+from swarm_consensus.scenario import Scenario
 
 
-def play(folder: Path, address: str, port: int, tell: Callable[[str], None]) -> None:
+def play(
+    folder: Path,
+    address: str,
+    port: int,
+    tell: Callable[[str], None],
+    background: Callable[[Scenario], Background] = Background,
+) -> None:
     """Serve the replay of a run folder until SIGINT or SIGTERM; `tell` receives the URL once the server listens.
+
+    `background` makes the map's background for the run's world.
 
     Raises
     ------
@@ -25,9 +35,10 @@ def play(folder: Path, address: str, port: int, tell: Callable[[str], None]) -> 
     if not len(series["time"]):
         raise InputError([f"{folder}: the run ended before its first tick, so there is nothing to play"])
     run = replay(scenario, verdict, series)
+    app = ConsoleServer(run["map"], None, run=run, background=background(scenario)).app()
     ends = {signal.SIGINT, signal.SIGTERM}
     signal.pthread_sigmask(signal.SIG_BLOCK, ends)  # before the thread, which inherits it
-    server = ServerThread(ConsoleServer(run["map"], None, run=run).app(), address, port)
+    server = ServerThread(app, address, port)
     try:
         tell(f"http://{address}:{server.start()}")
         signal.sigwait(ends)

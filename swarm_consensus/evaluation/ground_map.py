@@ -20,8 +20,12 @@ from swarm_consensus.scenario.world import is_present, is_temporary
 if TYPE_CHECKING:
     from swarm_consensus.simulation.pedestrians import Crowd
 
+# A report joins these into one script, so their top-level names must differ.
+MODULES = ("frame.js", "pen.js", "backgrounds.js", "scene.js", "labels.js", "presses.js", "map.js", "player.js")
 # files that draw the map, and their media types
-PAGE = {"map.css": "text/css", "map.js": "text/javascript", "player.js": "text/javascript"}
+PAGE = dict.fromkeys(("leaflet.css", "map.css"), "text/css") | dict.fromkeys(
+    ("leaflet.js", *MODULES), "text/javascript"
+)
 DISCOVERED, MOVING = "/swarm/discovered_map", "/swarm/moving"  # topics of a simulation
 _STEP_DEG = 1e-3  # degrees: about 100 m, the typical extent of a swarm
 
@@ -43,6 +47,7 @@ def map_of(scenario: Scenario, robots: Sequence[PlacedRobot]) -> Mapping[str, An
             | ({} if each.known else {"unmapped": [each.from_s, each.until_s]})
             for each in scenario.obstacles
         ],
+        "altitude": list(scenario.altitude_m),
         "parking": scenario.parking_m,
         "docks": [
             {"name": each.name, "at": list(each.position_m[:2]), "reach": each.reach_m} for each in scenario.docks
@@ -97,10 +102,10 @@ def _corners(obstacle: Obstacle) -> Array:
     return np.array([corner[:2] for corner in obstacle.polygon_m])
 
 
-def _geodetic(origin: Origin) -> Mapping[str, Sequence[float]]:
-    """Return the latitude and longitude of the world's origin, and the metres per degree of each at that point."""
+def _geodetic(origin: Origin) -> Mapping[str, Any]:
+    """Return the latitude, longitude and altitude of the world's origin, and the metres per degree at that point."""
     latitude, longitude = origin.latitude_deg, origin.longitude_deg
     place = GeoPlace(latitude, longitude, origin.altitude_m)
     _, north = from_origin(place, latitude + _STEP_DEG, longitude)
     east, _ = from_origin(place, latitude, longitude + _STEP_DEG)
-    return {"at": [latitude, longitude], "degree": [north / _STEP_DEG, east / _STEP_DEG]}
+    return {"at": [latitude, longitude], "altitude": place.altitude, "degree": [north / _STEP_DEG, east / _STEP_DEG]}

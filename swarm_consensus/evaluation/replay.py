@@ -11,18 +11,19 @@ from typing import Any
 
 import msgspec
 import numpy as np
+from numpy.typing import NDArray
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.evaluation.ground_map import MovingScenery, map_of, page_file
+from swarm_consensus.evaluation.ground_map import MODULES, MovingScenery, map_of, page_file
 from swarm_consensus.evaluation.verdict import Verdict
 from swarm_consensus.scenario import Scenario
 from swarm_consensus.scenario.placement import place
 
 STEP_S = 0.25  # s, minimum interval between position samples; the page interpolates
-SCRIPTS = ("map.js", "player.js", "report.js")
 MOST = 60_000  # position samples of all robots together
+MOST_CHANGES = 20_000  # of links, or of robots' components; beyond it, only the net change per sample is kept
 _MOMENT = re.compile(r"\bat (\d+(?:\.\d+)?) s\b")  # a time in an evaluator's text
-_STRIPPED = re.compile(r"^//.*|^import .*|^export |(?<=[;{},]) // .*")  # dropped when the scripts are joined into one
+_MODULE_SYNTAX = re.compile(r"^@?import .*|^export ", re.MULTILINE)  # dropped when the files are joined into one
 
 
 def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> dict[str, Any]:
@@ -33,30 +34,35 @@ def replay(scenario: Scenario, verdict: Verdict, series: Mapping[str, Any]) -> d
     Returns
     -------
     dict
-        ``map``; ``end`` and ``step``, s; ``x`` and ``y``: each robot's first position and then its increments, cm;
-        ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``,
+        ``map``; ``label``; ``end`` and ``step``, s; ``x``, ``y`` and ``z``: each robot's first position and then its
+        increments, cm; ``unknown``: robot, first sample and end of each period without a position;
+        ``off``: robot, begin and end of each period without power; ``carried``, ``links``, ``parts``, ``in_force``,
         ``sent`` and ``events``: a time and what changes or happens then; ``verdict``: each expectation's name,
         measured value, result, detail, and the first time in that detail. Times are in s.
     """
-    time, path = series["time"], series["path"][..., :2]
-    tick = 1.0 / scenario.control.rate_hz
-    every = max(1, round(STEP_S / tick), -(-path.shape[0] * path.shape[1] // MOST))
+    time, path = series["time"], series["path"]
+    tick, stride = 1.0 / scenario.control.rate_hz, int(series.get("stride", 1))  # a row has `stride` ticks
+    every = max(1, round(STEP_S / (stride * tick)), -(-path.shape[0] * path.shape[1] // MOST))
     rows = np.minimum(np.arange(0, len(time) - 1 + every, every), len(time) - 1)
-    places = np.rint(100.0 * path[rows]).astype(int)
-    steps = np.diff(places, axis=0, prepend=0)
+    places = path[rows]
+    unknown = np.isnan(places).any(axis=2)
+    steps = np.diff(np.rint(100.0 * _filled(places, unknown)).astype(int), axis=0, prepend=0)
     sent = series.get("sent", np.zeros((0, 4)))
+    held = _net_links(series.get("held", np.zeros((0, 3), int)), every * stride)
+    parts = _net_parts(series.get("heard_part", np.zeros((0, 1), int)), every * stride)
+    in_force = map(msgspec.json.decode, series["in_force"].tobytes().splitlines() if "in_force" in series else ())
     return {
         "map": map_of(scenario, place(scenario, np.random.default_rng(0))),
+        "label": str(series.get("label", "")),
         "end": round(float(time[-1]), 3),
-        "step": round(every * tick, 6),
-        "x": steps[..., 0].T.tolist(),
-        "y": steps[..., 1].T.tolist(),
-        "off": list(_off(time, np.isnan(series["goal"]))),
+        "step": round(every * stride * tick, 6),
+        **{name: steps[..., axis].T.tolist() for axis, name in enumerate("xyz")},
+        "unknown": list(_periods(unknown)),
+        "off": [[int(robot), round(float(begin), 2), round(float(end), 2)] for robot, begin, end in _off(series)],
+        "in_force": [[change["time"], change["orders"]] for change in in_force],
         "carried": [[at * tick, *rest] for at, *rest in series.get("carried", np.zeros((0, 3), int)).tolist()],
-        "links": [[round(at * tick, 2), *ends] for at, *ends in series.get("held", np.zeros((0, 3), int)).tolist()],
-        "parts": [
-            [round(at * tick, 2), each] for at, *each in series.get("heard_part", np.zeros((0, 1), int)).tolist()
-        ],
+        "links": [[round(at * tick, 2), *ends] for at, *ends in held.tolist()],
+        "parts": [[round(at * tick, 2), each] for at, *each in parts.tolist()],
         "sent": [
             [round(at * tick, 2), int(robot), *(None if np.isnan(x) else x for x in place)]
             for at, robot, *place in sent.tolist()
@@ -96,20 +102,53 @@ def moment_in(words: str) -> float | None:
     return None if found is None else float(found[1])
 
 
-def _off(time: Array, dead: Array) -> Iterator[list[float]]:
-    """Yield robot, begin and end, s, of each time without power."""
-    for robot, column in enumerate(dead.T):
+def _periods(flags: NDArray[np.bool_]) -> Iterator[list[int]]:
+    """Yield robot, first row and the row after the last, of each period in which a robot's column is true."""
+    for robot, column in enumerate(flags.T):
         edges = np.flatnonzero(np.diff(np.concatenate([[False], column, [False]])))
-        for begin, end in edges.reshape(-1, 2).tolist():
-            yield [robot, round(float(time[begin]), 2), round(float(time[min(end, len(time) - 1)]), 2)]
+        yield from ([robot, *period] for period in edges.reshape(-1, 2).tolist())
 
 
-def packed_run(run: Mapping[str, Any]) -> str:
-    """Return a run as text for an HTML page: JSON, deflated, in base64."""
-    return base64.b64encode(zlib.compress(msgspec.json.encode(run))).decode()
+def _off(series: Mapping[str, Any]) -> Any:
+    """Return robot, begin and end, s, of each period without power."""
+    if "off" in series:
+        return series["off"]
+    time, periods = series["time"], _periods(np.isnan(series["goal"]))
+    return [(robot, time[begin], time[min(end, len(time) - 1)]) for robot, begin, end in periods]
 
 
-def one_script() -> str:
-    """Return the map and player scripts joined into one without imports, for a single-file page."""
-    lines = [_STRIPPED.sub("", line.strip()) for name in SCRIPTS for line in page_file(name).splitlines()]
-    return "\n".join(filter(None, lines))
+def _filled(places: Array, unknown: NDArray[np.bool_]) -> Array:
+    """Return positions, (samples, robots, 3), with each unknown one replaced by the last known, or else the first."""
+    known = np.where(unknown, unknown.argmin(axis=0), np.arange(len(places))[:, None])
+    return np.nan_to_num(np.take_along_axis(places, np.maximum.accumulate(known)[..., None], axis=0))
+
+
+def _net_links(held: NDArray[np.int64], ticks: int) -> NDArray[np.int64]:
+    """Thin out many changes of links (tick and both robots): two changes within a sample of `ticks` cancel."""
+    if len(held) <= MOST_CHANGES:
+        return held
+    changes, counts = np.unique(held // (ticks, 1, 1), axis=0, return_counts=True)
+    return np.asarray(changes[counts % 2 == 1] * (ticks, 1, 1))
+
+
+def _net_parts(parts: NDArray[np.int64], ticks: int) -> NDArray[np.int64]:
+    """Thin out many rows of components (tick and one per robot) to the last in each sample of `ticks`."""
+    return parts if parts.size <= MOST_CHANGES else parts[np.diff(parts[:, 0] // ticks, append=-1) != 0]
+
+
+def replay_section(run: Mapping[str, Any]) -> str:
+    """Return the replay as HTML that needs no other file. It stays hidden in a browser without JavaScript."""
+    script = "\n".join([page_file("leaflet.js"), *map(own_part, (*MODULES, "report.js"))])
+    content = {"style": page_file("leaflet.css"), "script": script, "run": run}
+    packed = base64.b64encode(zlib.compress(msgspec.json.encode(content))).decode()
+    return (
+        '<section id="replay" hidden><h2>Replay</h2><div class="map" aria-label="Map of the run"></div>'
+        f'<div class="player"></div></section><script type="text/plain" id="run">{packed}</script>'
+        f'<script type="module">{page_file("unpack.js")}</script>'
+        f"<!-- This file contains Leaflet.\n{page_file('leaflet.LICENSE')}-->"
+    )
+
+
+def own_part(name: str) -> str:
+    """Return a script or style sheet of ``page/`` without its imports and exports, for a single-file page."""
+    return _MODULE_SYNTAX.sub("", page_file(name))

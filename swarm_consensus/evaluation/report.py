@@ -12,10 +12,9 @@ from pathlib import Path
 from swarm_consensus.errors import InputError
 from swarm_consensus.evaluation import plots
 from swarm_consensus.evaluation.drawing import Plot, svg
-from swarm_consensus.evaluation.ground_map import page_file
 from swarm_consensus.evaluation.judge import Sheet
 from swarm_consensus.evaluation.panels import connectivity, links, order
-from swarm_consensus.evaluation.replay import linked, one_script, packed_run, replay
+from swarm_consensus.evaluation.replay import linked, own_part, replay, replay_section
 from swarm_consensus.evaluation.series import load_series
 from swarm_consensus.evaluation.verdict import Verdict, from_json
 from swarm_consensus.scenario import Fault, Scenario
@@ -70,7 +69,7 @@ def _page(folder: Path, scenario: Scenario, verdict: Verdict, series: plots.Seri
         "<h2>Events</h2>" + _events(verdict),
         "<h2>Metrics</h2>" + _numbers(verdict),
     ]
-    style = page_file("map.css") + page_file("report.css")
+    style = own_part("map.css") + own_part("report.css")
     return (
         f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{title}</title>'
         f'<meta name="viewport" content="width=device-width, initial-scale=1"><style>{style}</style>'
@@ -123,12 +122,7 @@ def _replay(verdict: Verdict, scenario: Scenario, series: plots.Series) -> str:
     """Return the replay section, which stays hidden in a browser without JavaScript."""
     if not len(series["time"]):
         return ""
-    run = packed_run(replay(scenario, verdict, series))
-    return (
-        '<section id="replay" hidden><h2>Replay</h2><canvas aria-label="Map of the run"></canvas>'
-        f'<div class="player"></div></section><script type="text/plain" id="run">{run}</script>'
-        f'<script type="module">{one_script()}</script>'
-    )
+    return replay_section(replay(scenario, verdict, series))
 
 
 def _sheets(scenario: Scenario, verdict: Verdict) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import zlib
 from pathlib import Path
 from typing import Any
@@ -11,7 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from swarm_consensus.evaluation.replay import MOST, linked, moment_in, one_script, packed_run, replay
+from swarm_consensus.evaluation.replay import MOST, MOST_CHANGES, linked, moment_in, replay, replay_section
 from swarm_consensus.evaluation.report import read_run
 from swarm_consensus.run.options import Options
 from swarm_consensus.runner import run
@@ -75,15 +76,36 @@ def test_times_lead_to_their_moment_and_nothing_else_does() -> None:
     assert moment_in("never") is None
 
 
-def test_a_run_goes_into_a_page_and_comes_out_as_it_was(played: dict[str, Any]) -> None:
-    assert json.loads(zlib.decompress(base64.b64decode(packed_run(played)))) == json.loads(json.dumps(played))
+def test_a_run_goes_into_a_page_with_the_map_library_and_its_licence(played: dict[str, Any]) -> None:
+    section = replay_section(played)
+    (packed,) = re.findall(r'id="run">(.*?)</script>', section)
+    content = json.loads(zlib.decompress(base64.b64decode(packed)))
+    assert content["run"] == json.loads(json.dumps(played))
+    assert not any(line.startswith(("import", "export")) for line in content["script"].splitlines())
+    assert "Volodymyr Agafonkin" in section
+    assert len(section) < 90_000  # Leaflet alone has 162 kB before it is packed
 
 
-def test_the_script_is_one_file_without_imports() -> None:
-    script = one_script()
-    assert "class GroundMap {" in script
-    assert not any(line.startswith(("import", "export", "//")) for line in script.splitlines())
-    assert "</script" not in script
+def test_samples_without_a_position_are_marked_and_hold_a_known_one(folder: Path) -> None:
+    scenario, verdict, _ = read_run(folder)
+    path = np.full((4, 3, 3), np.nan)
+    path[:, 0], path[1, 1], path[3, 1] = 0.0, (1, 2, 3), (2, 2, 3)
+    series = {"time": np.arange(4.0), "path": path, "stride": np.array(10), "off": np.array([[1, 0.25, 0.5]])}
+    found = replay(scenario, verdict, series | {"label": np.array("estimates")})
+    assert (found["step"], found["label"], found["off"]) == (1.0, "estimates", [[1, 0.25, 0.5]])
+    assert found["unknown"] == [[1, 0, 1], [1, 2, 3], [2, 0, 4]]
+    assert (found["x"][1], found["z"][1]) == ([100, 0, 0, 100], [300, 0, 0, 0])
+
+
+def test_many_changes_of_the_network_are_thinned_to_their_net_effect(folder: Path) -> None:
+    scenario, verdict, _ = read_run(folder)
+    ticks = np.arange(MOST_CHANGES + 1)  # an odd number of changes leaves the link held
+    series = {"time": np.arange(202) * 10.0, "path": np.zeros((202, 3, 3)), "stride": np.array(100), "off": []}
+    series["held"] = np.column_stack([ticks, 0 * ticks, 0 * ticks + 2])
+    series["heard_part"] = np.column_stack([ticks, 0 * ticks, 0 * ticks, ticks % 2])
+    found = replay(scenario, verdict, series)
+    assert found["links"] == [[2000.0, 0, 2]]
+    assert (len(found["parts"]), found["parts"][-1]) == (201, [2000.0, [0, 0, 0]])
 
 
 def test_a_long_run_of_many_is_thinned(folder: Path) -> None:

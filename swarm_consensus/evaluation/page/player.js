@@ -1,8 +1,10 @@
 // Replays a run on the map, from the data written by `swarm_consensus.evaluation.replay`.
 
+import { orderText } from "./scene.js";
+
 const SPEEDS = [0.5, 1, 2, 5, 10, 30]; // simulated seconds per second
 const BEHIND = 400; // samples per trail
-const STATES = [[0, 0, 0, 0], [86, 180, 233, 70], [0, 114, 178, 255]]; // RGBA of unknown, free and occupied cells
+const BEHIND_ALL = 6000; // samples of all trails together
 
 export class Player {
   constructor(map, box, run) {
@@ -11,12 +13,15 @@ export class Player {
       return steps.map((step) => (at += step) / 100);
     };
     Object.assign(this, { map, run, x: run.x.map(sum), y: run.y.map(sum), time: 0, before: null });
+    this.z = run.z.map(sum);
+    this.onSeek = () => {}; // called with the time and the orders in force
+    map.setCaption(run.label);
     map.gone = (age) => `off for ${age} s`;
     map.show(run.map);
     this.build(box);
     addEventListener("click", (event) => {
       const moment = event.target.closest && event.target.closest("[data-at]");
-      if (moment) this.stop(), this.seek(Number(moment.dataset.at));
+      if (moment) this.stopAt(Number(moment.dataset.at));
     });
     this.seek(0);
   }
@@ -30,7 +35,7 @@ export class Player {
     SPEEDS.forEach((speed) => this.speed.add(new Option(`${speed} ×`, speed, false, speed === 2)));
     this.clock = make("output", {});
     this.slider = make("input", { type: "range", min: 0, max: this.run.end, step: "any", ariaLabel: "time" });
-    this.slider.oninput = () => (this.stop(), this.seek(Number(this.slider.value)));
+    this.slider.oninput = () => this.stopAt(Number(this.slider.value));
     this.marks = make("div", { className: "marks" });
     this.run.events.forEach(([at, what]) => {
       const mark = this.marks.appendChild(Object.assign(document.createElement("button"), { title: `${at} s: ${what}` }));
@@ -38,6 +43,7 @@ export class Player {
       mark.style.left = `${(100 * at) / (this.run.end || 1)}%`;
     });
     this.caption = make("p", {});
+    this.orders = make("p", { className: "in-force", hidden: !this.run.in_force.length });
   }
 
   play() {
@@ -60,6 +66,11 @@ export class Player {
     this.button.textContent = "Play";
   }
 
+  stopAt(time) {
+    this.stop();
+    this.seek(time);
+  }
+
   jump(direction) {
     const times = this.run.events.map(([at]) => at).filter((at) => direction * (at - this.time) > 0.001);
     this.stop();
@@ -73,21 +84,18 @@ export class Player {
     this.clock.textContent = `${this.time.toFixed(1)} of ${run.end.toFixed(0)} s`;
     const [at, what] = run.events.filter(([at]) => at <= this.time + 0.001).pop() || [];
     this.caption.textContent = what ? `${at} s: ${what}` : "";
-    this.map.aims = this.aims();
-    this.map.take({ time: this.time, robots: this.robots(), links: this.links(), tiles: this.tiles(), people: this.people() }, this.trails());
+    const orders = this.inForce();
+    this.orders.textContent = `In force: ${orders.map((order) => this.describe(order)).join("; ") || "no orders"}`;
+    this.map.inForce = orders;
+    if (run.discovered) this.map.discovered.replace(run.discovered.side, this.tiles());
+    this.map.take({ time: this.time, robots: this.robots(), links: this.links(), people: this.people() }, this.trails());
+    this.onSeek(this.time, orders);
   }
 
   tiles() {
-    const { side, cells, changes = [] } = this.run.discovered || {}, shown = new Map();
-    for (const change of changes) if (change[0] <= this.time + 0.001) shown.set(`${change[1]} ${change[2]}`, change);
-    return [...shown.values()].map((change) => {
-      if (!change.picture) {
-        change.picture = Object.assign(document.createElement("canvas"), { width: cells, height: cells });
-        const colours = new Uint8ClampedArray([...change[3]].flatMap((state) => STATES[state]));
-        change.picture.getContext("2d").putImageData(new ImageData(colours, cells), 0, 0);
-      }
-      return { x: side * change[1], y: side * change[2], side, picture: change.picture };
-    });
+    const shown = new Map();
+    for (const [at, i, j, digits] of this.run.discovered.changes) if (at <= this.time + 0.001) shown.set(`${i} ${j}`, [i, j, digits]);
+    return [...shown.values()];
   }
 
   people() {
@@ -111,13 +119,15 @@ export class Player {
     const row = Math.floor(time / run.step), share = time / run.step - row;
     return this.x.map((x, i) => {
       const [first, last, gone] = this.stay(i), within = (row) => Math.min(Math.max(row, first), last);
-      if (gone) return null;
+      const sample = time === run.end ? x.length - 1 : Math.round(row + share);
+      if (gone || run.unknown.some(([robot, from, until]) => robot === i && from <= sample && sample < until)) return null;
       const y = this.y[i], here = within(row), next = within(row + 1);
       const off = run.off.find(([robot, from, until]) => robot === i && from <= time && (time < until || until === run.end));
       let seen = next; // the heading is that of the robot's last movement
       while (seen > first && x[seen] === x[seen - 1] && y[seen] === y[seen - 1]) seen--;
       const heading = seen > first ? Math.atan2(y[seen] - y[seen - 1], x[seen] - x[seen - 1]) : 0;
-      return [x[here] + share * (x[next] - x[here]), y[here] + share * (y[next] - y[here]), 0, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];
+      const position = [x, y, this.z[i]].map((values) => values[here] + share * (values[next] - values[here]));
+      return [...position, heading, off ? time - off[1] : 0, off ? -1 : parts[i] || 0];
     });
   }
 
@@ -131,22 +141,29 @@ export class Player {
     return [...held.values()];
   }
 
-  aims() {
-    const aims = new Map();
-    for (const [at, robot, x, y] of this.run.sent) if (at <= this.time) aims.set(robot, x === null ? null : [x, y]);
-    return [...aims.values()].filter(Boolean);
+  inForce() {
+    const { in_force: changes, sent } = this.run;
+    if (changes.length) return changes.findLast(([at]) => at <= this.time + 0.001)?.[1] ?? [];
+    // An older run folder has only each robot's ordered goal.
+    const goals = new Map(sent.filter(([at]) => at <= this.time).map(([, robot, x, y]) => [robot, [x, y]]));
+    const orders = new Map();
+    for (const [robot, goal] of goals) {
+      const index = goal.join();
+      if (goal[0] !== null) orders.set(index, { index, action: "goto", points: [goal], robots: [...(orders.get(index)?.robots ?? []), robot] });
+    }
+    return [...orders.values()];
+  }
+
+  describe(order) {
+    const names = order.robots.map((robot) => this.run.map.robots[robot].name);
+    return order.all ? orderText(order) : `${orderText(order)} for ${names.length > 4 ? `${names.length} robots` : names.join(", ")}`;
   }
 
   trails() {
     const end = Math.floor(this.time / this.run.step) + 1;
     return this.x.map((x, i) => {
-      const begin = Math.max(this.stay(i)[0], end - BEHIND);
+      const begin = Math.max(this.stay(i)[0], end - Math.min(BEHIND, Math.ceil(BEHIND_ALL / this.x.length)));
       return x.slice(begin, end).map((each, k) => [each, this.y[i][begin + k]]);
     });
   }
-}
-
-export async function unpacked(text) {
-  const bytes = Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
-  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate"))).json();
 }

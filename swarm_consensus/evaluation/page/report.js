@@ -1,11 +1,16 @@
-// Replays the run that is embedded in the report.
+// Replays a run in its report.
 
 import { GroundMap } from "./map.js";
-import { Player, unpacked } from "./player.js";
+import { Player } from "./player.js";
 
-const section = document.getElementById("replay");
-section.hidden = false;
-unpacked(document.getElementById("run").textContent).then((run) => {
-  const map = new GroundMap(section.querySelector("canvas"), undefined, true);
-  new Player(map, section.querySelector(".player"), run);
-});
+export function playReport(section, run) {
+  section.hidden = false;
+  const map = new GroundMap(section.querySelector(".map"), ({ robot }) => choose(map, robot), true);
+  section.player = new Player(map, section.querySelector(".player"), run);
+}
+
+// A selected robot keeps its label in a crowd.
+function choose(map, robot) {
+  map.chosen = new Set(robot === null ? [] : [robot]);
+  map.draw();
+}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -118,7 +117,7 @@ def test_the_recording_ends_with_the_saved_map(run: Run) -> None:
 
 
 @pytest.mark.slow
-def test_the_report_replays_the_map_and_the_pedestrian(run: Run, tmp_path: Path) -> None:
+def test_the_report_replays_the_map_and_the_pedestrian(run: Run) -> None:
     pytest.importorskip("aiohttp")
     from console.browser import CHROMIUM, Browser
 
@@ -131,14 +130,16 @@ def test_the_report_replays_the_map_and_the_pedestrian(run: Run, tmp_path: Path)
         pytest.skip("there is no Chromium")
     page = (run.folder / "report.html").read_text()
     assert "Discovered map" in page
-    (tmp_path / "page.html").write_text(page.replace("new Player(", "window.player = new Player("))
 
-    async def colours(*places: tuple[float, float, float]) -> list[Any]:
+    async def colours(*places: tuple[str, float, float, float]) -> list[Any]:
         async with Browser() as browser:
-            await browser.open((tmp_path / "page.html").as_uri())
-            await browser.until("window.player !== undefined")
-            read = "[...player.map.canvas.getContext('2d').getImageData(...player.map.pixel({}, {}), 1, 1).data]"
-            return [await browser.value(f"player.seek({time}), {read.format(x, y)}") for time, x, y in places]
+            await browser.open((run.folder / "report.html").as_uri())
+            await browser.until("Boolean(window.player = document.getElementById('replay')?.player)")
+            read = (
+                "player.seek({1}), [...player.map.{0}.context.getImageData(...player.map.pixel({2}, {3}), 1, 1).data]"
+            )
+            return [await browser.value(read.format(*place)) for place in places]
 
-    before, after, person = asyncio.run(colours((0, 0.5, -0.9), (5, 0.5, -0.9), (1, -2, -1.5)))
+    places = ("ground", 0, 0.5, -0.9), ("ground", 5, 0.5, -0.9), ("scene", 1, -2, -1.5)
+    before, after, person = asyncio.run(colours(*places))
     assert (before[3], after[3], person) == (0, 70, [0xCC, 0x79, 0xA7, 255])

@@ -1,0 +1,100 @@
+// The layers that change with every moment: obstacles, people, orders and robots. Each returns the labels that it wants.
+
+const PARTS = ["#E69F00", "#56B4E9", "#CC79A7", "#009E73", "#D55E00"]; // network components other than the largest
+const PERSON = "#CC79A7";
+const LEADS = 12; // robots of one order up to which each has a line to its goal
+const RANK = { chosen: 0, error: 1, warning: 2, order: 3, robot: 4, dock: 5 }; // of labels; the lowest is placed first
+
+export function drawSurroundings(pen, plan, { time, obstacles = [], people = [] }) {
+  const { bad, soft } = pen.colours;
+  const isPresent = ([from, until]) => time === undefined || (from <= time && time < (until ?? Infinity));
+  const unmapped = plan.walls.filter((wall) => wall.unmapped && isPresent(wall.unmapped));
+  for (const corners of [...unmapped.map((wall) => wall.corners), ...obstacles]) {
+    pen.polygon(corners, { fill: bad, opacity: 0.25 });
+    pen.polygon(corners, { stroke: bad });
+  }
+  for (const [x, y, radius] of people) pen.circle(pen.view.pixel(x, y), Math.max(radius * pen.view.scale, 3), { fill: PERSON });
+  return plan.docks.map(({ name, at }) => {
+    return { key: `dock ${name}`, text: name, at: pen.view.pixel(...at), radius: 3, rank: RANK.dock, colour: soft };
+  });
+}
+
+export function drawOrders(pen, orders, robots) {
+  const { good, bad } = pen.colours;
+  const style = { stroke: good, width: 2, halo: true };
+  return orders.flatMap((order) => {
+    const { action, points } = order;
+    const subjects = order.robots.map((robot) => robots[robot]).filter(Boolean);
+    const pixels = points.map((point) => pen.view.pixel(...point));
+    let at = pixels.at(-1);
+    if (action === "fence") {
+      pen.polygon(points, style);
+      at = pixels.find(([left, top]) => left > 0 && top > 0 && left < pen.view.width && top < pen.view.height);
+    } else if (action === "halt") {
+      at = subjects.length ? pen.view.pixel(...subjects[0]) : null;
+    } else if (at) {
+      // The waypoint that a robot is heading for is not known here, so only a single goal has these lines.
+      const leads = points.length === 1 && subjects.length <= LEADS ? subjects : [];
+      for (const robot of leads) pen.line([robot, points[0]], { stroke: good, dash: [2, 4] });
+      pen.line(points, style);
+      for (const waypoint of pixels.slice(0, -1)) pen.circle(waypoint, 3, { ...style, fill: good });
+      pen.circle(at, 6, style);
+      pen.cross(at, 9, { stroke: good, width: 2 });
+    }
+    const label = { key: `order ${order.index}`, text: orderText(order), at, radius: 10, rank: RANK.order, far: true };
+    return at ? [{ ...label, colour: action === "halt" ? bad : good }] : [];
+  });
+}
+
+export function orderText({ action, author, all, points, altitude }) {
+  const heights = altitude ?? (action === "fence" ? [] : points.at(-1)?.slice(2) ?? []);
+  const height = heights.length ? ` ${[...new Set(heights)].join(" to ")} m` : "";
+  return `${action === "goto" ? "goal" : action}${all && action === "halt" ? " all" : ""}${height}${author ? ` (${author})` : ""}`;
+}
+
+export function drawDraft(pen, { kind, points }) {
+  const { data, ground } = pen.colours;
+  pen.line(points, { stroke: data, width: 2, dash: [8, 5], halo: true }, kind === "fence");
+  for (const point of points) pen.square(pen.view.pixel(...point), 4, { fill: ground, stroke: data, width: 2 });
+}
+
+export function drawNetwork(pen, { robots, links }, trails) {
+  for (const trail of trails) if (trail.length > 1) pen.line(trail, { stroke: pen.colours.data, opacity: 0.35 });
+  for (const [one, other] of links) {
+    if (robots[one] && robots[other]) pen.line([robots[one], robots[other]], { stroke: pen.colours.ink, opacity: 0.35 });
+  }
+}
+
+// `far` says whether a label may move far from its robot; in a large swarm only those that need attention do.
+export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone }, far) {
+  const { ink, soft, ground, warn, bad, data } = pen.colours;
+  const halted = new Set(inForce.filter((order) => order.action === "halt").flatMap((order) => order.robots));
+  return plan.robots.flatMap(({ name, flies, radius: metres }, robot) => {
+    if (!moment.robots[robot]) return [];
+    const [x, y, z, heading, age, part] = moment.robots[robot];
+    const at = pen.view.pixel(x, y);
+    const size = Math.max(metres * pen.view.scale, 5);
+    const silent = part < 0;
+    const level = levels[robot] ?? (silent ? "error" : "ok");
+    const alarm = { warning: warn, error: bad }[level];
+    const fill = silent ? ground : part > 0 ? PARTS[(part - 1) % PARTS.length] : level === "idle" ? soft : data;
+    let radius = flies ? size : 1.3 * size;
+    if (alarm) {
+      radius += 5;
+      pen.circle(at, radius, { fill: alarm, opacity: 0.3 });
+      pen.circle(at, radius, { stroke: alarm, width: level === "error" ? 3 : 1.5 });
+    }
+    if (halted.has(robot)) pen.square(at, size + 4, { stroke: bad, width: 2 });
+    if (chosen.has(robot)) {
+      radius += 6;
+      pen.circle(at, radius, { stroke: ink, width: 2.5, halo: true });
+    }
+    pen[flies ? "circle" : "square"](at, size, { fill, stroke: ink });
+    pen.segment(at, [at[0] + 1.8 * size * Math.cos(heading), at[1] - 1.8 * size * Math.sin(heading)], { stroke: ink });
+    const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
+    const text = `${{ warning: "! ", error: "!! " }[level] ?? ""}${name}${detail}`;
+    const rank = chosen.has(robot) ? RANK.chosen : RANK[level] ?? RANK.robot;
+    const urgent = rank < RANK.order;
+    return [{ key: `robot ${robot}`, robot, text, at, radius, rank, colour: alarm ?? ink, urgent, far: far || urgent }];
+  });
+}
