@@ -9,6 +9,7 @@ import math
 from collections.abc import Iterator
 from itertools import combinations
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -20,14 +21,16 @@ from aiohttp import ClientSession, web
 from aiohttp.test_utils import TestServer
 from console.browser import CHROMIUM, Browser
 from console.map_files import ORIGIN, floor_plan, site, tile_file
+from msgspec import structs
 from PIL import Image
 
 from swarm_consensus.console.background import Background
 from swarm_consensus.console.server import ConsoleServer
 from swarm_consensus.evaluation.ground_map import map_of
+from swarm_consensus.evaluation.replay import own_part, replay, replay_section
 from swarm_consensus.maps.worlds import imported
 from swarm_consensus.motion.mapping.grid import grid_of
-from swarm_consensus.scenario import Scenario
+from swarm_consensus.scenario import Robot, Scenario
 from swarm_consensus.scenario.reading.loading import parse
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(CHROMIUM is None, reason="there is no Chromium")]
@@ -152,6 +155,50 @@ def test_dragging_pans_shift_selects_and_a_new_robot_keeps_the_view(page: MapPag
     assert page.value("violations") == []
 
 
+def test_a_tap_selects_and_a_pinch_only_zooms(page: MapPage) -> None:
+    def touch(kind: str, *lefts: float) -> None:
+        points = [{"x": left, "y": 300, "id": number} for number, left in enumerate(lefts)]
+        page.run(page.browser.ask("Input.dispatchTouchEvent", type=f"touch{kind}", touchPoints=points))
+        page.value(f"{FRAME}.then(() => {FRAME})")
+
+    page.run(page.browser.ask("Emulation.setTouchEmulationEnabled", enabled=True, maxTouchPoints=2))
+    page.open(site(), count=1)
+    page.take([[0, 0]])
+    before = page.value("map.view.scale")
+    for kind, *lefts in (("Start", 405), ("Move", 411), ("End",), ("Start", 350, 450), ("Move", 300, 500), ("End",)):
+        touch(kind, *lefts)
+    page.run(page.browser.ask("Emulation.setTouchEmulationEnabled", enabled=False))
+    assert [touch["robot"] for touch in page.value("touches")] == [0]
+    assert page.value("map.view.scale") == pytest.approx(2 * before, rel=0.01)
+
+
+@pytest.mark.parametrize("version", ["present", "older"])
+def test_the_replay_shows_altitude_and_the_orders_of_each_moment(page: MapPage, tmp_path: Path, version: str) -> None:
+    scenario = structs.replace(site(), robots=[Robot(name="a", vehicle="multirotor", position_m=[0, 0, 1])])
+    series = {"time": np.arange(61) / 20, "path": np.linspace([[0, 0, 1]], [[3, 0, 4]], 61), "goal": np.zeros((61, 1))}
+    series["sent"] = np.array([[20, 0, 5, 5], [40, 0, np.nan, np.nan]])
+    goal = {"index": 1, "author": "ada", "action": "goto", "all": False, "robots": [0], "points": [[5, 5]]}
+    halt = {"index": 2, "author": "<i>", "action": "halt", "all": True, "robots": [0], "points": []}
+    if version == "present":
+        lines = "".join(json.dumps({"time": order["index"], "orders": [order]}) + "\n" for order in (goal, halt))
+        series |= {"in_force": np.frombuffer(lines.encode(), np.uint8), "label": np.array("<b>estimates")}
+    section = replay_section(replay(scenario, SimpleNamespace(expectations=[], events=[]), series))
+    (tmp_path / "page.html").write_text(
+        f'<!doctype html><meta charset="utf-8"><style>{own_part("map.css")}{own_part("report.css")}</style>{section}'
+    )
+    page.run(page.browser.open((tmp_path / "page.html").as_uri()))
+    page.until(f"location.href.includes('{tmp_path.name}') && !!(window.player = window.replay?.player)")
+    shown = [
+        page.value(f"player.seek({time}), player.map.labels().map(({{text}}) => text).sort()") for time in (0, 1.5, 3)
+    ]
+    if version == "present":
+        assert shown == [["a · 1.0 m"], ["a · 2.5 m", "goal (ada)"], ["a · 4.0 m", "halt all (<i>)"]]
+        texts = page.value("['.caption', '.in-force'].map((each) => document.querySelector(each).textContent)")
+        assert texts == ["<b>estimates", "In force: halt all (<i>)"]
+    else:
+        assert shown == [["a · 1.0 m"], ["a · 2.5 m", "goal"], ["a · 4.0 m"]]
+
+
 def overlapping(labels: list[dict[str, Any]]) -> bool:
     sides = (("left", "width"), ("top", "height"))
     return any(
@@ -177,7 +224,10 @@ def test_labels_do_not_overlap_or_flicker_where_robots_gather(page: MapPage, cou
         assert not overlapping(list(layouts[-1].values()))
     first, last = layouts[4], layouts[-1]
     assert len(last) >= least
-    assert (last[middle]["text"], last[middle - 1]["text"]) == (f"drone_{middle} 2.5 m", f"!! drone_{middle - 1} 2.5 m")
+    assert (last[middle]["text"], last[middle - 1]["text"]) == (
+        f"drone_{middle} · 2.5 m",
+        f"!! drone_{middle - 1} · 2.5 m",
+    )
     assert first.keys() == last.keys()
     assert all(abs(first[robot][edge] - last[robot][edge]) < 2 for robot in last for edge in ("left", "top"))
 

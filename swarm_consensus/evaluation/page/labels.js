@@ -1,9 +1,10 @@
-// Places labels so that none overlaps another: beside their subject, else further away on a leader line, else not at all.
+// Places labels so that none overlaps another: beside their subject, else further away, else not at all.
+// A leader line shows whose label it is.
 
 const LABEL_HEIGHT = 16; // px
 const PADDING = 3; // px left and right of the text
 const WIDTH_STEP = 8; // px; widths are rounded up, so that a changing digit seldom changes the layout
-const GAPS = [2, 18, 38, 62, 90]; // px between a subject and its label
+const GAPS = [6, 20, 38, 62, 90]; // px between a subject and its label
 const BEARINGS = [45, 135, 315, 225, 0, 180, 90, 270].map((degrees) => (degrees * Math.PI) / 180);
 const CLEARANCE = 3; // px that a new place must have to spare, so that jitter does not move a label again
 const RETURN_CLEARANCE = 10; // px that a nearer place must have to spare before a label gives up a valid one
@@ -30,7 +31,7 @@ export class Labels {
     this.placed = [];
   }
 
-  // Draw labels {key, text, at, radius, rank, colour, far}, clear of each other, of robots, and of the `covered` boxes.
+  // Draw labels {key, text, at, radius, rank, colour, far, urgent}, clear of each other, of robots, and of the `covered` boxes.
   draw(pen, wanted, covered) {
     const { view, context, colours } = pen;
     const visible = wanted.filter(({ at: [left, top] }) => left >= 0 && top >= 0 && left <= view.width && top <= view.height);
@@ -39,7 +40,6 @@ export class Labels {
     }
     this.place(visible, covered, view);
     for (const { slot, at, radius, left, top, width, height, colour } of this.placed) {
-      if (slot.ring === 0) continue;
       const end = [Math.min(Math.max(at[0], left), left + width), Math.min(Math.max(at[1], top), top + height)];
       pen.segment([at[0] + slot.x * radius, at[1] + slot.y * radius], end, { stroke: colour, opacity: 0.7 });
     }

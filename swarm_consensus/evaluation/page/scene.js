@@ -91,7 +91,7 @@ export function drawRobots(pen, { plan, moment, chosen, levels, inForce, gone },
     }
     pen[flies ? "circle" : "square"](at, size, { fill, stroke: ink });
     pen.segment(at, [at[0] + 1.8 * size * Math.cos(heading), at[1] - 1.8 * size * Math.sin(heading)], { stroke: ink });
-    const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
+    const detail = silent ? `, ${gone(Math.round(age))}` : flies ? ` · ${(Math.round(10 * z) / 10).toFixed(1)} m` : "";
     const text = `${{ warning: "! ", error: "!! " }[level] ?? ""}${name}${detail}`;
     const rank = chosen.has(robot) ? RANK.chosen : RANK[level] ?? RANK.robot;
     const urgent = rank < RANK.order;
