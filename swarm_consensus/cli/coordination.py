@@ -143,7 +143,7 @@ def _console(args: argparse.Namespace) -> int:
 
         if args.operator:
             raise InputError([f"{args.world} is a finished run; omit --operator to replay it"])
-        play(Path(args.world), args.address, args.port, announce)
+        play(Path(args.world), args.address, args.port, announce, partial(background_of, args))
         return SUCCESS
     check_ros("swarm console")
     from swarm_consensus.ros.station.console_files import ConsoleOptions  # noqa: PLC0415
