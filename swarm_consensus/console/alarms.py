@@ -6,7 +6,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
-SETTLE_S = 2.0  # s for which a warning must last to be raised, and an alarm must be absent to have ended
+RAISE_S = 5.0  # s for which a warning must last; shorter stops are normal while robots join or drop a link
+SETTLE_S = 2.0  # s for which a condition must be absent to have ended
 
 
 class Concern(NamedTuple):
@@ -44,7 +45,7 @@ class Alarms:
                 self._count += 1
                 alarm = self._alarms[key] = _Alarm(self._count, concern, now, now)
             alarm.concern, alarm.seen = concern, now
-            alarm.raised = alarm.raised or concern.level == "error" or now - alarm.since >= SETTLE_S
+            alarm.raised = alarm.raised or concern.level == "error" or now - alarm.since >= RAISE_S
         for key, alarm in list(self._alarms.items()):
             is_over = alarm.acknowledged and now - alarm.seen >= SETTLE_S
             if key not in present and (is_over or not alarm.raised):

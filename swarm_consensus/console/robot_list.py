@@ -10,7 +10,7 @@ from swarm_consensus.console import condition
 from swarm_consensus.console.alarms import Concern
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import LifeState
+from swarm_consensus.robot.states import Fix, LifeState
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
@@ -77,7 +77,9 @@ class RobotList:
             level, activity = "warning", "its status is not received"
         else:
             level, activity = condition.level(name, status, speed), condition.activity(status, speed)
-        checks = self._checks.get(name) or _own_checks(status)
+        checks = self._checks.get(name, ())
+        if all(passed for passed, _ in checks):  # otherwise they explain the robot's own result
+            checks = [*_own_checks(status), *checks]
         return {
             "name": name,
             "activity": activity,
@@ -100,7 +102,8 @@ def _reported(status: Status | None) -> dict[str, Any]:
     if status is None:
         return dict.fromkeys(("state", "reason", "charge", "lambda2", "gnss"))
     gnss = None
-    if (vehicle := status.vehicle) is not None:
+    vehicle = status.vehicle
+    if vehicle is not None and (vehicle.fix is not Fix.GOOD or vehicle.horizontal):  # else it may have no receiver
         bounds = {"horizontal": vehicle.horizontal, "vertical": vehicle.vertical}
         gnss = {"fix": vehicle.fix.value, **{axis: _rounded(bound or None, 2) for axis, bound in bounds.items()}}
     numbers = {"charge": _rounded(status.charge, 3), "lambda2": _rounded(status.lambda2, 3)}

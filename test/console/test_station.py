@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarm_consensus.console.actions import Action, ActionField, ActionRequest
-from swarm_consensus.console.alarms import SETTLE_S
+from swarm_consensus.console.alarms import RAISE_S, SETTLE_S
 from swarm_consensus.console.ordering import UNANSWERED_S
 from swarm_consensus.console.picture import SILENT_S
 from swarm_consensus.console.station import Station
@@ -103,9 +103,17 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
 def test_a_robot_that_stands_never_reads_as_moving(changes: dict[str, Any], activity: str, level: str) -> None:
     air = Airwaves()
     air.speed, air.status[0] = 0.0, replace(MOVING, **changes)
-    lists = air.run(SILENT_S + SETTLE_S + 0.5, every=10)
+    lists = air.run(SILENT_S + RAISE_S + 0.5, every=10)
     assert (lists["robots"][0]["activity"], lists["robots"][0]["level"]) == (activity, level)
     assert [alarm["level"] for alarm in lists["alarms"]] == ([level] if level in ("warning", "error") else [])
+
+
+def test_passed_measurements_do_not_hide_a_check_that_fails_on_the_robot() -> None:
+    air = Airwaves()
+    air.status[0] = replace(MOVING, mode="no clearance", state=LifeState.PREFLIGHT)
+    air.station.take_preflight(NAMES[0], [(True, "clock")])
+    checks = air.run(0.1)["robots"][0]["preflight"]
+    assert checks == [{"passed": False, "text": "no clearance"}, {"passed": True, "text": "clock"}]
 
 
 def test_an_alarm_stays_until_it_has_ended_and_is_acknowledged() -> None:
@@ -116,7 +124,7 @@ def test_an_alarm_stays_until_it_has_ended_and_is_acknowledged() -> None:
         return [(each["id"], each["active"], each["acknowledged"]) for each in air.run(seconds)["alarms"]]
 
     assert alarms(MOVING, SILENT_S) == []
-    assert alarms(replace(MOVING, reason=Reason.BLOCKED), SETTLE_S / 2) == []  # too short for a warning
+    assert alarms(replace(MOVING, reason=Reason.BLOCKED), RAISE_S - 1.0) == []  # too short for a warning
     ((first, *_),) = alarms(failsafe, 0.5)
     assert alarms(MOVING, 2 * SETTLE_S) == [(first, False, False)]
     air.station.acknowledge([first])
