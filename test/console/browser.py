@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import json
 import os
 import shutil
 import tempfile
-from pathlib import Path
+from collections.abc import Sequence
 from typing import Any
 
 import aiohttp
@@ -22,8 +23,17 @@ QUIET = (
     "--disable-component-update",
     "--disable-sync",
     "--remote-debugging-port=0",
+    "--js-flags=--expose-gc",
+    "--enable-precise-memory-info",
 )
 PATIENCE_S = 60.0
+CTRL, SHIFT = 2, 8  # modifier bits of an input event
+_KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "ArrowUp": 38, "ArrowDown": 40}
+
+
+def element(selector: str) -> str:
+    """Return the JavaScript expression for the first element that matches a CSS selector."""
+    return f"document.querySelector({json.dumps(selector)})"
 
 
 class Browser:
@@ -53,6 +63,8 @@ class Browser:
             page = next(each for each in await answer.json() if each["type"] == "page")
         self._line = await self._session.ws_connect(page["webSocketDebuggerUrl"], max_msg_size=0)
         self._number = 0
+        self.errors: list[str] = []  # uncaught exceptions of the page's scripts
+        await self.ask("Runtime.enable")
         await self.size(1280, 800)
         return self
 
@@ -70,6 +82,8 @@ class Browser:
         async with asyncio.timeout(PATIENCE_S):
             while True:
                 answer = await self._line.receive_json()
+                if answer.get("method") == "Runtime.exceptionThrown":
+                    self.errors.append(str(answer["params"]["exceptionDetails"]))
                 if answer.get("id") == self._number:
                     assert "error" not in answer, answer
                     return dict(answer["result"])
@@ -86,23 +100,69 @@ class Browser:
 
     async def until(self, expression: str) -> Any:
         """Wait until an expression is true, and return its value."""
-        async with asyncio.timeout(PATIENCE_S):
-            while not (value := await self.value(expression)):
-                await self.ask("Runtime.evaluate", expression="new Promise(requestAnimationFrame)", awaitPromise=True)
+        try:
+            async with asyncio.timeout(PATIENCE_S):
+                while not (value := await self.value(expression)):
+                    await asyncio.sleep(0.02)
+        except TimeoutError:
+            shown = await self.value("document.body.innerText")
+            raise AssertionError(f"never true: {expression}\n{self.errors}\n{shown}") from None
         return value
 
-    async def size(self, width: int, height: int) -> None:
-        """Make the page so large, px."""
-        phone = width < 600
+    async def heap(self) -> int:
+        """Return the size of the page's live JavaScript objects, bytes."""
+        return int(await self.value("gc(); performance.memory.usedJSHeapSize"))
+
+    async def text(self, selector: str) -> str:
+        return str(await self.value(f"{element(selector)}.textContent"))
+
+    async def shows(self, selector: str, text: str = "") -> None:
+        """Wait until an element is visible and contains a text."""
+        found = element(selector)
+        visible = f"{found}?.checkVisibility({{opacityProperty: true}})"
+        await self.until(f"{visible} && {found}.textContent.includes({json.dumps(text)})")
+
+    async def centre(self, selector: str, *, scroll: bool = True) -> list[float]:
+        """Return the centre of an element, px, and check that a pointer there would reach it."""
+        reached, *place = await self.value(f"""(() => {{
+            const target = {element(selector)};
+            if ({json.dumps(scroll)}) target.scrollIntoView({{block: "nearest"}});
+            const box = target.getBoundingClientRect(), x = box.x + box.width / 2, y = box.y + box.height / 2;
+            return [target.contains(document.elementFromPoint(x, y)), x, y];
+        }})()""")
+        assert reached, f"{selector} is hidden, covered or off the screen"
+        return list(place)
+
+    async def mouse(self, kind: str, place: Sequence[float], keys: int = 0, count: int = 1) -> None:
+        """Send a real mouse event, 'mousePressed' or 'mouseReleased'."""
+        x, y = place
+        await self.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count, modifiers=keys)
+
+    async def click(self, target: str | Sequence[float], keys: int = 0, count: int = 1) -> None:
+        """Click an element or a pixel. `count` is 2 for the second half of a double click."""
+        place = await self.centre(target) if isinstance(target, str) else target
+        await self.mouse("mousePressed", place, keys, count)
+        await self.mouse("mouseReleased", place, keys, count)
+
+    async def fill(self, selector: str, text: str) -> None:
+        await self.click(selector)
+        await self.ask("Input.insertText", text=text)
+
+    async def press(self, key: str) -> None:
+        event = {"key": key, "windowsVirtualKeyCode": _KEY_CODES[key]}
+        await self.ask("Input.dispatchKeyEvent", type="keyDown", text={"Enter": "\r", " ": " "}.get(key, ""), **event)
+        await self.ask("Input.dispatchKeyEvent", type="keyUp", **event)
+
+    async def size(self, width: int, height: int, *, touch: bool = False) -> None:
+        """Set the size of the window, px, and whether it is a touch screen."""
+        await self.ask("Emulation.setTouchEmulationEnabled", enabled=touch)
         await self.ask(
-            "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=phone
+            "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=touch
         )
 
-    async def look(self, path: Path, width: int, height: int, *, dark: bool = False) -> None:
-        """Take a picture of the page at a size."""
-        await self.size(width, height)
-        shades = [{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}]
-        await self.ask("Emulation.setEmulatedMedia", features=shades)
-        await self.ask("Runtime.evaluate", expression="new Promise((done) => setTimeout(done, 400))", awaitPromise=True)
-        shot = await self.ask("Page.captureScreenshot", format="png")
-        path.write_bytes(base64.b64decode(shot["data"]))
+    async def screenshot(self, *, dark: bool = False) -> bytes:
+        """Return a PNG image of the window."""
+        scheme = [{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}]
+        await self.ask("Emulation.setEmulatedMedia", features=scheme)
+        await self.value("new Promise((done) => setTimeout(done, 400))")  # for the map to be redrawn
+        return base64.b64decode((await self.ask("Page.captureScreenshot", format="png"))["data"])

@@ -73,8 +73,8 @@ def test_the_console_plays_the_same_run(folder: Path) -> None:
         played = replay(*read_run(folder))
         async with TestServer(ConsoleServer(played["map"], None, run=played).app()) as running, Browser() as browser:
             await browser.open(f"http://127.0.0.1:{running.port}/")
-            await browser.until("document.querySelectorAll('#robots .moment').length > 1")
-            await browser.value("document.querySelector('#robots .moment td').click()")
+            await browser.until("document.querySelectorAll('#verdict [data-at]').length > 1")
+            await browser.value("document.querySelector('#verdict [data-at]').click()")
             assert await browser.value(CLOCK) == "3.0 of 3 s"
             assert not await browser.value("document.getElementById('halt').checkVisibility()")
 
@@ -90,7 +90,7 @@ def test_ctrl_c_ends_the_console_while_a_page_is_open(folder: Path) -> None:
         address = (await process.stdout.readline()).decode().strip()
         async with Browser() as browser:
             await browser.open(address)
-            await browser.until("document.querySelectorAll('#robots .moment').length > 1")
+            await browser.until("document.querySelectorAll('#verdict [data-at]').length > 1")
             process.send_signal(signal.SIGINT)
             _, said = await asyncio.wait_for(process.communicate(), 60.0)
         return process.returncode or 0, said.decode()

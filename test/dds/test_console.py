@@ -19,6 +19,7 @@ import pytest
 pytest.importorskip("aiohttp")
 
 from console.browser import CHROMIUM, Browser
+from console.operating import LOGGED_IN, click_map, log_in, row, select
 
 from swarm_consensus.fleet.changes import add
 from swarm_consensus.fleet.folders import GROUND, make
@@ -29,8 +30,6 @@ pytestmark = [pytest.mark.slow, pytest.mark.dds, pytest.mark.skipif(CHROMIUM is 
 
 RATE = 20
 SWARM = [sys.executable, "-m", "swarm_consensus.cli"]
-GIVEN = "document.getElementById('given').textContent"
-STATE = "(document.getElementById('state')?.textContent ?? '')"
 WORLD = """
 file_version: 1
 name: commanded_live
@@ -95,48 +94,26 @@ def world(tmp_path: Path) -> Iterator[Path]:
         yield tmp_path / "live.yaml"
 
 
-async def log_in(browser: Browser, code: str) -> None:
-    await browser.until("document.getElementById('login').checkVisibility()")
-    await browser.value(f"document.getElementById('code').value = '{code}'")
-    await browser.value("document.querySelector('#login button').click()")
-    await browser.until("document.getElementById('halt').checkVisibility()")
-
-
 async def command(started: Console) -> None:
     """Send two robots to a goal, halt and resume one of them, then halt all."""
     async with Browser() as browser:
         await browser.open(started.address)
-        await browser.until("document.querySelectorAll('#robots .good').length > 0")
+        await browser.shows("#robots [data-level=ok]")
         await log_in(browser, started.code)
-
-        async def pick(*names: str) -> None:
-            for name in names:
-                row = (
-                    f"[...document.querySelectorAll('#robots tr')].find((row) => row.cells[0].textContent === '{name}')"
-                )
-                event = "new MouseEvent('click', {bubbles: true, ctrlKey: true})"
-                await browser.value(f"{row}.dispatchEvent({event})")
-
-        async def do(what: str, told: str) -> None:
-            await browser.value(f"document.querySelector('[data-do={what}]').click()")
-            await browser.until(f"{GIVEN}.includes('{told}')")
-
-        await pick("a", "c")
-        await browser.value("document.querySelector('[data-do=goto]').click()")
-        box = "document.getElementById('map').getBoundingClientRect()"
-        x, y = await browser.value(f"{box}.width * 0.9"), await browser.value(f"{box}.y + {box}.height / 2")
-        for kind in ("mousePressed", "mouseReleased"):
-            await browser.ask("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, x=x, y=y)
-        await browser.until(f"{GIVEN}.includes('for a, c: allowedobeyed by a, c')")
-        await pick("c")  # leaves only a selected
-        await do("halt", "halt for a: allowedobeyed by a")
-        await do("resume", "resume for a: allowedobeyed by a")
-        await browser.value("document.getElementById('halt').click()")
-        await browser.until(f"{GIVEN}.includes('halt: allowedobeyed by a, b, c, d')")
-        await browser.until("document.querySelectorAll('#robots .warn').length === 4")  # with the next status
-        await browser.value("document.getElementById('journal').open = true")
-        await browser.until("document.getElementById('lines').textContent.includes('alice: halt: allowed')")
-        assert "signed it" in await browser.value("document.getElementById('kept').textContent")
+        await select(browser, 0, 2)
+        await browser.click("[data-do=goto]")
+        await click_map(browser, 15.0, 0.0)
+        await browser.shows("#given", "for a, c: allowedobeyed by a, c")
+        await select(browser, 0)
+        for order in ("halt", "resume"):
+            await browser.click(f"[data-do={order}]")
+            await browser.shows("#given", f"{order} for a: allowedobeyed by a")
+        await browser.click("#halt")
+        await browser.shows("#given", "halt for all robots: allowedobeyed by a, b, c, d")
+        await browser.shows("#in-force", "haltby alice for all robots")
+        await browser.click("#read-journal")
+        await browser.shows("#lines", "alice: halt: allowed")
+        assert "signed it" in await browser.text("#kept")
 
 
 def test_page_sends_goals_halts_resumes_and_stops_all(world: Path, tmp_path: Path) -> None:
@@ -150,22 +127,19 @@ def test_page_sends_goals_halts_resumes_and_stops_all(world: Path, tmp_path: Pat
 
 
 def test_page_station_and_robots_survive_each_others_restart(world: Path, tmp_path: Path) -> None:
-    heard = f"{STATE}.startsWith('4 of 4 robots heard')"
-    silent = f"{STATE}.startsWith('0 of 4 robots heard, oldest news ')"
-
     async def whole() -> None:
         async with Browser() as browser:
             with console(world) as first:
                 with swarm(world, tmp_path / "first"):
                     await browser.open(first.address)
-                    await browser.until(heard)
-                await browser.until(silent)  # the page shows the age of its data
+                    await browser.shows("#state", "4 of 4 robots heard")
+                await browser.shows(row(0), "not heard for")
                 with swarm(world, tmp_path / "second"):
-                    await browser.until(heard)  # a restarted world counts from tick 0 again
-            await browser.until(f"{STATE}.startsWith('this picture is')")
+                    await browser.shows("#state", "4 of 4 robots heard")  # a restarted world counts from tick 0 again
+            await browser.shows("#state", "this picture is")
             port = first.address.rpartition(":")[2]
             with swarm(world, tmp_path / "third"), console(world, port) as second:
-                await browser.until(heard)  # the page reconnects to the new station
+                await browser.shows("#state", "4 of 4 robots heard")  # the page reconnects to the new station
                 await log_in(browser, second.code)
 
     asyncio.run(whole())
@@ -182,7 +156,7 @@ def test_open_page_shows_a_robot_that_is_added(world: Path, tmp_path: Path) -> N
             await log_in(browser, started.code)
             add(desk.parent, "e", "rover")
             await browser.until("document.querySelectorAll('#robots tr').length === 5")
-            assert await browser.value("document.getElementById('login').hidden")
+            assert await browser.value(LOGGED_IN)
 
     with console(desk / "world.yaml", keys=("--keys", str(desk / "keys"))) as started:
         asyncio.run(watch(started))

@@ -1,0 +1,124 @@
+// The buttons for orders and for the station's actions. Each opens a task in the prompt.
+
+import { get, listed, make, write } from "./dom.js";
+
+const MOST_POINTS = 16; // of a route or a geofence: MOST_WAYPOINTS and MOST_CORNERS in systems/operators/order_syntax.py
+const metres = (name, label, more) => ({ name, label, type: "number", step: "any", ...more });
+const OPTIONAL_ALTITUDE = metres("altitude", "Altitude (m)", { placeholder: "unchanged" });
+
+// By the order's first word. `words` returns the others.
+const ORDERS = {
+  arm: { label: "Take off", ask: (who) => `Arm ${who} and take off?`, confirm: true },
+  goto: {
+    label: "Go to",
+    ask: (who) => `Send ${who} to a goal?`,
+    points: { least: 1, most: 1, hint: "Click the goal on the map." },
+    fields: [OPTIONAL_ALTITUDE],
+    words: ([goal], { altitude }) => (altitude ? [...goal, altitude] : goal),
+  },
+  route: {
+    label: "Route",
+    ask: (who) => `Send ${who} along a route?`,
+    points: { least: 1, most: MOST_POINTS, hint: "Click each waypoint on the map." },
+    fields: [OPTIONAL_ALTITUDE],
+    words: (points, { altitude }) => points.map((point) => (altitude ? [...point, altitude] : point).join()),
+  },
+  altitude: {
+    label: "Altitude",
+    ask: (who) => `Set the altitude of ${who}?`,
+    fields: [metres("altitude", "Altitude (m)", { required: true })],
+    words: (_, { altitude }) => [altitude],
+  },
+  halt: { label: "Halt", ask: (who) => `Halt ${who}?` },
+  resume: { label: "Resume", ask: (who) => `Resume ${who}?` },
+  home: { label: "Home", ask: (who) => `Send ${who} home?` },
+  land: { label: "Land", ask: (who) => `Land ${who}?` },
+  disarm: { label: "Disarm", ask: (who) => `Disarm ${who}?`, hint: "A flying drone lands first.", confirm: true },
+  fence: {
+    label: "Fence",
+    ask: (who) => `Set the geofence of ${who}?`,
+    forAll: true,
+    points: { least: 3, most: MOST_POINTS, kind: "fence", hint: "Click each corner on the map." },
+    fields: [metres("low", "Floor (m)", { placeholder: "site's" }), metres("high", "Ceiling (m)", { placeholder: "site's" })],
+    words(corners, { low, high }, [lowest, highest] = []) {
+      const band = low || high ? [`${low || lowest}..${high || highest}`] : [];
+      return [...corners.map((corner) => corner.join()), ...band];
+    },
+  },
+};
+
+export class Orders {
+  plan = { robots: [] };
+  #actions = ""; // those that have buttons, as JSON
+
+  constructor(chosen, prompt, link) {
+    this.chosen = chosen;
+    this.prompt = prompt;
+    this.link = link;
+    for (const [name, { label }] of Object.entries(ORDERS)) {
+      const button = make("button", { onclick: () => this.begin(name) }, label);
+      button.dataset.do = name;
+      get("order-buttons").append(button);
+    }
+  }
+
+  /** Return the robots that an order addresses now: their names, whether they are all, and a phrase for them. */
+  scope(forAll = false) {
+    const roster = this.plan.robots.map((robot) => robot.name);
+    const all = forAll || this.chosen.size === 0 || this.chosen.size === roster.length;
+    const names = roster.filter((_, i) => all || this.chosen.has(i));
+    return { names, all, text: all && names.length > 1 ? `all ${names.length} robots` : listed(names) };
+  }
+
+  /** Start an order. A `proposed` goal is filled in and always needs confirmation. */
+  begin(name, proposed) {
+    const order = ORDERS[name];
+    const { names, all, text } = this.scope(order.forAll);
+    this.prompt.open({
+      question: order.ask(text),
+      hint: order.hint,
+      verb: all ? `${order.label}: all ${names.length}` : order.label,
+      confirm: all || order.confirm || Boolean(proposed),
+      fields: order.fields,
+      points: proposed ? { ...order.points, given: [proposed], hint: "Proposed from RViz." } : order.points,
+      send: (points, values) => {
+        const words = [name, ...(order.words?.(points, values, this.plan.altitude) ?? [])].map(String);
+        this.link.send({ order: words, to: all ? [] : names });
+        if (proposed) this.link.send({ dismiss: proposed });
+      },
+    });
+  }
+
+  showActions(actions) {
+    if (JSON.stringify(actions) === this.#actions) return;
+    this.#actions = JSON.stringify(actions);
+    const groups = new Map();
+    for (const action of actions) {
+      if (!groups.has(action.group)) groups.set(action.group, make("div", {}, make("span", {}, action.group)));
+      const button = make("button", { onclick: () => this.#act(action) }, action.label);
+      button.dataset.action = action.name;
+      groups.get(action.group).append(button);
+    }
+    get("actions").replaceChildren(...groups.values());
+  }
+
+  #act({ name, label, target, fields, question }) {
+    if (target === "robot" && this.chosen.size !== 1) {
+      this.prompt.close();
+      write(get("reply"), `${label}: select exactly one robot first.`, "warning");
+      return;
+    }
+    const { names, all, text } = this.scope();
+    const onRobots = target === "robot" || target === "robots";
+    const robots = target === "robot" || (onRobots && !all) ? names : [];
+    this.prompt.open({
+      question: onRobots ? `${label}: ${text}?` : label,
+      hint: question,
+      verb: label,
+      confirm: Boolean(question) || (onRobots && all),
+      fields: fields.map((field) => ({ name: field.name, label: field.label, choices: field.choices })),
+      points: target === "point" ? { least: 1, most: 1, hint: `Click the place on the map. ${question}` } : undefined,
+      send: ([point], values) => this.link.send({ action: name, robots, point, values }),
+    });
+  }
+}
