@@ -36,16 +36,19 @@ class ActiveOrders:
         self.descent: Descent = Descent.NONE  # by `land` or `home`
         self.rearmed = False  # an `arm` is newer than that order
         self.is_directed = False  # an operator has ordered a goal or a behaviour
+        self.has_goal = False  # the task's goal is an ordered one, including its altitude
+        self.altitude: float | None = None  # m, ordered for multirotors; it applies with the next `change`
         # written by the life cycle, for systems:
+        self.cruises = False  # the robot neither is on the ground, nor takes off, returns or lands
         self.descends = False  # the robot descends or stays down, overriding its behaviour
         self.motors: Motors = "disarmed"
         self.stop: Hold | None = None  # the halt, landing or disarming in force, whoever ordered it
-        self._is_new = False
+        self.is_new = False  # the robot has yet to take the last `change`
 
     def change(self, task: Task, area: Area | None) -> None:
-        self.task, self.area, self._is_new = task, area, True
+        self.task, self.area, self.is_new = task, area, True
 
     def take_change(self) -> bool:
         """Return whether the task or the geofence changed since the last call."""
-        is_new, self._is_new = self._is_new, False
+        is_new, self.is_new = self.is_new, False
         return is_new

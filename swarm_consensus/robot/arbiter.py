@@ -14,9 +14,9 @@ import numpy as np
 from msgspec.structs import replace
 
 from swarm_consensus.arrays import Array
-from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, straight
-from swarm_consensus.motion.behaviours import SHIPPED
-from swarm_consensus.motion.behaviours.go_to import go_to
+from swarm_consensus.motion.behaviour import Briefing, PreferredVelocity, Situation, Task, straight
+from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
+from swarm_consensus.motion.behaviours.go_to import GAIN, go_to
 from swarm_consensus.motion.behaviours.loading import asked, made, regrown, topic_of
 from swarm_consensus.motion.potential import saturate
 from swarm_consensus.plugins import PluginError
@@ -31,6 +31,7 @@ from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.robot.yield_requests import HOME, KEPT, YieldRequests
 
 SINKING: Final = 0.3  # share of its speed at which a multirotor lands
+LEVEL: Final = 0.3  # m, within which an ordered altitude is reached
 
 
 class BehaviourArbiter:
@@ -57,15 +58,30 @@ class BehaviourArbiter:
         """Reconfigure for the task and the geofence that are in force."""
         task, ceiling = self._active_orders.task, self._geofence.band[1]
         if self._dims == 3:  # it may have started above the ordered ceiling
+            task = self._at_ordered_altitude(task)
             task = dataclasses.replace(task, altitude=min(task.altitude, ceiling - self._config.vehicle.headroom))
         self._planner.reconfigure(task, self._geofence.corners, ceiling)
         self._task, self._stays = task, task.base == self._config.index
         self._goal = None if task.goal is None else task.goal[: self._dims]
+        follows_goal = task.goal is not None and task.behaviour in WITH_GOAL
+        self._climbs = self._dims == 3 and self._active_orders.altitude is not None and not follows_goal
         # The topic of the behaviour's messages includes the geofence, since they may describe the shared area.
         ordered = self._geofence.index
         topic = topic_of(task.behaviour)
         self.topic = f"{topic} {ordered % 1000}" if ordered else topic  # at most 16 characters
         self._make_behaviour()
+
+    def _at_ordered_altitude(self, task: Task) -> Task:
+        """Apply an ordered altitude, and move an ordered goal into the altitude band and above a wall under it."""
+        orders, level = self._active_orders, self._geofence.level
+        if orders.altitude is not None:
+            task = dataclasses.replace(task, altitude=level(orders.altitude))
+        if task.goal is None or (orders.altitude is None and not orders.has_goal):
+            return task
+        x, y, z = task.goal.tolist()
+        z, floor = z if orders.has_goal else task.altitude, self._planner.floor_at(x, y)
+        goal = np.array([x, y, level(max(z, floor) if floor <= level(floor) else z)])
+        return dataclasses.replace(task, goal=goal)
 
     def grow(self) -> None:
         """Tell the behaviour of a longer roster. A user's behaviour without ``grow`` is constructed again."""
@@ -102,6 +118,8 @@ class BehaviourArbiter:
                 return preferred
         else:
             preferred = self._behaviour_velocity(situation)
+            if self._climbs:
+                preferred = self._keep_altitude(situation, preferred)
             if self._yields:
                 preferred = self._give_way(context, situation, preferred)
         if self._task.agreed_speed is not None:
@@ -110,6 +128,16 @@ class BehaviourArbiter:
 
     def _behaviour_velocity(self, situation: Situation) -> PreferredVelocity:
         return asked(self._behaviour, self._shown(situation), self._is_shipped)
+
+    def _keep_altitude(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Steer a behaviour without a goal to the ordered altitude, except where its path must cross over a wall."""
+        aim = self._planner.asked if situation.goal is None else situation.goal
+        if aim is not None and not self._planner.guidance.leads(situation.position, aim):
+            return preferred
+        velocity, error = preferred.velocity.copy(), self._task.altitude - float(situation.position[2])
+        velocity[2] = min(max(GAIN * error, -self._speed), self._speed)
+        arrived = bool(preferred.arrived) and abs(error) < LEVEL
+        return replace(preferred, velocity=saturate(velocity, self._speed), arrived=arrived)
 
     def _shown(self, situation: Situation) -> Situation:
         """Return the situation for the behaviour: complete for a user's, unless it has the attribute ``lazy``."""

@@ -73,10 +73,10 @@ class LifeCycle:
         if self._spent is None:
             self._spent = tick
         vehicle, before = facts.vehicle, self.descent
-        self.descent, self.hold = max(self._ordered(vehicle is not None), facts.forced), None
+        self.descent, self.hold = max(self._ordered(), facts.forced), None
         self._arrived = self.descent is before and (self._arrived or facts.arrived)
         if vehicle is None:
-            self._without_driver(tick, facts)
+            self._without_driver(tick, facts, before)
         elif vehicle is LifeState.BOOTING and (self.active or self._rejoins):
             self.state = LifeState.FAILSAFE if self.active else vehicle
             self.motors = "disarmed" if self.released else "disarming"
@@ -84,13 +84,13 @@ class LifeCycle:
             self._on_ground(tick, facts, vehicle)
         else:
             self._in_flight(facts, vehicle)
+        self._active_orders.cruises = self.state is LifeState.IN_SWARM
 
-    def _ordered(self, has_driver: bool) -> Descent:
+    def _ordered(self) -> Descent:
         active_orders = self._active_orders
         if active_orders.disarmed is not None:
             return Descent.HERE
-        lifted = active_orders.rearmed and (has_driver or active_orders.descent is Descent.HOME or self._parked)
-        return Descent.NONE if lifted else active_orders.descent
+        return Descent.NONE if active_orders.rearmed else active_orders.descent
 
     def _on_ground(self, tick: int, facts: Facts, vehicle: LifeState) -> None:
         if self.active or self.released:
@@ -141,9 +141,11 @@ class LifeCycle:
             return LifeState.TAKING_OFF if self.climbs or facts.low else LifeState.IN_SWARM
         return LifeState.RETURNING if self.descent is Descent.HOME and not self._arrived else LifeState.LANDING
 
-    def _without_driver(self, tick: int, facts: Facts) -> None:
+    def _without_driver(self, tick: int, facts: Facts, before: Descent) -> None:
         """Advance a vehicle without a driver, which `disarm` and `land` only bring to rest."""
-        if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and facts.released:
+        # in the first tick of a return, `released` still describes the place where the robot is
+        released = facts.released and (self.descent is before or self.descent is not Descent.HOME)
+        if self._flies and self.state is LifeState.LANDING and self.descent is Descent.HOME and released:
             self._parked = self.released = True
         if self._parked:
             self._on_ground(tick, facts, LifeState.READY)
@@ -153,7 +155,7 @@ class LifeCycle:
         else:
             self.motors, self.state = facts.resting, self._in_control(facts)
             self._flown = self._flown or facts.resting == "armed"
-            if self.descent is not Descent.NONE and facts.released:
+            if self.descent is not Descent.NONE and released:
                 self.state = LifeState.LANDED if self._flown else LifeState.READY
 
     def _before_start(self) -> Motors:

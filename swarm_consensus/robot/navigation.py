@@ -169,6 +169,14 @@ class PathPlanner:
                     return f"parking area {number + 1}"
         return ""
 
+    def floor_at(self, x: float, y: float) -> float:
+        """Return the lowest altitude at which a setpoint above a point, m, clears the mapped walls, m."""
+        point, floor = shapely.Point(x, y), 0.0
+        for wall in self._config.obstacles:
+            if shapely.Polygon(wall.polygon).distance(point) < self.clearance:
+                floor = max(floor, float(wall.height) + self.clearance + GRAIN)
+        return floor
+
     def _changes(self, fence: Array) -> tuple[Array, tuple[Prism, ...]]:
         """Return the world's fence, and what an ordered geofence closes of it as walls, so that the map is reused."""
         lasting = self._config.fence

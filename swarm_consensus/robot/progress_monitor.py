@@ -31,10 +31,12 @@ class ProgressMonitor:
         self._limit: Limit | None = None  # the constraint that was last active since then
         self._arrived = False
         self._waits_for: int | None = None
+        self.at_goal: bool | None = None  # whether it stands at an ordered goal; None: the behaviour tells
 
     def update(self, preferred: PreferredVelocity, here: Vector, active: tuple[Limit, ...]) -> None:
         """Update with this tick's preferred velocity, setpoint and active constraints."""
-        self._arrived, self._waits_for = bool(preferred.arrived), preferred.waits_for
+        self._arrived = bool(preferred.arrived) if self.at_goal is None else self.at_goal
+        self._waits_for = preferred.waits_for
         (u, v, w), (x, y, z) = spatial(preferred.velocity), self._place
         is_idle = self._arrived or (self._waits_for is None and norm(u, v, w) < self._idle)
         if is_idle or norm(here[0] - x, here[1] - y, here[2] - z) > self._step:

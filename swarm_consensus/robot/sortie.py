@@ -141,8 +141,7 @@ class SortieControl:
         climbs = self.life.state is LifeState.TAKING_OFF and (vehicle is None or vehicle is LifeState.IN_SWARM)
         self._climbing = self._climbing + 1 if climbs else 0
         facts.climbed = climbs and (
-            context.here.numbers[2] >= self._geofence.level(self._cruise) - NEAR
-            or self._climbing > _CLIMB_S * self._rate
+            context.here.numbers[2] >= self._climb_to - NEAR or self._climbing > _CLIMB_S * self._rate
         )
         self._step(tick)
         lands = _RELEASED if self.life.descent is not Descent.NONE else None
@@ -278,7 +277,13 @@ class SortieControl:
         if self._landing is not None:
             return self._landing.goal(self.vehicle.state is not None)
         x, y, _ = context.here.numbers
-        return np.array([x, y, self._geofence.level(self._cruise)])
+        return np.array([x, y, self._climb_to])
+
+    @property
+    def _climb_to(self) -> float:
+        """The altitude at which a take-off ends, m: the start altitude, or a lower ordered one."""
+        ordered = self._active_orders.altitude
+        return self._geofence.level(self._cruise if ordered is None else min(self._cruise, ordered))
 
     @property
     def is_vertical(self) -> bool:

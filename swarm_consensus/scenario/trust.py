@@ -53,7 +53,20 @@ class CommandSpec(Strict, frozen=True):
     at_s: NotNegative
     operator: str
     order: Literal[
-        "goto", "behaviour", "formation", "halt", "resume", "land", "home", "arm", "disarm", "fence", "grant", "revoke"
+        "goto",
+        "route",
+        "altitude",
+        "behaviour",
+        "formation",
+        "halt",
+        "resume",
+        "land",
+        "home",
+        "arm",
+        "disarm",
+        "fence",
+        "grant",
+        "revoke",
     ]
     heard_by: list[str]  # robots or groups in radio range of the ground station
     until_s: Positive | None = None  # when the station gives up; None: never
@@ -66,6 +79,8 @@ class CommandSpec(Strict, frozen=True):
     who: str | None = None  # grant, revoke: an operator
     role: str | None = None  # grant
     to: list[str] = []  # addressed robots or groups; empty: all
+    points_m: list[Point] = []  # route: its waypoints
+    z_m: Number | None = None  # altitude: that of multirotors
 
 
 class Attacker(Strict, frozen=True):

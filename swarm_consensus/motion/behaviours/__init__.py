@@ -9,6 +9,7 @@ from typing import Any
 from swarm_consensus.motion.behaviour import MAKERS, Maker
 
 SHIPPED = frozenset(module.name for module in iter_modules(__path__) if not module.ispkg) - {"loading"}
+WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # those that move to a goal
 
 
 def shipped(name: str) -> Maker:

@@ -25,6 +25,8 @@ def problems(scenario: Scenario) -> Iterator[str]:
 
 _REQUIRED = {
     "goto": ("goal_m",),
+    "route": ("points_m",),
+    "altitude": ("z_m",),
     "behaviour": ("behaviour",),
     "formation": ("slots_m",),
     "fence": ("polygon_m",),
@@ -69,13 +71,24 @@ def _time_problems(path: str, command: CommandSpec, scenario: Scenario) -> Itera
 def _argument_problems(path: str, command: CommandSpec, scenario: Scenario) -> Iterator[str]:
     """Check for missing, unused and invalid arguments. An order that will be denied is valid."""
     needs, names = _REQUIRED.get(command.order, ()), robot_names(scenario)
-    for field in ("goal_m", "behaviour", "robot", "slots_m", "polygon_m", "altitude_m", "who", "role"):
+    for field in (
+        "goal_m",
+        "points_m",
+        "z_m",
+        "behaviour",
+        "robot",
+        "slots_m",
+        "polygon_m",
+        "altitude_m",
+        "who",
+        "role",
+    ):
         given = getattr(command, field) not in (None, [])
         if field in needs and not given:
             yield f"{path}.{field} is missing: {command.order} needs it"
         elif given and field not in (*needs, *_OPTIONAL.get(command.order, ())):
             yield f"{path}.{field} is given, but {command.order} does not use it; remove it"
-    points = [command.goal_m] if command.goal_m is not None else command.slots_m
+    points = [command.goal_m] if command.goal_m is not None else command.slots_m or command.points_m
     if any(len(point) not in (2, 3) for point in points):
         yield f"{path} has a point that is not [x, y] or [x, y, z]"
     if any(len(point) != 2 for point in command.polygon_m):

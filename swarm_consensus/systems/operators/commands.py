@@ -46,6 +46,8 @@ from swarm_consensus.systems.operators.roles import (
 
 ABOUT = {
     "goto": "goal",
+    "route": "goal",
+    "altitude": "altitude",
     "behaviour": "behaviour",
     "formation": "behaviour",
     "halt": "motion",
@@ -84,6 +86,23 @@ class BroughtWithFleet(Brought, array_like=True, frozen=True):
     """The same with the proposer's roster, if the log has another. Orders are judged by the one stated last."""
 
     fleet: FleetFacts | None = None
+
+
+class Objection(msgspec.Struct, array_like=True, frozen=True):
+    """Why the proposing robot finds an order impossible (`feasibility`).
+
+    The log stores the reason instead of deriving it. Every robot therefore rules alike whatever its map shows, also
+    when it replays the log with another world file, and entries of earlier versions keep their rulings.
+    """
+
+    why: Annotated[str, Meta(max_length=1000)]
+    fence: Count = 0  # log index of the geofence that it rests on; 0: it holds with any
+
+
+class BroughtWithObjection(BroughtWithFleet, array_like=True, frozen=True):
+    """The same for an order that is to be denied. Versions up to 0.2.0 ignore the further fields."""
+
+    objection: Objection | None = None
 
 
 class JournalLine(msgspec.Struct, array_like=True, frozen=True):
@@ -131,7 +150,7 @@ class _CommandsState(msgspec.Struct, array_like=True):
 
 
 _encoder = msgspec.msgpack.Encoder()
-_brought_decoder = msgspec.msgpack.Decoder(BroughtWithFleet)
+_brought_decoder = msgspec.msgpack.Decoder(BroughtWithObjection)
 _request_decoder = msgspec.msgpack.Decoder(Request)
 _line_decoder = msgspec.msgpack.Decoder(JournalLine)
 _state_decoder = msgspec.msgpack.Decoder(_CommandsState)
@@ -156,8 +175,12 @@ def _in_force(orders: Sequence[StandingOrder]) -> list[StandingOrder]:
     return found[::-1]
 
 
-def bring(robot: int, tick: int, request: bytes, fleet: FleetFacts | None = None) -> bytes:
+def bring(
+    robot: int, tick: int, request: bytes, fleet: FleetFacts | None = None, objection: Objection | None = None
+) -> bytes:
     """Encode a request as a state machine command."""
+    if objection is not None:
+        return _encoder.encode(BroughtWithObjection(robot, tick, request, fleet, objection))
     return _encoder.encode(BroughtWithFleet(robot, tick, request, fleet) if fleet else Brought(robot, tick, request))
 
 
@@ -169,7 +192,7 @@ def read_request(data: bytes) -> Request | None:
         return None
 
 
-def read_brought(command: bytes) -> BroughtWithFleet | None:
+def read_brought(command: bytes) -> BroughtWithObjection | None:
     """Decode a state machine command; return None if it is malformed."""
     try:
         return _brought_decoder.decode(command)
@@ -221,7 +244,7 @@ class Commands:
         count: int = 1,
         rate: int = 20,
     ) -> None:
-        self.roles = Roles(founders, swarm, lambda order: self._superseded(order) or self._infeasible(order))
+        self.roles = Roles(founders, swarm, self._denial)
         self.roles.expired, self.roles.outdated = self._expired, self._outdated
         self.clocks = Clocks(count)
         self._count, self._rate = count, rate
@@ -230,6 +253,7 @@ class Commands:
         self._brought = 0  # tick at which a robot first received it
         self._received = 0  # the same, or the tick of signing if that is earlier
         self._author = ""  # name of its author
+        self._objection: Objection | None = None  # of the robot that proposed it
         self._began = NEVER  # earliest tick in the journal
         self.standing: dict[str, StandingOrder] = {}  # orders in force, by subject and addressees (`_key`)
         self.lapsed: list[tuple[str, StandingOrder, str]] = []  # subject, order and reason; the reader clears it
@@ -273,6 +297,14 @@ class Commands:
             self._day, self.strangers, self._written = tick // self._rate // DAY, 0, set()
         self.strangers += 1
         return True
+
+    def _denial(self, order: Order) -> str:
+        """Return why an authorised order is denied, or ''. A single robot's objection cannot deny a restraint."""
+        objection, fence = self._objection, self.standing.get("fence")
+        why = self._superseded(order) or self._infeasible(order)
+        if why or objection is None or order.action in RESTRAINTS:
+            return why
+        return objection.why if objection.fence in (0, fence and fence.index) else ""
 
     def _infeasible(self, order: Order) -> str:
         if self._sense is None or self._first_fleet is None:
@@ -386,7 +418,7 @@ class Commands:
         self._stated, self._brought, self._received = brought.tick // self._rate, brought.tick, brought.tick
         if request.number > REAL:  # a real station uses Unix time in ms, at or after signing
             self._received = min(brought.tick, (request.number + LATE) * self._rate // 1000)
-        self._author = self.roles.called(request.author)
+        self._author, self._objection = self.roles.called(request.author), brought.objection
         answer = self.roles.apply(index, brought.request)  # also consumes the number of a revoked author
         self._stated = None
         if outsider and not self._count_stranger(brought.tick):

@@ -9,13 +9,18 @@ from typing import Any
 from msgspec import Raw
 
 from swarm_consensus.arrays import Array
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.network.frame import Message
 from swarm_consensus.network.kinds import ORDER, PacketHandler
 from swarm_consensus.robot.active_orders import Area
 from swarm_consensus.robot.component import SystemComponent
 from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
 from swarm_consensus.systems.operators.audit_log import KEPT, SPAN, AuditLog
 from swarm_consensus.systems.operators.order_syntax import NOWHERE, OrderValidator
+from swarm_consensus.systems.operators.ordered_goal import OrderedGoal
 from swarm_consensus.systems.operators.orders import COMMANDS, OrderDesk
+from swarm_consensus.systems.operators.status import RecentRulings
 from swarm_consensus.systems.shared_log.component import LogComponent
 
 RETRY_S = 5  # s between attempts to write the journal to a disk that fails
@@ -31,6 +36,7 @@ class OperatorConfig:
     sites: Array = field(default_factory=lambda: NOWHERE)
     span: int = SPAN  # rulings per segment of the journal, and in memory
     kept: int = KEPT  # closed segments on a robot's disk
+    behaviour: str = ""  # the mission's
 
 
 class OperatorsComponent(SystemComponent):
@@ -43,7 +49,7 @@ class OperatorsComponent(SystemComponent):
         # a robot that restarts or starts anywhere is behind even with an empty disk
         held = log.storage.load()
         behind = config.start is None or bool(held.entries or held.snapshot.index)
-        sense = OrderValidator(config, orders.goals, orders.sites)
+        sense = OrderValidator(config, orders.goals, orders.sites, orders.behaviour)
         largest = log.orders.settings.message_bytes
         self.desk = OrderDesk(
             config,
@@ -62,7 +68,8 @@ class OperatorsComponent(SystemComponent):
         self._robot, self._log, self._swarm, self._orders = robot, log, trust.swarm, orders
         self._tick = self._retry = 0  # `_retry`: earliest tick for writing to the journal after a failure
         self.open_journal()
-        log.anew.append(self.open_journal)
+        self._goal, self._rulings = OrderedGoal(robot, resumes=behind), RecentRulings(self.desk.machine, config.rate)
+        log.anew += [self.open_journal, self._goal.forget]
 
     def open_journal(self) -> None:
         """Open the journal that belongs to the stored log."""
@@ -75,6 +82,9 @@ class OperatorsComponent(SystemComponent):
     def begin(self, tick: int) -> None:
         self._tick = tick
 
+    def hear(self, sender: int, tick: int, message: Message) -> None:
+        self._goal.hear(sender, message)
+
     def act(self, position: Array | None) -> None:
         """Write new rulings to the journal, and apply the orders in force."""
         desk, active_orders, config = self.desk, self._robot.active_orders, self._robot.config
@@ -85,13 +95,20 @@ class OperatorsComponent(SystemComponent):
                 desk.refused["journal not written"] += 1
         if desk.decide(self._tick):
             altitude = float(config.altitude[0] if position is None else position[2])
-            if position is None or altitude < config.altitude[0]:  # on the ground: use its start altitude
-                altitude = config.task.altitude or altitude
+            if not active_orders.cruises or position is None or altitude < config.altitude[0]:
+                altitude = config.task.altitude or altitude  # it takes off or lands: use its start altitude
             fence = desk.fence
             area = None if fence is None else Area(fence[0], fence[1].corners, fence[1].altitude)
             active_orders.change(desk.task(config.task, altitude), area)
             active_orders.is_directed = desk.directs
+            self._goal.order(desk.goal, desk.altitude, altitude)
         desk.restrain(active_orders)
+
+    def observe(self, context: TickContext) -> None:
+        self._goal.observe(context)
+
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        return self._goal.adjust(situation, preferred)
 
     def _proposer(self, line: int) -> str:
         robot, roster = self.desk.machine.proposers[line], self._robot.config.roster
@@ -99,10 +116,11 @@ class OperatorsComponent(SystemComponent):
 
     def say(self, room: int) -> tuple[Raw, ...]:
         """Answer ground stations; they repeat a request that gets no answer."""
-        return self.desk.notes()
+        return self.desk.notes() or self._goal.notes(self._tick)
 
     def status(self) -> Mapping[str, Any]:
-        return {"orders": self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)}
+        orders = self.desk.status(self._robot.active_orders.motors, self._robot.geofence.told)
+        return {"orders": orders, "reports": self._rulings.reports(self._tick)}
 
     def refused(self) -> Mapping[str, int]:
         return self.desk.refused

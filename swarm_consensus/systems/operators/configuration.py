@@ -12,7 +12,7 @@ from swarm_consensus.systems.operators.places import goals_and_sites
 
 
 def orders_of(scenario: Scenario) -> OperatorConfig:
-    return OperatorConfig(scenario.armed, *goals_and_sites(scenario))
+    return OperatorConfig(scenario.armed, *goals_and_sites(scenario), behaviour=scenario.mission.behaviour)
 
 
 def equipment(scenario: Scenario, robot: PlacedRobot, robots: Sequence[PlacedRobot]) -> Iterator[Equipment]:

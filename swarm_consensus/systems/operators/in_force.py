@@ -8,17 +8,27 @@ from typing import Any
 from swarm_consensus.robot.state import Obeyed, OrdersStatus
 
 
+def applying(report: OrdersStatus) -> list[Obeyed]:
+    """Return a robot's orders without `resume`, which only lifts another, and a landing that `arm` has ended."""
+    armed = max((order.index for order in report.obeyed if order.action == "arm"), default=0)
+    return [
+        order
+        for order in report.obeyed
+        if order.action != "resume" and not (order.action in ("land", "home") and order.index < armed)
+    ]
+
+
 def in_force(reports: Mapping[int, OrdersStatus]) -> list[dict[str, Any]]:
     """Return each order that a robot obeys, oldest first, for the console and the replay.
 
     `reports` are the latest ones by robot index. A robot that is cut off may obey an older order than the others, so
     each order lists its ``robots``. ``all`` is True if it addresses all robots, and all that report obey it.
+    ``index`` is 0 for a halt that robots obey before the log has it.
     """
     found: dict[tuple[int, str, str], tuple[Obeyed, list[int]]] = {}
     for robot, report in sorted(reports.items()):
-        for order in report.obeyed:
-            if order.action != "resume":
-                found.setdefault((order.index, order.author, order.action), (order, []))[1].append(robot)
+        for order in applying(report):
+            found.setdefault((order.index, order.author, order.action), (order, []))[1].append(robot)
     return [
         {
             "index": order.index,

@@ -15,7 +15,7 @@ from swarm_consensus.agreement.renumbering import Renumbering
 from swarm_consensus.arrays import Array
 from swarm_consensus.errors import UNREADABLE, nearest
 from swarm_consensus.motion.behaviour import Task
-from swarm_consensus.motion.behaviours import SHIPPED
+from swarm_consensus.motion.behaviours import SHIPPED, WITH_GOAL
 from swarm_consensus.network.frame import pack_ids
 from swarm_consensus.robot.config import AgentConfig
 from swarm_consensus.robot.safety import CLEARANCE
@@ -25,12 +25,15 @@ from swarm_consensus.systems.operators.roles import Order, OrderToSome, Standing
 
 FARTHEST = 1e6  # m
 NOWHERE = np.zeros((0, 2))
-WITH_GOAL = ("rendezvous", "go_to", "formation", "flocking")  # behaviours that move to a goal
 LED = {"follow": "leader", "explore": "base"}  # behaviours with a robot argument, and its field in the task
 MOST_CORNERS = 16  # of a geofence
-TO_SOME = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # orders that can address a subset of the robots
+MOST_WAYPOINTS = 16  # of a route, which then fits a log entry of the default size
+ON_ROUTE = ("rendezvous", "go_to")  # behaviours with which a robot follows a route
+_NAMED = ("goto", "halt", "resume", "land", "home", "arm", "disarm")  # in a ruling, whose text must never change
+TO_SOME = (*_NAMED, "route", "altitude")  # orders that can address a subset of the robots
 LEAST_BAND = 2.0 * VEHICLES["multirotor"].reach + 0.1  # m, narrowest altitude band that a multirotor can use
 Metres = Annotated[float, Meta(ge=-FARTHEST, le=FARTHEST)]
+Centimetres = Annotated[int, Meta(ge=-round(100 * FARTHEST), le=round(100 * FARTHEST))]
 Place = Annotated[list[Metres], Meta(min_length=2, max_length=3)]
 
 
@@ -38,6 +41,28 @@ class Goto(msgspec.Struct, array_like=True, frozen=True):
     """A goal in the world frame, [x, y] or [x, y, z], m."""
 
     goal: Place
+
+
+class Route(msgspec.Struct, array_like=True, frozen=True):
+    """Waypoints in the world frame, [x, y] or [x, y, z], in whole centimetres: a third of the size of floats."""
+
+    centimetres: list[Annotated[list[Centimetres], Meta(min_length=2, max_length=3)]]
+
+    @classmethod
+    def through(cls, points: Iterable[Sequence[float]]) -> Route:
+        """Return the route through waypoints in m."""
+        return cls([[round(100.0 * number) for number in point] for point in points])
+
+    @property
+    def points(self) -> list[list[float]]:
+        """The waypoints, m."""
+        return [[number / 100.0 for number in point] for point in self.centimetres]
+
+
+class Altitude(msgspec.Struct, array_like=True, frozen=True):
+    """The altitude of multirotors, m."""
+
+    z: Metres
 
 
 class Behave(msgspec.Struct, array_like=True, frozen=True):
@@ -88,8 +113,15 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-Words: TypeAlias = Goto | Behave | Form | Fence
-_KINDS: dict[str, type[Any]] = {"goto": Goto, "behaviour": Behave, "formation": Form, "fence": Fence}
+Words: TypeAlias = Goto | Route | Altitude | Behave | Form | Fence
+_KINDS: dict[str, type[Any]] = {
+    "goto": Goto,
+    "route": Route,
+    "altitude": Altitude,
+    "behaviour": Behave,
+    "formation": Form,
+    "fence": Fence,
+}
 _encoder = msgspec.msgpack.Encoder()
 
 
@@ -111,8 +143,27 @@ def words_of(given: Order) -> Words | None:
     return words
 
 
+def waypoints(words: Words | None) -> list[list[float]]:
+    """Return the goal of a `goto` or the waypoints of a `route`, m; nothing for other orders."""
+    return [words.goal] if isinstance(words, Goto) else words.points if isinstance(words, Route) else []
+
+
+def points_of(given: Order) -> tuple[tuple[float, ...], ...]:
+    """Return an order's goal, waypoints or corners in the world frame, m."""
+    words = words_of(given)
+    return tuple([tuple(point) for point in (words.corners if isinstance(words, Fence) else waypoints(words))])
+
+
+def band_of(given: Order) -> tuple[float, float] | None:
+    """Return the lowest and highest altitude that an order sets, m, or None."""
+    words = words_of(given)
+    return (words.z, words.z) if isinstance(words, Altitude) else words.altitude if isinstance(words, Fence) else None
+
+
 class OrderValidator:
-    """Rejects infeasible orders. It uses only basic arithmetic, so that all robots reach the same result.
+    """Rejects infeasible orders in the log. It uses only basic arithmetic, so that all robots reach the same result.
+
+    Stored logs must replay to the same rulings, so further rules for existing orders belong in `feasibility`.
 
     Parameters
     ----------
@@ -120,16 +171,20 @@ class OrderValidator:
         Configuration of any robot; only fields common to all robots are read.
     goals, sites
         Mission goals, (g, 2) m, and docks and patrol points, (s, 2) m. A geofence must contain them.
+    behaviour
+        The mission's behaviour; by default the robot's own, which ``external.robots`` may have replaced.
     """
 
-    def __init__(self, config: AgentConfig, goals: Array = NOWHERE, sites: Array = NOWHERE) -> None:
+    def __init__(
+        self, config: AgentConfig, goals: Array = NOWHERE, sites: Array = NOWHERE, behaviour: str = ""
+    ) -> None:
         self._bounds = [(float(x), float(y)) for x, y in config.fence]
         self._altitude = config.altitude
         self._goals = [(float(x), float(y)) for x, y in goals]
         self._sites = [(float(x), float(y)) for x, y in sites]
         self.fleet = fleet_of(config)  # on a robot, `Commands` replaces it with the one in the log
         # plugins are excluded, since they may differ between robots
-        self._behaviours = sorted({*SHIPPED, config.task.behaviour})
+        self._behaviours = sorted({*SHIPPED, behaviour or config.task.behaviour})
 
     def __call__(self, given: Order, standing: Mapping[str, StandingOrder] = MappingProxyType({})) -> str:
         """Return why an order is infeasible given the orders in force, by subject, or ''."""
@@ -143,33 +198,34 @@ class OrderValidator:
 
     def _words(self, words: Words, standing: Mapping[str, StandingOrder]) -> str:
         """Return why the arguments are infeasible, or ''."""
-        if isinstance(words, Goto):
-            return self._place(words.goal, _standing(standing, "fence", Fence))
+        if isinstance(words, Goto | Route | Altitude):
+            return self._places(words, _standing(standing, "fence", Fence))
         if isinstance(words, Behave):
             return self._behaviour(words)
         if isinstance(words, Form):
             found, most = len(words.slots), self.fleet.count
             least = self.fleet.running - (self.fleet.base is not None)  # the base needs no slot
             return "" if least <= found <= most else f"{found} places for {least} robots, must be one for each"
-        gotos = [to.goal for each in standing.values() if isinstance(to := words_of(each.order), Goto)]
+        gotos = [goal for each in standing.values() for goal in waypoints(words_of(each.order))[-1:]]
         goals = [(goal[0], goal[1]) for goal in gotos]  # mission goals count until all robots are sent elsewhere
         return self._fence(words, goals if "goal" in standing else [*self._goals, *goals])
 
     def _address(self, given: OrderToSome) -> str:
         """Return why the addressees are invalid, or ''."""
         if given.action not in TO_SOME:
-            return f"'{given.action}' is for all robots; {', '.join(TO_SOME)} can be for some"
+            return f"'{given.action}' is for all robots; {', '.join(_NAMED)} can be for some"
         robots = addressed(given)
         if not robots or robots >> self.fleet.count:
             return f"it names a robot beyond the {self.fleet.count} of the swarm" if robots else "it names no robot"
         return ""
 
-    def _place(self, goal: Sequence[float], fence: Fence | None) -> str:
-        x, y = goal[:2]
-        ordered = [] if fence is None else fence.corners
-        for corners in filter(None, (self._bounds, ordered)):
-            if not fences.inside(corners, x, y):
-                return f"the goal [{x:g}, {y:g}] is outside of the fence"
+    def _places(self, words: Words, fence: Fence | None) -> str:
+        points, ordered = waypoints(words), [] if fence is None else fence.corners
+        if isinstance(words, Route) and not 1 <= len(points) <= MOST_WAYPOINTS:
+            return f"the route has {len(points)} waypoints, must have 1 to {MOST_WAYPOINTS}"
+        for x, y, *_ in points:
+            if not all(fences.inside(corners, x, y) for corners in (self._bounds, ordered) if corners):
+                return f"the {'goal' if isinstance(words, Goto) else 'waypoint'} [{x:g}, {y:g}] is outside of the fence"
         return ""
 
     def _behaviour(self, words: Behave) -> str:
@@ -237,20 +293,21 @@ def _standing(standing: Mapping[str, StandingOrder], about: str, kind: type[_Kin
 
 
 def changed(task: Task, orders: Iterable[Order], altitude: float) -> Task:
-    """Apply orders to a task; `altitude`, m, completes goals that have none."""
+    """Apply orders to a task; `altitude`, m, completes goals that have none. The goal of a route is its end."""
     base = task.base
     for given in orders:
         words = words_of(given)
-        if isinstance(words, Goto | Form | Behave):  # a base set by `explore` applies to that order only
+        if isinstance(words, Goto | Route | Form | Behave):  # a base set by `explore` applies to that order only
             task = replace(task, base=base)
         task = _changed(task, words, altitude)
     return task
 
 
 def _changed(task: Task, words: Words | None, altitude: float) -> Task:
-    if isinstance(words, Goto):
-        behaviour = task.behaviour if task.behaviour in WITH_GOAL else "rendezvous"
-        goal = np.array([*words.goal, altitude][:3])
+    if isinstance(words, Goto | Route):
+        kept = WITH_GOAL if isinstance(words, Goto) else ON_ROUTE
+        behaviour = task.behaviour if task.behaviour in kept else "rendezvous"
+        goal = np.array([*waypoints(words)[-1], altitude][:3])
         return replace(task, behaviour=behaviour, goal=goal, agreed_goal=None)
     if isinstance(words, Form):
         slots = np.array([[*slot, 0.0][:3] for slot in words.slots])

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any, TypeAlias
 
 import msgspec
@@ -21,6 +22,7 @@ from swarm_consensus.agreement.machines import pack
 from swarm_consensus.agreement.raft.messages import Count
 from swarm_consensus.errors import UNREADABLE
 from swarm_consensus.motion.behaviour import Task
+from swarm_consensus.motion.behaviours import WITH_GOAL
 from swarm_consensus.network.frame import Note, packed
 from swarm_consensus.network.keys import PublicKey
 from swarm_consensus.network.kinds import ORDER
@@ -33,27 +35,34 @@ from swarm_consensus.robot.state import Obeyed, OrdersStatus
 from swarm_consensus.robot.states import NOT_ARMED, Descent, Hold, Reason
 from swarm_consensus.systems.operators.authority import FreshnessGate
 from swarm_consensus.systems.operators.commands import (
+    ABOUT,
     MOST,
+    RESTRAINTS,
     STATE_S,
     Commands,
+    Objection,
     bring,
     halt_of,
     read_brought,
     read_request,
 )
+from swarm_consensus.systems.operators.feasibility import Feasibility
 from swarm_consensus.systems.operators.order_syntax import (
-    WITH_GOAL,
+    ON_ROUTE,
+    Altitude,
     Behave,
     Fence,
-    Goto,
     OrderValidator,
+    band_of,
     changed,
     fleet_of,
+    points_of,
     words_of,
 )
 from swarm_consensus.systems.operators.roles import (
     ALWAYS,
     Order,
+    OrderToSome,
     Request,
     Ruling,
     StandingOrder,
@@ -72,8 +81,9 @@ IN_FLIGHT = 2  # requests of one author that a robot proposes at a time, so that
 CHECKS = 4  # signature verifications per tick, and one more for each further operator; this bounds the cost of a flood
 AROUND = 64  # bytes that a log entry adds to a request: machine name, proposer, tick and session
 LONGEST = 160  # characters of a reason in a reply
+OBJECTION = 14  # bytes that an objection adds to a log entry, besides its reason
 AGAIN_S = 3  # s after which a repeated request without a ruling is proposed again
-_TASK = {"goal", "behaviour", "fence"}  # subjects that change the task
+_TASK = {"goal", "altitude", "behaviour", "fence"}  # subjects that change the task
 _DESCENTS = {"land": Descent.HERE, "home": Descent.HOME}
 Heard: TypeAlias = tuple[int, bytes]  # tick of a request's first arrival, and its bytes
 _encoder = msgspec.msgpack.Encoder()
@@ -132,6 +142,11 @@ def _is_same(one: StandingOrder, other: StandingOrder) -> bool:
     return (one.order.action, one.order.data) == (other.order.action, other.order.data)
 
 
+def _record(given: Order, index: int, author: str, tick: int) -> Obeyed:
+    to_all = not isinstance(given, OrderToSome)
+    return Obeyed(index, author, given.action, tick, to_all, points_of(given), band_of(given))
+
+
 def read_answer(note: Note) -> tuple[OrderReply, Ruling] | None:
     """Decode a reply to a ground station; return None if it is malformed."""
     try:
@@ -183,6 +198,7 @@ class OrderDesk:
         self._config, self._fleet = config, fleet or Ledger([Seat()] * len(config.roster))
         count, sense = len(config.roster), sense or OrderValidator(config)
         self.machine = Commands(dict(trust.people), trust.swarm, sense, retained, count, config.rate)
+        self._feasibility = Feasibility(config, self._fleet.is_retired)
         self.refused: Counter[str] = Counter()  # rejected packets, by cause
         self._own, self._largest = config.index, largest - AROUND
         self._armed, self.behind = armed, behind
@@ -200,9 +216,10 @@ class OrderDesk:
         self._obeyed: dict[str, tuple[StandingOrder, Obeyed]] = {}
         # a restarted robot resumes the orders it obeyed, even those of a revoked author, until the log replaces them
         for about, standing in _read_obeyed(self._disk.load(OBEYED)).items() if behind else ():
-            record = Obeyed(standing.index, self._called(standing.author), standing.order.action, 0)
+            record = _record(standing.order, standing.index, self._called(standing.author), 0)
             self._obeyed[about], self._done[about] = (standing, record), standing.index
         self._first_obeyed: dict[tuple[int, str], Obeyed] = {}  # by log index and action
+        self._applying = self._not_replaced()
         # cache: the machine's orders in force, and those among them for this robot, by subject
         self._standing: tuple[dict[str, StandingOrder], dict[str, StandingOrder]] = ({}, {})
         self._resumes = not _TASK.isdisjoint(self._obeyed)  # the restored task differs from the configured one
@@ -327,12 +344,25 @@ class OrderDesk:
     def _commands(self, tick: int) -> list[bytes]:
         """Return this tick's proposals. The first states this robot's fleet, unless the log has the same."""
         new, self._new = [(min(at, tick), data) for at, data in self._new], []
-        commands = [bring(self._own, at, data) for at, data in new]
+        objections = [self._impossible(data) for _, data in new]
+        commands = [bring(self._own, *each, None, objection) for each, objection in zip(new, objections, strict=True)]
         if new and (fleet := fleet_of(self._config, self._fleet.is_gone)) != self.machine.fleet:
-            both = bring(self._own, *new[0], fleet)
-            fits = len(new[0][1]) + len(both) - len(commands[0]) <= self._largest
+            both = bring(self._own, *new[0], fleet, objections[0])
+            fits = len(new[0][1]) + len(both) - len(bring(self._own, *new[0])) <= self._largest
             commands[:1] = [both] if fits else [bring(self._own, tick, b"", fleet), commands[0]]
         return [pack(COMMANDS, command) for command in commands]
+
+    def _impossible(self, data: bytes) -> Objection | None:
+        """Return this robot's objection to a request, shortened to fit into the same log entry, or None."""
+        request = read_request(data)
+        body = None if request is None or request.author not in self.machine.roles.people else body_of(request)
+        if not isinstance(body, Order) or body.action in RESTRAINTS:
+            return None
+        why, index, fence = self._feasibility(body), 0, self.machine.standing.get("fence")
+        if not why and fence is not None and isinstance(words := words_of(fence.order), Fence):
+            why, index = self._feasibility(body, words), fence.index
+        why = why.encode()[: max(self._largest - len(data) - OBJECTION, 0)].decode(errors="ignore")
+        return Objection(why, index) if why else None
 
     def _reply_provisionally(self, request: Request, tick: int) -> None:
         """Send a provisional denial if a pending request is currently not authorised here."""
@@ -371,7 +401,14 @@ class OrderDesk:
             self._gate.served(token)
             if self.behind:
                 self.behind = False
+                self._name_authors()
                 self._stop_late()
+
+    def _name_authors(self) -> None:
+        """Name the authors of restored orders who got their role through the log, and so were unknown at the start."""
+        for about, (standing, record) in self._obeyed.items():
+            if record.author == PublicKey(standing.author).fingerprint:
+                self._obeyed[about] = standing, replace(record, author=self._called(standing.author))
 
     def begin_anew(self) -> None:
         """Switch to another log, with which this robot has yet to catch up."""
@@ -431,14 +468,31 @@ class OrderDesk:
                 task_changed = task_changed or about in _TASK
             else:
                 self._deny(self._called(standing.author), action, why)
+        if task_changed:
+            self._applying = self._not_replaced()
         return task_changed
+
+    def _not_replaced(self) -> set[str]:
+        """Return the subjects whose orders apply. Of a goal and a behaviour that conflict, only the newer does."""
+        subjects = set(ABOUT.values())
+        if "goal" not in self._obeyed or "behaviour" not in self._obeyed:
+            return subjects
+        goal, behaviour = self._obeyed["goal"][0], self._obeyed["behaviour"][0]
+        words = words_of(behaviour.order)
+        name = words.name if isinstance(words, Behave) else "formation"
+        if behaviour.index > goal.index:
+            return subjects if name in WITH_GOAL else subjects - {"goal"}
+        return (
+            subjects if name in (ON_ROUTE if goal.order.action == "route" else WITH_GOAL) else subjects - {"behaviour"}
+        )
 
     def _obey(self, about: str, standing: StandingOrder, tick: int) -> None:
         action = standing.order.action
         self._done[about] = standing.index
-        record = Obeyed(standing.index, self._called(standing.author), action, tick)
+        record = _record(standing.order, standing.index, self._called(standing.author), tick)
         # a reinstated order keeps its tick; in a recovered or new log the entry may hold another order
-        self._obeyed[about] = (standing, self._first_obeyed.setdefault((standing.index, action), record))
+        first = self._first_obeyed.setdefault((standing.index, action), record)
+        self._obeyed[about] = (standing, replace(record, author=first.author, tick=first.tick))
         if len(self._first_obeyed) > WAITING:
             del self._first_obeyed[min(self._first_obeyed)]
         self._denied = ""
@@ -488,6 +542,18 @@ class OrderDesk:
         """Apply the orders in force to a task; `altitude`, m, completes goals that have none."""
         orders = [standing for about, (standing, _) in self._obeyed.items() if about in _TASK]
         return changed(task, [each.order for each in sorted(orders, key=lambda each: each.index)], altitude)
+
+    @property
+    def goal(self) -> StandingOrder | None:
+        """The `goto` or `route` in force; None if there is none or a newer order selects a behaviour without a goal."""
+        return self._obeyed["goal"][0] if "goal" in self._obeyed and "goal" in self._applying else None
+
+    @property
+    def altitude(self) -> tuple[int, float] | None:
+        """The log index and the altitude in force, m; None if none was ordered."""
+        given = self._obeyed.get("altitude")
+        words = None if given is None else words_of(given[0].order)
+        return (given[0].index, words.z) if given is not None and isinstance(words, Altitude) else None
 
     @property
     def fence(self) -> tuple[int, Fence] | None:
@@ -559,15 +625,12 @@ class OrderDesk:
 
     def status(self, armed: str, fence: str) -> OrdersStatus:
         """Return the order status, given the texts for the arming state and the geofence."""
-        obeyed = sorted((record for _, record in self._obeyed.values()), key=lambda record: record.index)
-        return OrdersStatus(self._denied, tuple(obeyed), self.machine.count, armed, fence, self._goal())
-
-    def _goal(self) -> tuple[float, float] | None:
-        """Return the ordered goal, m; None if there is none or a newer order selects a behaviour without a goal."""
-        given, later = self._obeyed.get("goal"), self._obeyed.get("behaviour")
-        words = None if given is None else words_of(given[0].order)
-        if given is None or not isinstance(words, Goto):
-            return None
-        behave = words_of(later[0].order) if later is not None and later[0].index > given[0].index else None
-        free = isinstance(behave, Behave) and behave.name not in WITH_GOAL
-        return None if free else (words.goal[0], words.goal[1])
+        obeyed = [record for about, (_, record) in self._obeyed.items() if about in self._applying]
+        obeyed.sort(key=lambda record: record.index)
+        if self._halt is not None and all(record.action != ALWAYS for record in obeyed):
+            (tick, _), request = self._halt
+            if isinstance(body := body_of(request), Order):
+                obeyed.append(_record(body, 0, self._called(request.author), tick))
+        end = None if self.goal is None else self._obeyed["goal"][1].points[-1]
+        goal = None if end is None else (end[0], end[1])
+        return OrdersStatus(self._denied, tuple(obeyed), self.machine.count, armed, fence, goal)

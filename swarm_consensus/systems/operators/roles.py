@@ -26,6 +26,8 @@ ROLES = ("viewer", "operator", "commander", "administrator")  # in ascending ord
 ACTIONS = {
     "look": "viewer",
     "goto": "operator",
+    "route": "operator",
+    "altitude": "operator",
     "behaviour": "operator",
     "formation": "operator",
     "halt": "operator",

@@ -8,7 +8,7 @@ from types import MappingProxyType
 from swarm_consensus.scenario import CommandSpec, Scenario
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.scenario.roster import members
-from swarm_consensus.systems.operators.order_syntax import Behave, Fence, Form, Goto, order
+from swarm_consensus.systems.operators.order_syntax import Altitude, Behave, Fence, Form, Goto, Route, order
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, sign
 
@@ -25,7 +25,7 @@ def expiries(scenario: Scenario) -> dict[str, int]:
     return {each.name: each.expires_s for each in scenario.operators if each.expires_s is not None}
 
 
-def body_of(
+def body_of(  # noqa: PLR0911 - one case for each order
     command: CommandSpec, names: Sequence[str], swarm: bytes, expires: Mapping[str, int] = MappingProxyType({})
 ) -> Body:
     """Return the request body of a command."""
@@ -36,6 +36,10 @@ def body_of(
     to = [names.index(name) for label in command.to for name in members(label, names)] if command.to else None
     if command.order == "goto":
         return order("goto", Goto(list(command.goal_m or ())), to)
+    if command.order == "route":
+        return order("route", Route.through(command.points_m), to)
+    if command.order == "altitude":
+        return order("altitude", Altitude(command.z_m or 0.0), to)
     if command.order == "behaviour":
         about = None if command.robot is None else names.index(command.robot)
         return order("behaviour", Behave(command.behaviour or "", about))

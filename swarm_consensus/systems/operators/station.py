@@ -22,15 +22,30 @@ from swarm_consensus.scenario.identities import group_secret, simulated_key, swa
 from swarm_consensus.scenario.placement import place
 from swarm_consensus.scenario.reading.find import load
 from swarm_consensus.scenario.roster import group_of, members
-from swarm_consensus.systems.operators.order_syntax import TO_SOME, Behave, Fence, Form, Goto, OrderValidator, order
+from swarm_consensus.systems.operators.feasibility import Feasibility
+from swarm_consensus.systems.operators.order_syntax import (
+    FARTHEST,
+    TO_SOME,
+    Altitude,
+    Behave,
+    Fence,
+    Form,
+    Goto,
+    OrderValidator,
+    Route,
+    order,
+)
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.places import goals_and_sites
+from swarm_consensus.systems.operators.regions import Regions
 from swarm_consensus.systems.operators.roles import ROLES, Body, Grant, Order, Revoke, Ruling, sign
 from swarm_consensus.systems.shared_log import queries
 
 Seal: TypeAlias = queries.Seal
 USAGE = {
     "goto": "X Y [Z], m",
+    "route": "X,Y or X,Y,Z of each waypoint, m",
+    "altitude": "Z, m",
     "behaviour": "NAME [ROBOT]",
     "formation": "X,Y for each robot, m",
     "halt": "",
@@ -110,11 +125,12 @@ def desk(
         where, name = keys or key_files.folder(None), (swarm or scenario.name).encode()
         key = key_files.private_key(where, operator)
         trust, group = _trusted(names, where, name, seal)
-    validator = OrderValidator(config, *goals_and_sites(scenario))
+    validator = OrderValidator(config, *goals_and_sites(scenario), scenario.mission.behaviour)
+    feasibility, regions = Feasibility(config), Regions(scenario, is_simulated=seal == "simulated")
 
     def asked(words: Sequence[str], to: Sequence[str]) -> Body:
         body = body_from(words, names, lambda who: _identity(scenario, who, seal, keys), to)
-        nonsense = "" if isinstance(body, Grant | Revoke) else validator(body)
+        nonsense = "" if isinstance(body, Grant | Revoke) else validator(body) or feasibility(body) or regions(body)
         if nonsense:
             raise InputError([nonsense])
         taken, most = AROUND + len(sign(key, 2**45, body, name)), (scenario.agreement or Agreement()).message_bytes
@@ -156,7 +172,7 @@ def _identity(scenario: Scenario, who: str, seal: Seal, keys: Path | None) -> Id
     return key_files.identity(keys or key_files.folder(None), who)
 
 
-def body_from(  # noqa: PLR0911 - one case for each order
+def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
     words: Sequence[str], names: Sequence[str], identity: Callable[[str], Identity], to: Sequence[str] = ()
 ) -> Body:
     """Parse an order and its arguments into a request body.
@@ -176,6 +192,10 @@ def body_from(  # noqa: PLR0911 - one case for each order
     match action, given:
         case "goto", [_, _] | [_, _, _]:
             return order("goto", Goto([_number(each) for each in given]), robots)
+        case "route", [_, *_]:
+            return order("route", Route.through([_place(each) for each in given]), robots)
+        case "altitude", [z]:
+            return order("altitude", Altitude(_number(z)), robots)
         case "behaviour", [name]:
             return order("behaviour", Behave(name))
         case "behaviour", [name, robot]:
@@ -225,9 +245,12 @@ def _addressees(labels: Sequence[str], names: Sequence[str], action: str) -> lis
 
 def _number(word: str) -> float:
     try:
-        return float(word)
+        number = float(word)
     except ValueError:
         raise InputError([f"'{word}' is not a number"]) from None
+    if not abs(number) <= FARTHEST:
+        raise InputError([f"'{word}' must be a number between {-FARTHEST:.0f} and {FARTHEST:.0f}"])
+    return number
 
 
 def _corner(word: str) -> tuple[float, float]:

@@ -34,7 +34,8 @@ class RouteComponent(SystemComponent):
         stop = places[self._next].copy()
         if not self._planner.closed_at(float(stop[0]), float(stop[1])):  # else it waits until the area opens
             stop[:2] = self._planner.guidance.nearest_free_point(stop)  # the waypoint may be too near a wall
-        if length((position - stop)[: self._dims]) < THERE:
+        dims = self._dims if active_orders.altitude is None else 2  # an ordered altitude replaces the waypoint's
+        if length((position - stop)[:dims]) < THERE:
             self._stayed += 1
             is_last = self._next == len(places) - 1 and not self._route.repeats
             if self._stayed > self._route.stay and not is_last:

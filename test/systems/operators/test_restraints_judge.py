@@ -150,7 +150,7 @@ def test_ruling_supplies_the_commit_time_if_no_status_does(monkeypatch: pytest.M
     monkeypatch.delitem(SETTLED, 40)
     judge = Watch({3: True}, (Obeyed(35, "bob", "goto", 170),)).run().judge
     assert judge.metrics()["dismissed_s"] == {"bob": 8.2}
-    assert [sheet.rows[0][1] for sheet in sheets(judge.metrics())] == ["8.20 s"]
+    assert [sheet.rows[0][1] for sheet in sheets(judge.metrics()) if sheet.title == "Dismissals"] == ["8.20 s"]
     (found,) = (each for each in judge.findings() if each.name == "dismissed_obeyed_s")
     assert (found.held, found.value) == (False, "0.30 s")
 
@@ -160,10 +160,10 @@ def test_the_table_has_commit_time_and_last_obeyed_command_for_each_robot() -> N
     metrics = Watch({0: True, 1: True, 2: True, 3: True}, obeyed).run().judge.metrics()
     row = {"operator": "bob", "entry": 40, "committed_s": 8.0, "order": "halt, entry 7", "obeyed_s": 3.0}
     assert metrics["dismissals"] == [{**row, "robot": "a"}, {**row, "robot": "b"}]
-    (sheet,) = sheets(metrics)
+    _, sheet = sheets(metrics)
     assert sheet.rows[1] == ("bob, entry 40", "8.00 s", "b", "halt, entry 7", "3.00 s", "-5.00 s")
     assert "<td>b<td>halt, entry 7<td>3.00 s<td>-5.00 s" in report._sheet(sheet)
     assert "dismissals" not in report._numbers(Verdict("two", 0, (), metrics))
     never = Watch({3: True}).run().judge.metrics()["dismissals"]
     assert [(each["order"], each["obeyed_s"]) for each in never] == [("", None)] * 2
-    assert [*sheets(Watch().run().judge.metrics())] == []
+    assert [sheet.title for sheet in sheets(Watch().run().judge.metrics())] == ["Orders"]

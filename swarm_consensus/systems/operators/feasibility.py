@@ -1,0 +1,101 @@
+"""Checks whether robots can carry out an order on their site. Ground stations and proposing robots both run them.
+
+Unlike `OrderValidator`, these checks may change between versions and differ between robots: the log stores their
+result (`commands.Objection`). The reasons are short, since they share a log entry with the order.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property
+from typing import NamedTuple
+
+import shapely
+
+from swarm_consensus.robot.config import AgentConfig, Peer
+from swarm_consensus.robot.safety import CLEARANCE
+from swarm_consensus.systems.operators.order_syntax import Altitude, Fence, Goto, Route, waypoints, words_of
+from swarm_consensus.systems.operators.roles import Order, concerns
+
+_ROUND_OFF = 1e-6  # m
+
+
+class _Size(NamedTuple):
+    flies: bool
+    clearance: float  # m, from the setpoint to a wall at creeping speed
+    headroom: float  # m, from the setpoint to either end of the altitude band
+
+    @classmethod
+    def of(cls, peer: Peer) -> _Size:
+        clearance = peer.radius + (peer.creep_reach or peer.reach) + math.hypot(*peer.localisation) + CLEARANCE
+        return cls(peer.flies, clearance, peer.reach + peer.localisation[1])
+
+
+def place_name(given: Order, point: Sequence[float]) -> str:
+    """Name a goal or waypoint in a denial."""
+    return f"the {'goal' if given.action == 'goto' else 'waypoint'} [{point[0]:g}, {point[1]:g}]"
+
+
+class Feasibility:
+    """Checks orders against the map and the roster of any robot's `config`. `is_retired` takes a robot index."""
+
+    def __init__(self, config: AgentConfig, is_retired: Callable[[int], bool] = lambda _: False) -> None:
+        self._config, self._is_retired = config, is_retired
+
+    def __call__(self, given: Order, fence: Fence | None = None) -> str:
+        """Return why an order is impossible, and the repair; '' if it is possible. `fence` is the geofence in force."""
+        return next(self._problems(given, fence), "")
+
+    def _problems(self, given: Order, fence: Fence | None) -> Iterator[str]:
+        config, words = self._config, words_of(given)
+        named = [robot for robot in range(len(config.roster)) if concerns(given, robot)]
+        active = [robot for robot in named if not self._is_retired(robot)]
+        if named and not active:
+            yield f"it addresses only retired robots, such as {config.roster[named[0]].name}: choose others"
+        if not active or not isinstance(words, Goto | Route | Altitude):
+            return
+        movers = [config.roster[robot] for robot in reversed(active) if robot != config.task.base]
+        sizes = {_Size.of(peer): peer.name for peer in movers}
+        if not sizes:
+            yield f"{config.roster[active[0]].name} is the base, which does not move: choose another robot"
+        if isinstance(words, Altitude) and not any(size.flies for size in sizes):
+            yield "it addresses only ground robots, which have no altitude: choose a multirotor"
+        band = config.altitude if fence is None or fence.altitude is None else fence.altitude
+        corners = config.fence if fence is None else fence.corners
+        for size, name in sizes.items():
+            low, high = band[0] + size.headroom, band[1] - size.headroom
+            heights = [words.z] if isinstance(words, Altitude) else [z for each in waypoints(words) for z in each[2:]]
+            for z in heights if size.flies else ():
+                if not low - _ROUND_OFF <= z <= high + _ROUND_OFF:
+                    yield f"the altitude is {z:g} m, must be {_up(low):g} to {-_up(-high):g} m for {name}"
+            for point in waypoints(words):
+                spot, where = shapely.Point(point[:2]), place_name(given, point)
+                apart = shapely.LinearRing(corners).distance(spot) if len(corners) else math.inf
+                if apart < size.clearance:
+                    yield f"{where} is {apart:.2f} m from the fence, must be {_up(size.clearance):g} m for {name}"
+                # without an altitude, a multirotor climbs above a wall that is under its goal
+                z = 0.0 if not size.flies else point[2] if len(point) == 3 else high
+                yield from (f"{where} {problem}" for problem in self._walls(spot, z, high, size, name))
+
+    def _walls(self, spot: shapely.Point, z: float, ceiling: float, size: _Size, name: str) -> Iterator[str]:
+        """Describe the obstacles that keep a robot from a point at the altitude `z`, m."""
+        for number in self._obstacles.query(spot, "dwithin", size.clearance).tolist():
+            wall, apart = self._config.obstacles[number], self._obstacles.geometries[number].distance(spot)
+            above = wall.height + size.clearance
+            if z >= above or apart >= size.clearance:
+                continue
+            is_solid = any(each.polygon.tolist() == wall.polygon.tolist() for each in self._config.walls)
+            what = "an obstacle" if is_solid else "a keep-out zone"
+            climb = f", or fly at {_up(above):g} m" if size.flies and above <= ceiling else ""
+            where = f"{apart:.2f} m from" if apart else "inside"
+            yield f"is {where} {what}: {name} must stay {_up(size.clearance):g} m from it{climb}"
+
+    @cached_property
+    def _obstacles(self) -> shapely.STRtree:
+        return shapely.STRtree([shapely.Polygon(wall.polygon) for wall in self._config.obstacles])
+
+
+def _up(metres: float) -> float:
+    """Round up to centimetres, so that the number in a reason is itself allowed."""
+    return math.ceil(100.0 * (metres - _ROUND_OFF)) / 100.0

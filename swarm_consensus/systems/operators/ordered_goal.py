@@ -1,0 +1,172 @@
+"""One robot's way to an ordered goal: it advances along a route, and tells when the robot has arrived.
+
+Several robots cannot stand on one point. A robot is therefore also *at* a point if it is next to another robot, and no
+farther from the point than the robots that are nearer to it fill. It passes a waypoint at once in that case.
+
+A robot that has passed a waypoint can, through a maintained link, keep another from reaching it, while that one holds
+it back in turn. Robots therefore broadcast their next waypoint, and the one behind skips its own.
+"""
+
+from __future__ import annotations
+
+import math
+from contextlib import suppress
+from dataclasses import replace
+
+import msgspec
+import numpy as np
+from msgspec import Raw
+
+from swarm_consensus.agreement.errors import StorageError
+from swarm_consensus.agreement.raft.messages import Count
+from swarm_consensus.arrays import Array
+from swarm_consensus.errors import UNREADABLE
+from swarm_consensus.motion.behaviour import PreferredVelocity, Situation
+from swarm_consensus.motion.behaviours.common.making_way import making_way
+from swarm_consensus.motion.potential import saturate
+from swarm_consensus.network.frame import Message, Note
+from swarm_consensus.robot.frame_builder import note
+from swarm_consensus.robot.robot_context import RobotContext
+from swarm_consensus.robot.tick_context import TickContext
+from swarm_consensus.systems.operators.order_syntax import ON_ROUTE, waypoints, words_of
+from swarm_consensus.systems.operators.roles import StandingOrder
+
+FILE = "route"  # of `_Progress`
+VERSION = 1  # of that file
+TOPIC = "waypoint"  # of the note with a route's log index and the number of waypoints passed
+THERE = 0.3  # m, within which a point is reached
+BESIDE = 0.5  # m beyond their separation, within which two robots are next to each other
+STEP = 0.1  # m by which a robot must get nearer to count as making progress
+SETTLED_S = 1.5  # s without progress after which a robot in a crowd has arrived
+HELD_S = 5.0  # s without progress after which a link to a robot ahead makes it skip a waypoint
+EVERY_S = 0.2  # s between two checks
+
+
+class _Progress(msgspec.Struct, array_like=True, frozen=True):
+    version: int
+    index: int  # of the route's log entry
+    data: bytes  # its arguments
+    passed: Count  # waypoints
+
+
+class OrderedGoal:
+    """Sets the goal in a robot's active orders. If it `resumes`, a route continues where the robot left it."""
+
+    def __init__(self, robot: RobotContext, resumes: bool) -> None:
+        self._robot, self._orders, self._rate = robot, robot.active_orders, robot.config.rate
+        self._every = max(round(EVERY_S * self._rate), 1)
+        self._points: list[Array] = []  # (3,) m each, those that are left; empty: this class has nothing to do
+        self._progress: _Progress | None = None  # of the last route
+        self._is_route = self._settled = False
+        self._ahead: set[int] = set()  # robots that have passed the next waypoint
+        self._nearest, self._since = math.inf, 0  # least distance to the next point, m, and the tick of that
+        with suppress(*UNREADABLE):
+            stored = msgspec.msgpack.decode(robot.disk.load(FILE) or b"", type=_Progress)
+            self._progress = stored if resumes and stored.version == VERSION else None
+
+    def forget(self) -> None:
+        """Switch to another log, in which the same index may hold the same route as a new order."""
+        self._progress = None
+
+    def order(self, goal: StandingOrder | None, altitude: tuple[int, float] | None, present: float) -> None:
+        """Follow a change of the task.
+
+        `goal` is the `goto` or `route` in force, and `altitude` the log index and value, m, of the ordered altitude.
+        `present` is the robot's own, m. A point without an altitude takes that of the point before it.
+        """
+        orders, z = self._orders, present if altitude is None else altitude[1]
+        orders.altitude, orders.has_goal = None if altitude is None else z, goal is not None
+        self._points, self._is_route, self._robot.progress.at_goal = [], False, None
+        if goal is None:
+            return
+        for x, y, *given in waypoints(words_of(goal.order)):
+            z = given[0] if given and (altitude is None or altitude[0] < goal.index) else z
+            self._points.append(np.array([x, y, z]))
+        if orders.task.behaviour not in ON_ROUTE:  # a formation or a flock goes to the end, and tells when it is there
+            orders.change(replace(orders.task, goal=self._points[-1]), orders.area)
+            self._points = []
+            return
+        if len(self._points) > 1:
+            known, self._is_route = self._progress, True
+            if known is None or (known.index, known.data) != (goal.index, goal.order.data):
+                known = self._store(_Progress(VERSION, goal.index, goal.order.data, 0))
+            del self._points[: min(known.passed, len(self._points) - 1)]
+        self._aim()
+
+    def _store(self, progress: _Progress) -> _Progress:
+        self._progress = progress
+        with suppress(StorageError):  # the route goes on; a restart would repeat a part of it
+            self._robot.disk.save(FILE, msgspec.msgpack.encode(progress))
+        return progress
+
+    def _aim(self) -> None:
+        self._orders.change(replace(self._orders.task, goal=self._points[0]), self._orders.area)
+        self._nearest, self._settled, self._ahead = math.inf, False, set()
+        self._robot.progress.at_goal = False
+
+    def observe(self, context: TickContext) -> None:
+        """Pass a waypoint or note the arrival."""
+        if not self._points or context.tick % self._every or self._orders.is_new:
+            return
+        robot = self._robot
+        goal = robot.situation(context).goal
+        if goal is None or self._orders.stop is not None or robot.components.aim() is not None:
+            self._nearest, self._settled, robot.progress.at_goal = math.inf, False, None  # the base, stopped or docking
+            return
+        here, point = context.reference, context.reference.copy()
+        point[: len(goal)] = goal
+        if not robot.planner.closed_at(float(goal[0]), float(goal[1])):  # else it waits until the area opens
+            point[:2] = robot.planner.guidance.nearest_free_point(goal)  # a newer obstacle or geofence may cover it
+        distance = math.dist(here, point)
+        if distance < self._nearest - STEP:
+            self._nearest, self._since = distance, context.tick
+        stalled = (context.tick - self._since) / self._rate
+        if len(self._points) == 1:
+            rests = self._settled or stalled >= SETTLED_S
+            self._settled = rests and distance >= THERE and self._is_crowded(context, point, distance)
+            robot.progress.at_goal = distance < THERE or self._settled
+            return
+        is_held = any(limit.kind in ("link", "sight") and limit.robot in self._ahead for limit in context.active)
+        if distance < THERE or (is_held and stalled >= HELD_S) or self._is_crowded(context, point, distance):
+            del self._points[0]
+            if self._progress is not None:
+                self._store(msgspec.structs.replace(self._progress, passed=self._progress.passed + 1))
+            self._aim()
+
+    def _is_crowded(self, context: TickContext, point: Array, distance: float) -> bool:
+        """Return whether other robots fill the space between this one and a point, (3,) m, at a `distance`, m."""
+        neighbours, places, nearer, spacing = context.neighbours, context.neighbours.places, 0, 0.0
+        here, there = context.here.numbers, point.tolist()
+        for other in neighbours.placed:
+            place = places.x[other], places.y[other], places.z[other]
+            apart = neighbours.apart[other] + (places.rho[other] if other in neighbours.lost else 0.0) + BESIDE
+            nearer += math.dist(place, there) < distance
+            if math.dist(place, here) < apart:
+                spacing = max(spacing, apart)
+        if distance > spacing * math.sqrt(max(nearer, 1)):
+            return False
+        return self._robot.planner.guidance.sees(context.reference, point)
+
+    def adjust(self, situation: Situation, preferred: PreferredVelocity) -> PreferredVelocity:
+        """Stop `go_to` from pushing on in a crowd. The robot still makes way for others."""
+        if not self._settled or not self._points or self._orders.task.behaviour != "go_to":
+            return preferred
+        velocity = making_way(situation) if situation.pushing.any() else np.zeros(len(situation.position))
+        return PreferredVelocity(saturate(velocity, situation.speed), arrived=True, note=preferred.note)
+
+    def notes(self, tick: int) -> tuple[Raw, ...]:
+        """Return the progress along a route, about once a second."""
+        progress = self._progress
+        # an odd period, since a full frame has space only in every second tick
+        if not self._is_route or progress is None or (tick + self._robot.config.index) % (self._rate | 1):
+            return ()
+        return note(TOPIC, msgspec.msgpack.encode((progress.index, progress.passed)))
+
+    def hear(self, sender: int, message: Message) -> None:
+        """Note whether a neighbour is ahead on the same route."""
+        progress = self._progress
+        if self._is_route and progress is not None and isinstance(message, Note) and message.topic == TOPIC:
+            with suppress(*UNREADABLE):
+                index, passed = msgspec.msgpack.decode(message.words, type=tuple[int, int])
+                if index == progress.index and passed > progress.passed:
+                    self._ahead.add(sender)
