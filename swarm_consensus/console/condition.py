@@ -39,7 +39,7 @@ def concerns(name: str, status: Status) -> Iterator[Concern]:
         yield Concern(name, state.value, "error", f"{state.value}: {status.text}")
     elif reason in _SERIOUS or status.faulty:
         yield Concern(name, reason.value, "error", status.text)
-    elif state in _UNREADY:
+    elif state in _UNREADY and reason is not Reason.LEFT:
         yield Concern(name, "preflight", "warning", f"not ready: {status.text}")
     elif _is_held_up(status):
         yield Concern(name, "stopped", "warning", status.text)
@@ -53,7 +53,7 @@ def level(name: str, status: Status, speed: float) -> Level:
     levels = {concern.level for concern in concerns(name, status)}
     if levels:
         return "error" if "error" in levels else "warning"
-    is_active = speed > _STILL or status.state not in (LifeState.IN_SWARM, *_PARKED)
+    is_active = speed > _STILL or status.state not in (LifeState.IN_SWARM, *_PARKED, *_UNREADY)
     return "ok" if is_active else "idle"
 
 

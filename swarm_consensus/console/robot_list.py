@@ -10,12 +10,14 @@ from swarm_consensus.console import condition
 from swarm_consensus.console.alarms import Concern
 from swarm_consensus.console.picture import SILENT_S, SwarmPicture
 from swarm_consensus.robot.state import Status
-from swarm_consensus.robot.states import Fix, LifeState
+from swarm_consensus.robot.states import Fix, LifeState, Reason
 
 Checks: TypeAlias = Sequence[tuple[bool, str]]
 """Preflight results: whether each check has passed, and its text."""
 
 _GONE = {"left": "shut down", "away": "away from the site", "retired": "retired"}
+_UNLINKED = (Reason.LEFT, Reason.NOT_ACKNOWLEDGED)
+_NO_FRAMES = "its status arrives, but no frames"
 
 
 class RobotList:
@@ -46,13 +48,17 @@ class RobotList:
         for robot in expected:
             if (status := picture.fresh_status(robot, now)) is not None:
                 yield from condition.concerns(picture.names[robot], status)
-        if (parts := len({part for part in picture.parts(now) if part >= 0})) > 1 and self._are_all_in_swarm():
-            yield Concern("", "partition", "warning", f"the maintained links form {parts} separate groups")
+        parts = {part for robot, part in enumerate(picture.parts(now)) if part >= 0 and self._keeps_links(robot)}
+        if len(parts) > 1:
+            yield Concern("", "partition", "warning", f"the maintained links form {len(parts)} separate groups")
+        if silent and all(self._silence(robot) == _NO_FRAMES for robot in expected):
+            repair = "use --seal simulated with 'swarm run', and only there; else check that multicast passes"
+            yield Concern("", "no frames", "error", f"statuses arrive, but no frames: {repair}")
 
-    def _are_all_in_swarm(self) -> bool:
-        """Return whether every robot that is heard maintains links, which one on the ground does not."""
-        statuses = [self._picture.fresh_status(robot, self._now) for robot in self._picture.heard(self._now)]
-        return all(status is not None and status.state is LifeState.IN_SWARM for status in statuses)
+    def _keeps_links(self, robot: int) -> bool:
+        """Return whether a robot should be connected to the others, unlike one that is on the ground or leaves."""
+        status = self._picture.fresh_status(robot, self._now)
+        return status is not None and status.state is LifeState.IN_SWARM and status.reason not in _UNLINKED
 
     def _silence(self, robot: int) -> str:
         """Return why no frame of a robot is accepted; '' if one is, or if it has no position to send yet."""
@@ -61,8 +67,8 @@ class RobotList:
             return ""
         if robot in self._refused or None in self._refused:
             return "its frames are refused"
-        if status is not None and status.state in (LifeState.BOOTING, LifeState.PREFLIGHT):
-            return ""
+        if status is not None:
+            return "" if status.state in (LifeState.BOOTING, LifeState.PREFLIGHT) else _NO_FRAMES
         return "never heard" if math.isinf(age) else f"not heard for {age:.0f} s"
 
     def _row(self, robot: int, name: str) -> dict[str, Any]:

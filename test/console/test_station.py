@@ -46,7 +46,7 @@ class Airwaves:
         trust = Trust(b"swarm", "identity", tuple(seal.Identity(key.public, expires) for key in KEYS[:3]))
         ears = FrameVerifier(trust if sealed else None, b"", MemoryMarks())
         side = OperatorStation(KEYS[4], b"swarm", ears, None, lambda words, _: order(words[0]))
-        self.tick, self.speed = 0, 0.5
+        self.tick, self.speed, self.linked = 0, 0.5, {0, 1, 2}
         self.station = Station(WORLD, ROBOTS, side, "alice", lambda: self.tick / RATE)
         self.seals = {robot: self.sealer(robot, KEYS[robot]) for robot in range(3)}
         self.status = dict.fromkeys(range(3), MOVING)
@@ -62,7 +62,7 @@ class Airwaves:
             self.tick += 1
             if self.tick % every == 0:
                 for robot, sealed in self.seals.items():
-                    held = pack_ids({0, 1, 2} - {robot})
+                    held = pack_ids(self.linked - {robot})
                     frame = Frame(robot, self.tick, self.tick, (robot, 0.0, 2.5), (self.speed, 0.0, 0.0), held, False)
                     self.station.take_packet(sealed(encode(frame)))
                 for robot, status in self.status.items():
@@ -96,6 +96,7 @@ def test_a_row_has_altitude_speed_battery_gnss_and_link_quality() -> None:
         ({"mode": "alone"}, "alone", "warning"),  # version 0.2 reports no reason
         ({"charge": 0.1}, "standing", "warning"),
         ({"mode": "no fix", "state": LifeState.PREFLIGHT}, "no fix", "warning"),
+        ({"mode": "retired", "state": LifeState.PREFLIGHT, "reason": Reason.LEFT}, "retired", "idle"),
         ({"mode": "lands by itself", "state": LifeState.FAILSAFE}, "lands by itself", "error"),
         ({"mode": "glitch", "reason": Reason.GNSS}, "glitch", "error"),
     ],
@@ -165,6 +166,19 @@ def test_refused_frames_are_explained(station: dict[str, Any], sender: int, seal
     lists = air.run(SILENT_S + 1.0, every=10)
     assert any(repair in alarm["text"] for alarm in lists["alarms"])
     assert sender == 3 or lists["robots"][sender]["activity"] == "its frames are refused"
+
+
+def test_statuses_without_frames_are_explained() -> None:
+    air = Airwaves()
+    air.seals = {}
+    assert any("--seal simulated" in alarm["text"] for alarm in air.run(SILENT_S + 0.5)["alarms"])
+
+
+@pytest.mark.parametrize(("reason", "alarms"), [(Reason.NONE, 1), (Reason.LEFT, 0)])
+def test_a_partition_is_an_alarm_unless_the_lone_robot_is_leaving(reason: Reason, alarms: int) -> None:
+    air = Airwaves()
+    air.linked, air.status[2] = {0, 1}, replace(MOVING, reason=reason)
+    assert len(air.run(SILENT_S + RAISE_S + 0.5, every=10)["alarms"]) == alarms
 
 
 def test_duplicates_and_requests_on_the_radio_raise_no_alarm_but_a_lost_epoch_does() -> None:
