@@ -15,7 +15,7 @@ import shapely
 
 from swarm_consensus.robot.config import AgentConfig, Peer
 from swarm_consensus.robot.safety import CLEARANCE
-from swarm_consensus.systems.operators.order_syntax import Altitude, Fence, Goto, Route, waypoints, words_of
+from swarm_consensus.systems.operators.order_syntax import Altitude, Fence, Goto, Waypoints, waypoints, words_of
 from swarm_consensus.systems.operators.roles import Order, concerns
 
 _ROUND_OFF = 1e-6  # m
@@ -53,7 +53,7 @@ class Feasibility:
         active = [robot for robot in named if not self._is_retired(robot)]
         if named and not active:
             yield f"it addresses only retired robots, such as {config.roster[named[0]].name}: choose others"
-        if not active or not isinstance(words, Goto | Route | Altitude):
+        if not active or not isinstance(words, Goto | Waypoints | Altitude):
             return
         movers = [config.roster[robot] for robot in reversed(active) if robot != config.task.base]
         sizes = {_Size.of(peer): peer.name for peer in movers}

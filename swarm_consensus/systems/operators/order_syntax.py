@@ -43,13 +43,13 @@ class Goto(msgspec.Struct, array_like=True, frozen=True):
     goal: Place
 
 
-class Route(msgspec.Struct, array_like=True, frozen=True):
+class Waypoints(msgspec.Struct, array_like=True, frozen=True):
     """Waypoints in the world frame, [x, y] or [x, y, z], in whole centimetres: a third of the size of floats."""
 
     centimetres: list[Annotated[list[Centimetres], Meta(min_length=2, max_length=3)]]
 
     @classmethod
-    def through(cls, points: Iterable[Sequence[float]]) -> Route:
+    def through(cls, points: Iterable[Sequence[float]]) -> Waypoints:
         """Return the route through waypoints in m."""
         return cls([[round(100.0 * number) for number in point] for point in points])
 
@@ -113,10 +113,10 @@ def renumbered(given: Order, change: Renumbering) -> Order:
     return given
 
 
-Words: TypeAlias = Goto | Route | Altitude | Behave | Form | Fence
+Words: TypeAlias = Goto | Waypoints | Altitude | Behave | Form | Fence
 _KINDS: dict[str, type[Any]] = {
     "goto": Goto,
-    "route": Route,
+    "route": Waypoints,
     "altitude": Altitude,
     "behaviour": Behave,
     "formation": Form,
@@ -145,7 +145,7 @@ def words_of(given: Order) -> Words | None:
 
 def waypoints(words: Words | None) -> list[list[float]]:
     """Return the goal of a `goto` or the waypoints of a `route`, m; nothing for other orders."""
-    return [words.goal] if isinstance(words, Goto) else words.points if isinstance(words, Route) else []
+    return [words.goal] if isinstance(words, Goto) else words.points if isinstance(words, Waypoints) else []
 
 
 def points_of(given: Order) -> tuple[tuple[float, ...], ...]:
@@ -198,7 +198,7 @@ class OrderValidator:
 
     def _words(self, words: Words, standing: Mapping[str, StandingOrder]) -> str:
         """Return why the arguments are infeasible, or ''."""
-        if isinstance(words, Goto | Route | Altitude):
+        if isinstance(words, Goto | Waypoints | Altitude):
             return self._places(words, _standing(standing, "fence", Fence))
         if isinstance(words, Behave):
             return self._behaviour(words)
@@ -221,7 +221,7 @@ class OrderValidator:
 
     def _places(self, words: Words, fence: Fence | None) -> str:
         points, ordered = waypoints(words), [] if fence is None else fence.corners
-        if isinstance(words, Route) and not 1 <= len(points) <= MOST_WAYPOINTS:
+        if isinstance(words, Waypoints) and not 1 <= len(points) <= MOST_WAYPOINTS:
             return f"the route has {len(points)} waypoints, must have 1 to {MOST_WAYPOINTS}"
         for x, y, *_ in points:
             if not all(fences.inside(corners, x, y) for corners in (self._bounds, ordered) if corners):
@@ -297,14 +297,14 @@ def changed(task: Task, orders: Iterable[Order], altitude: float) -> Task:
     base = task.base
     for given in orders:
         words = words_of(given)
-        if isinstance(words, Goto | Route | Form | Behave):  # a base set by `explore` applies to that order only
+        if isinstance(words, Goto | Waypoints | Form | Behave):  # a base set by `explore` applies to that order only
             task = replace(task, base=base)
         task = _changed(task, words, altitude)
     return task
 
 
 def _changed(task: Task, words: Words | None, altitude: float) -> Task:
-    if isinstance(words, Goto | Route):
+    if isinstance(words, Goto | Waypoints):
         kept = WITH_GOAL if isinstance(words, Goto) else ON_ROUTE
         behaviour = task.behaviour if task.behaviour in kept else "rendezvous"
         goal = np.array([*waypoints(words)[-1], altitude][:3])

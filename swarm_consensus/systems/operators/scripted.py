@@ -8,7 +8,7 @@ from types import MappingProxyType
 from swarm_consensus.scenario import CommandSpec, Scenario
 from swarm_consensus.scenario.identities import simulated_key
 from swarm_consensus.scenario.roster import members
-from swarm_consensus.systems.operators.order_syntax import Altitude, Behave, Fence, Form, Goto, Route, order
+from swarm_consensus.systems.operators.order_syntax import Altitude, Behave, Fence, Form, Goto, Waypoints, order
 from swarm_consensus.systems.operators.orders import AROUND
 from swarm_consensus.systems.operators.roles import Body, Grant, Revoke, sign
 
@@ -37,7 +37,7 @@ def body_of(  # noqa: PLR0911 - one case for each order
     if command.order == "goto":
         return order("goto", Goto(list(command.goal_m or ())), to)
     if command.order == "route":
-        return order("route", Route.through(command.points_m), to)
+        return order("route", Waypoints.through(command.points_m), to)
     if command.order == "altitude":
         return order("altitude", Altitude(command.z_m or 0.0), to)
     if command.order == "behaviour":

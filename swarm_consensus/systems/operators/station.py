@@ -32,7 +32,7 @@ from swarm_consensus.systems.operators.order_syntax import (
     Form,
     Goto,
     OrderValidator,
-    Route,
+    Waypoints,
     order,
 )
 from swarm_consensus.systems.operators.orders import AROUND
@@ -193,7 +193,7 @@ def body_from(  # noqa: PLR0911, PLR0912 - one case for each order
         case "goto", [_, _] | [_, _, _]:
             return order("goto", Goto([_number(each) for each in given]), robots)
         case "route", [_, *_]:
-            return order("route", Route.through([_place(each) for each in given]), robots)
+            return order("route", Waypoints.through([_place(each) for each in given]), robots)
         case "altitude", [z]:
             return order("altitude", Altitude(_number(z)), robots)
         case "behaviour", [name]:
