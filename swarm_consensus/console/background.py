@@ -136,7 +136,8 @@ class Background:
 
     async def _get_tile(self, request: web.Request) -> web.Response:
         address = [int(request.match_info[name]) for name in "zxy"]
-        found = self._file and await asyncio.to_thread(self._file.tile, *address)  # a slow disk must not delay orders
-        if not found:
+        # In a thread, because a slow disk must not delay orders.
+        found = None if self._file is None else await asyncio.to_thread(self._file.tile, *address)
+        if found is None:
             raise web.HTTPNotFound
         return web.Response(body=found[0], content_type=found[1])

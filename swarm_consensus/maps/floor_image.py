@@ -10,7 +10,6 @@ from typing import NamedTuple
 from PIL import Image
 
 from swarm_consensus.errors import InputError
-from swarm_consensus.maps.features import Features
 from swarm_consensus.maps.formats import read_map
 from swarm_consensus.maps.occupancy import read_shades
 
@@ -28,10 +27,12 @@ def floor_image(path: Path) -> FloorImage:
         raise InputError([f"{path}: no such file"])
     try:
         content = read_map(path)
+    except InputError:
+        content = None
     except OSError as error:
         raise InputError([f"{path}: can't be read: {error.strerror}"]) from None
-    if isinstance(content, Features):
-        raise InputError([f"{path}: is a map in degrees; a floor plan must be the YAML file of a Nav2 map"])
+    if not isinstance(content, dict):
+        raise InputError([f"{path}: a floor plan must be the YAML file of a Nav2 map, with image and resolution"])
     opacity, axes, corner = read_shades(content, path)
     factor = math.ceil(max(opacity.size) / LONGEST)
     opacity = opacity.reduce(factor)

@@ -60,6 +60,8 @@ def test_robots_and_consoles_do_without_the_floor_plan(tmp_path: Path) -> None:
     assert "gone.yaml: no such file; name it with --floor-plan" in background.notes[0]
     with pytest.raises(InputError, match="no such file"):
         Background(plain, floor_plan=tmp_path / "gone.yaml")
+    with pytest.raises(InputError, match="must be the YAML file of a Nav2 map, with image"):
+        Background(plain, floor_plan=tmp_path / "world.yaml")
 
 
 def test_a_large_floor_plan_is_reduced_in_place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
